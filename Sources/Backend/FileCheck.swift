@@ -1,3 +1,4 @@
+import CPlatform
 import Glibc
 
 /// Walks every page of a database file that a reader could reach, before LMDB maps it.
@@ -14,29 +15,38 @@ import Glibc
 /// owners or is free and in use, so no write destroys what a read needs; and all keys are in order, under the
 /// right branches, so every key that a scan meets is found by a search. Of the counts of pages only the free
 /// list's are compared: LMDB's compacting copy refuses a file where they are wrong.
-@safe struct FileCheck {
+@safe package struct FileCheck: @unchecked Sendable {
+    // Sendable: the bytes are only read.
     private let path: String
     private let bytes: UnsafeRawBufferPointer
     private var pageSize = 4096
     private var pages = 0
     /// One bit for each page seen, in use or free.
-    private var seen: [UInt64] = []
-    private var isInFreeList = false
+    var seen: [UInt64] = []
+    private(set) var isInFreeList = false
     /// Branch, leaf and overflow pages of the free list's own tree.
     private var freeListPages: [UInt64] = [0, 0, 0]
     /// Of the tree being walked: nodes of its leaves, and on which level (from 1) the leaves are.
-    private var entries: UInt64 = 0
-    private var leafDepth = 0
+    var entries: UInt64 = 0
+    var leafDepth = 0
     /// Of that tree, too: the last key met, and the least the next one may be (its branch's).
-    private var previousKey: Range<Int>?
-    private var leastKey: Range<Int>?
+    var previousKey: Range<Int>?
+    var leastKey: Range<Int>?
+    /// How many threads may walk a tree.
+    var threads: Int
+    /// Pages on this level are not walked, but noted in `spans`; 0 for none.
+    var spanDepth = 0
+    var spans: [Span] = []
 
     /// The flags of a page; others (dirty, loose …) LMDB trusts, but never writes.
     private static let (branch, leaf, overflow, meta): (UInt16, UInt16, UInt16, UInt16) = (1, 2, 4, 8)
     private static let depthMax = 32
+    package static let threadsMax = 8
 
     /// The size of the file; 0 when it does not exist or is empty (LMDB then makes a new database).
-    static func check(path: String) throws(BackendError) -> Int {
+    package static func check(
+        path: String, threads: Int = min(Int(platform_processor_count()), threadsMax)
+    ) throws(BackendError) -> Int {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         if descriptor < 0, errno == ENOENT { return 0 }
         guard descriptor >= 0 else { throw .system(call: "open", path: path, errno: errno) }
@@ -51,13 +61,15 @@ import Glibc
         guard let map = unsafe mmap(nil, size, PROT_READ, MAP_SHARED, descriptor, 0), unsafe map != MAP_FAILED
         else { throw .system(call: "mmap", path: path, errno: errno) }
         defer { unsafe munmap(map, size) }
-        var check = unsafe FileCheck(path: path, bytes: UnsafeRawBufferPointer(start: map, count: size))
+        let bytes = unsafe UnsafeRawBufferPointer(start: map, count: size)
+        var check = unsafe FileCheck(path: path, bytes: bytes, threads: threads)
         try check.run()
         return size
     }
 
-    private init(path: String, bytes: UnsafeRawBufferPointer) {
+    private init(path: String, bytes: UnsafeRawBufferPointer, threads: Int) {
         self.path = path
+        self.threads = threads
         unsafe self.bytes = unsafe bytes
     }
 
@@ -111,7 +123,7 @@ import Glibc
         let root = load(offset + 40, as: UInt64.self)
         let outer = (entries, leafDepth, previousKey, leastKey)
         (entries, leafDepth, previousKey, leastKey) = (0, 0, nil, nil)
-        if root != .max { try walk(page: root, depth: 1) }
+        if root != .max { try walk(root: root, depth: Int(load(offset + 6, as: UInt16.self))) }
         guard entries == load(offset + 32, as: UInt64.self),
             leafDepth == Int(load(offset + 6, as: UInt16.self))
         else { throw .corrupted(path: path, offset: offset) }
@@ -145,7 +157,12 @@ import Glibc
         seen[word] |= bit
     }
 
-    private mutating func walk(page number: UInt64, depth: Int) throws(BackendError) {
+    mutating func walk(page number: UInt64, depth: Int) throws(BackendError) {
+        if depth == spanDepth {
+            spans.append(Span(page: number, leastKey: leastKey))
+            leastKey = nil
+            return
+        }
         let start = try locate(number)
         let flags = load(start + 10, as: UInt16.self)
         let lower = Int(load(start + 12, as: UInt16.self))
@@ -221,7 +238,7 @@ import Glibc
     }
 
     /// Whether one key, each given by its place in the file, is less than the other; nil is before all.
-    private func precedes(_ left: Range<Int>?, _ right: Range<Int>) -> Bool {
+    func precedes(_ left: Range<Int>?, _ right: Range<Int>) -> Bool {
         guard let left else { return true }
         if isInFreeList, left.count == 8, right.count == 8 {
             return load(left.lowerBound, as: UInt64.self) < load(right.lowerBound, as: UInt64.self)

@@ -95,6 +95,45 @@ import Testing
         #expect(seed % 2 == 1 || refused > 0, "no hit on what holds a compact file together")
     }
 
+    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    func `one thread and several see the same`(seed: UInt64) throws {
+        let scratch = Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        do {
+            let environment = try Environment(path: scratch.database)
+            var transaction = try environment.write()
+            // Long keys, of which a page holds a few: branches below branches.
+            for number in 0..<900 {
+                let key = [UInt8](repeating: 7, count: 400) + [UInt8(number / 250), UInt8(number % 250)]
+                try transaction.put(.key, key, [UInt8](repeating: 1, count: number % 50 == 0 ? 9000 : 300))
+            }
+            try transaction.commit()
+        }
+        func verdict(threads: Int) -> Result<Int, BackendError> {
+            do throws(BackendError) {
+                return .success(try FileCheck.check(path: scratch.database, threads: threads))
+            } catch {
+                return .failure(error)
+            }
+        }
+        let file = readFile(scratch.database)
+        #expect(verdict(threads: 3) == .success(file.count))
+        var random = Seeded(seed: seed)
+        var refused = 0
+        for _ in 0..<100 {
+            var damaged = file
+            for _ in 0...random.below(2) {
+                let page = random.below(file.count / 4096) * 4096
+                damaged[page + random.below(64)] ^= 1 << UInt8(random.below(8))
+            }
+            writeFile(scratch.database, damaged)
+            let expected = verdict(threads: 1)
+            #expect(verdict(threads: 3) == expected)
+            if case .failure = expected { refused += 1 }
+        }
+        #expect(refused > 20)
+    }
+
     @Test func `flags that LMDB keeps in memory only are refused on disk`() throws {
         let (file, _) = try makeFile(isCompact: true)
         var kinds: Set<UInt8> = []

@@ -4,7 +4,7 @@ import CPlatform
 ///
 /// There may be fewer threads, or none, when the system gives no more. So `body` must be able to do all the
 /// work alone.
-func beside<R, E: Error>(
+package func beside<R, E: Error>(
     threads: Int, _ work: @escaping @Sendable () -> Void, _ body: () throws(E) -> R
 ) throws(E) -> R {
     var handles: [UInt64] = []
