@@ -111,13 +111,10 @@ package enum Daemon {
             configuration: configuration, directory: directory, booted: booted,
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
             security: security)
-        let feed = MemberFeed(member)
-        registry.beforeText { feed.update() }
-        let serving = LoopSetup(member: member, sockets: sockets, budget: budget)
-        for index in 0..<Processors.loopCount { try serving.startLoop(index) }
+        try member.startLoops(sockets: sockets, budget: budget)
         try member.start(booted, peerSockets: sockets.peer, budget: budget) {
             member.ending.serves()
-            member.switchboard.tellLoops(.serve)
+            member.links.switchboard.tellLoops(.serve)
             logger.info("ready to serve client requests")
             for url in configuration.listeners.clientURLs {
                 logger.info("serving client traffic", metadata: ["address": "\(url)"])

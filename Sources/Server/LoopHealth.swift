@@ -1,4 +1,3 @@
-import Journal
 import Raft
 import Services
 import Store
@@ -8,13 +7,13 @@ final class LoopHealth: HealthSource {
     private let membership: Membership
     private let status: MemberStatus
     private let alarms: Alarms
-    private let services: LoopServices
+    private let probe: HealthProbe
 
-    init(membership: Membership, status: MemberStatus, alarms: Alarms, services: LoopServices) {
+    init(membership: Membership, status: MemberStatus, alarms: Alarms, probe: HealthProbe) {
         self.membership = membership
         self.status = status
         self.alarms = alarms
-        self.services = services
+        self.probe = probe
     }
 
     var isLeaderKnown: Bool { status.engineStatus.leader != nil }
@@ -39,9 +38,9 @@ final class LoopHealth: HealthSource {
             + "\"applied\":\(now.applied.rawValue)}"
     }
 
-    func readSerializable() -> String? { services.probeSerializable() }
+    func readSerializable() -> String? { probe.readSerializable() }
 
     func readLinearizable(_ completion: @escaping (String?) -> Void) {
-        services.probeLinearizable(completion)
+        probe.readLinearizable(completion)
     }
 }

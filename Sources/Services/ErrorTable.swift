@@ -9,7 +9,7 @@ extension GRPCStatus {
             self.init(unmapped: error)
         } else if error == .answerTooLarge {
             // Nobody made it to see how large it is.
-            self = .answerTooLarge(LoopServices.messageBytesMax + 1)
+            self = .answerTooLarge(Responder.messageBytesMax + 1)
         } else {
             let (code, text) = Self.row(error)
             self.init(code, "etcdserver: " + text)

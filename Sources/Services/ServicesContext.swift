@@ -34,8 +34,8 @@ package struct ServicesLimits: Sendable {
     /// The bytes the gate holds the database below; nil: no limit.
     var quotaBytes: Int64? { quotaBackendBytes < 0 ? nil : quotaReported }
 
-    /// 5 s for the queue and the disk, and time for two elections. Added up, for a
-    /// product of a Duration is made by unspecialized code, on every request.
+    /// 5 s for the queue and the disk, and time for two elections. It is a sum, because a
+    /// product of a Duration is made by unspecialized code, for every read round.
     var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
 
     /// A watch response of at least this many bytes is split where the watcher allowed it: what gRPC
@@ -46,7 +46,7 @@ package struct ServicesLimits: Sendable {
     package var watchFragmentBytes: Int?
 }
 
-/// What all loops share: who we are, and the doors to the rest of the server.
+/// What all event loops share: the identity of this member, and the parts of the server that they use.
 package struct ServicesContext: Sendable {
     package var member: MemberID
     package var clusterID: UInt64
@@ -81,6 +81,9 @@ package struct ServicesContext: Sendable {
         guard let full = ClusterVersion(version), (full.major, full.minor) >= (3, 6) else { return nil }
         return ClusterVersion(major: full.major, minor: full.minor)
     }
+
+    /// The time as the lessor counts it: monotonic, with the same origin on every thread.
+    var leaseTime: Duration { .nanoseconds(clock().nanoseconds) }
 
     package init(
         member: MemberID, clusterID: UInt64, version: String, limits: ServicesLimits,

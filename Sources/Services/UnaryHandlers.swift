@@ -27,7 +27,7 @@ final class UnaryHandler: GRPCHandler {
     }
 
     func halfClosed(_ call: GRPCCall) {
-        if phase == .awaiting { services.finish(call, method, .missingRequest) }
+        if phase == .awaiting { services.responder.finish(call, method, .missingRequest) }
     }
 
     func cancelled(_ call: GRPCCall) { services.cancelled(call, method) }

@@ -1,3 +1,4 @@
+import Journal
 import Net
 import Raft
 import Services
@@ -27,27 +28,30 @@ import Testing
             configuration: configuration, directory: home.directory, booted: booted, loopCount: 1, log: log,
             registry: registry, metrics: metrics)
         let machine = StateMachine(
-            keyspace: member.keyspace, lessor: member.lessor, membership: member.membership,
-            alarms: member.alarms, auth: member.auth, boot: member.boot, state: booted.state)
+            keyspace: member.store.keyspace, lessor: member.store.lessor, membership: member.store.membership,
+            alarms: member.store.alarms, auth: member.store.auth, boot: member.links.boot, state: booted.state
+        )
         var worker = ApplyWorker(
-            machine: machine, lessor: member.lessor, localID: MemberID(1), switchboard: member.switchboard,
-            status: member.status,
+            machine: machine, lessor: member.store.lessor, localID: MemberID(1),
+            switchboard: member.links.switchboard,
+            status: member.links.status,
             flushing: FlushDemand(
-                keyspace: member.keyspace, bell: member.switchboard.flushBell, batchLimit: 1000),
-            electionTimeout: .seconds(1), fatal: member.fatal, snapshots: member.snapshots,
+                keyspace: member.store.keyspace, bell: member.links.switchboard.flushBell, batchLimit: 1000),
+            electionTimeout: .seconds(1), fatal: member.telemetry.fatal,
+            snapshots: SnapshotDirectory(home.directory.snapshots),
             metrics: ApplyMetrics(
-                metrics, member.applied, warningDuration: .seconds(1), logger: log.logger),
+                metrics, member.telemetry.applied, warningDuration: .seconds(1), logger: log.logger),
             log: StateLog(localID: MemberID(1), clusterID: 1, logger: log.logger))
         let received = SnapshotMetadata(id: home.id(3, 100), configuration: home.voters)
-        member.switchboard.deliver(
-            .committed([Entry(id: home.id(2, 4), data: [])], at: .now()), to: member.switchboard.apply)
-        member.switchboard.deliver(.restore(received), to: member.switchboard.apply)
+        member.links.switchboard.deliver(
+            .committed([Entry(id: home.id(2, 4), data: [])], at: .now()), to: member.links.switchboard.apply)
+        member.links.switchboard.deliver(.restore(received), to: member.links.switchboard.apply)
         worker.turn()
-        #expect(member.status.appliedIndex == LogIndex(100))
-        #expect(member.membership.clusterVersion?.text == "3.5.0")
+        #expect(member.links.status.appliedIndex == LogIndex(100))
+        #expect(member.store.membership.clusterVersion?.text == "3.5.0")
         // Whose request may have been among what the snapshot stands for.
         var told: [LoopInput] = []
-        member.switchboard.housekeeper.drain(into: &told)
+        member.links.switchboard.housekeeper.drain(into: &told)
         #expect(told.contains { if case .restored = $0 { true } else { false } })
     }
 }

@@ -35,14 +35,16 @@ private final class Loopless {
         member = try Server.Member(
             configuration: configuration, directory: directory, booted: booted, loopCount: 1, log: log,
             registry: registry, metrics: metrics)
-        ids = member.boot.ids(loop: 0)
-        bell = member.switchboard.loopBells[0]
+        ids = member.links.boot.ids(loop: 0)
+        bell = member.links.switchboard.loopBells[0]
         let budget = try #require(ConnectionBudget.ofDescriptorLimit())
         try member.start(booted, peerSockets: [], budget: budget) {}
-        while !member.status.allowsLocalReads { bell.wait(timeout: .milliseconds(5)) }
+        while !member.links.status.allowsLocalReads { bell.wait(timeout: .milliseconds(5)) }
         // The housekeeper publishes the member, then the cluster's version: until then the replica and the
         // apply thread are at work.
-        while member.membership.members.first?.name != "default" || member.membership.clusterVersion == nil {
+        while member.store.membership.members.first?.name != "default"
+            || member.store.membership.clusterVersion == nil
+        {
             bell.wait(timeout: .milliseconds(5))
         }
         // Beside other tests the disk is slow.
@@ -52,7 +54,7 @@ private final class Loopless {
     deinit { member.stop() }
 
     var path: ShortPath {
-        get throws { try #require(member.link.shortPath.withLock { $0 }) }
+        get throws { try #require(member.links.engine.shortPath.withLock { $0 }) }
     }
 
     /// A Put of this loop.
@@ -70,7 +72,7 @@ private final class Loopless {
     /// The ids of the replies that are there.
     func replies() -> [UInt64] {
         var batch: [LoopInput] = []
-        member.switchboard.loops[0].drain(into: &batch)
+        member.links.switchboard.loops[0].drain(into: &batch)
         return batch.flatMap { (input) -> [UInt64] in
             if case .applied(let applied) = input { return applied.replies.map(\.id) }
             return []
@@ -113,20 +115,20 @@ private final class Loopless {
         let loop = try Loopless()
         for _ in 0..<20 {
             let put = loop.put()
-            let before = loop.member.keyspace.currentRevision
+            let before = loop.member.store.keyspace.currentRevision
             #expect(try loop.takeWhenFree(put) == [put.tag])
-            #expect(loop.member.keyspace.currentRevision == before + 1)
+            #expect(loop.member.store.keyspace.currentRevision == before + 1)
             #expect(loop.replies().isEmpty)
         }
     }
 
     @Test func `a loop is told of new revisions only while it has watchers`() throws {
         let loop = try Loopless()
-        let hub = WatchHub(reader: loop.member.keyspace.makeReader(), number: 0)
+        let hub = WatchHub(reader: loop.member.store.keyspace.makeReader(), number: 0)
         #expect(try #require(try loop.batchWhenFree(loop.put())).visible == nil)
         let watcher = hub.create(WatchOptions(range: KeyRange(key: [1]))).watcher
         let seen = try #require(try loop.batchWhenFree(loop.put()))
-        #expect(seen.visible == loop.member.keyspace.currentRevision)
+        #expect(seen.visible == loop.member.store.keyspace.currentRevision)
         hub.cancel(watcher)
         #expect(try #require(try loop.batchWhenFree(loop.put())).visible == nil)
     }
@@ -135,7 +137,7 @@ private final class Loopless {
         let loop = try Loopless()
         let path = try loop.path
         path.replica.work { _ in #expect(path.take([loop.put()], for: 0) == nil) }
-        #expect(loop.member.switchboard.replica.isEmpty)
+        #expect(loop.member.links.switchboard.replica.isEmpty)
         let put = loop.put()
         #expect(try loop.takeWhenFree(put) == [put.tag])
         #expect(loop.replies().isEmpty)
@@ -158,7 +160,7 @@ private final class Loopless {
         let loop = try Loopless()
         let path = try loop.path
         let other = loop.put()
-        #expect(path.replica.work { _ in loop.member.switchboard.replica.push(.proposals([other])) })
+        #expect(path.replica.work { _ in loop.member.links.switchboard.replica.push(.proposals([other])) })
         let mine = loop.put()
         // Taken only if the replica's thread was quicker.
         let taken = try loop.take(mine)
@@ -168,7 +170,7 @@ private final class Loopless {
 
     @Test func `it waits for no flush: while that is too far behind, requests go the long way`() throws {
         let loop = try Loopless()
-        let keyspace = loop.member.keyspace
+        let keyspace = loop.member.store.keyspace
         #expect(try loop.takeWhenFree(loop.put()) != nil)
         keyspace.add(unflushedBytes: 1 << 30, records: 0)
         #expect(keyspace.isOverfull)

@@ -56,7 +56,7 @@ import Testing
         let _: UnlockResponse = try member.call(.unlock, UnlockRequest.with { $0.key = data("mutex/1") })
         #expect(member.status(first)?.code == 0)
         #expect(member.status(third)?.code == 0)
-        #expect(member.services.concurrencyCalls.open.isEmpty)
+        #expect(member.services.concurrency.open.isEmpty)
         #expect(member.watcherCount == 0)
     }
 
@@ -149,8 +149,8 @@ import Testing
         }
         // It may have 8 MiB waiting.
         for _ in 0..<8 { let _: ProclaimResponse = try member.call(.proclaim, proclaim) }
-        #expect(member.services.concurrencyCalls.open.count == 1)
+        #expect(member.services.concurrency.open.count == 1)
         for _ in 0..<2 { let _: ProclaimResponse = try member.call(.proclaim, proclaim) }
-        #expect(member.services.concurrencyCalls.open.isEmpty)
+        #expect(member.services.concurrency.open.isEmpty)
     }
 }

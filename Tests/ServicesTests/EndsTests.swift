@@ -10,7 +10,7 @@ import Testing
 
 @Suite struct EndsTests {
     private func count(_ member: TestMember, _ kind: Ended, _ reason: EndReason) -> UInt64 {
-        member.services.counters.ends[kind, reason]
+        member.services.responder.counters.ends[kind, reason]
     }
 
     private func watch(_ member: TestMember, _ key: String, from revision: Int64 = 0) throws -> UInt32 {

@@ -195,7 +195,7 @@ import Testing
 
     @Test func `a leader that changed meanwhile is suspected`() throws {
         let text = try statusOfStalledPut { member in
-            let elected = member.services.now + .milliseconds(1500)
+            let elected = member.services.requests.now + .milliseconds(1500)
             member.engine.state.withLock { $0.status.leaderSince = elected }
         }
         #expect(text == "etcdserver: request timed out, possibly due to previous leader failure")
@@ -209,7 +209,7 @@ import Testing
     @Test func `a leader that is heard is not`() throws {
         let text = try statusOfStalledPut { member in
             member.setLeader(FollowerTests.leader)
-            let since = member.services.now + .seconds(-60)
+            let since = member.services.requests.now + .seconds(-60)
             member.engine.state.withLock { $0.active[FollowerTests.leader] = since }
         }
         #expect(text == "etcdserver: request timed out")

@@ -164,7 +164,7 @@ import Testing
                 $0.physical = true
             }, end: true)
         #expect(member.status(stream) == nil)
-        member.services.compacted(through: 5)
+        member.services.take(.compacted(through: 5))
         member.run()
         #expect(member.status(stream)?.code == 0)
     }

@@ -19,5 +19,6 @@ import Testing
     private final class SilentWatch: InnerWatch {
         func changed(revision: Int64, events: WatchEvents) {}
         func compacted() {}
+        func wake() {}
     }
 }

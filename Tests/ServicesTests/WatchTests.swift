@@ -196,7 +196,7 @@ private final class TestStream {
         try stream.create("k")
         let value = String(repeating: "v", count: 10_000)
         for _ in 0..<100 { try member.put("k", value) }
-        let call = try #require(member.services.streams.watches.values.first)
+        let call = try #require(member.services.watches.streams.values.first)
         #expect(call.queuedBytes < WatchStream.queuedBytesMax + 128 * 1024)
         for _ in 0..<40 { member.allow(stream.id, 64 * 1024) }
         let revisions = try stream.next().flatMap(\.events).map(\.kv.modRevision)
@@ -234,7 +234,7 @@ private final class TestStream {
         #expect(member.watcherCount == 2)
         member.reset(stream.id)
         #expect(member.watcherCount == 0)
-        #expect(member.services.streams.watches.isEmpty)
+        #expect(member.services.watches.streams.isEmpty)
     }
 
     @Test func `bytes that are no message end the stream`() throws {

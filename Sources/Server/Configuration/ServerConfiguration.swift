@@ -144,7 +144,10 @@ extension ServerConfiguration {
 }
 
 extension ServerConfiguration {
-    /// By what changes of the membership are judged that this member is asked for.
+    /// The time that a request may take: 5 s for the queue and the disk, and two elections.
+    var requestTimeout: Duration { .seconds(5) + consensus.electionTimeout * 2 }
+
+    /// The rules for the changes of the membership that this member is asked for.
     var membershipRules: MembershipRules {
         MembershipRules(isStrict: cluster.strictReconfigCheck, learnersMax: cluster.learnersMax)
     }

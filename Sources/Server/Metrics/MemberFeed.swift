@@ -12,7 +12,9 @@ import Telemetry
 /// Updates, whenever the metrics are read, those of things that the member counts in plain memory or knows
 /// anyway. So they cost nothing while requests are served.
 final class MemberFeed: Sendable {
-    private let member: Member
+    private let store: MemberStore
+    private let links: MemberLinks
+    private let telemetry: MemberTelemetry
     /// The present values of labelled metrics. The lock also keeps two readers of the metrics apart.
     private let shown: Mutex<Shown>
 
@@ -22,20 +24,24 @@ final class MemberFeed: Sendable {
     }
 
     /// Sets the metrics that depend on the configuration and never change.
-    init(_ member: Member) {
-        self.member = member
+    init(
+        configuration: ServerConfiguration, store: MemberStore, links: MemberLinks, telemetry: MemberTelemetry
+    ) {
+        self.store = store
+        self.links = links
+        self.telemetry = telemetry
         shown = Mutex(Shown())
-        let (gauges, configuration) = (member.metrics.member, member.configuration)
-        gauges.id.with(String(member.metadata.memberID.rawValue, radix: 16)).set(1)
+        let gauges = telemetry.metrics.member
+        gauges.id.with(String(store.membership.localID.rawValue, radix: 16)).set(1)
         gauges.quotaBytes.set(Self.quota(Int64(configuration.storage.quotaBackendBytes)))
         for feature in FeatureGates.Feature.allCases {
             gauges.features.with(feature.rawValue, feature.stage.rawValue)
                 .set(configuration.features.isEnabled(feature))
         }
-        gauges.authRevision.compute { [auth = member.auth] in Double(auth.revision) }
-        let keys = member.metrics.keyspace
-        let disk = member.metrics.disk
-        let (keyspace, sizes) = (member.keyspace, member.sizes)
+        gauges.authRevision.compute { [auth = store.auth] in Double(auth.revision) }
+        let keys = telemetry.metrics.keyspace
+        let disk = telemetry.metrics.disk
+        let (keyspace, sizes) = (store.keyspace, links.sizes)
         keys.keys.compute { Double(keyspace.memory.liveKeys) }
         keys.currentRevision.compute { Double(keyspace.currentRevision) }
         keys.compactRevision.compute { Double(keyspace.compactedRevision) }
@@ -56,21 +62,21 @@ final class MemberFeed: Sendable {
     }
 
     private func updateMember(_ shown: inout Shown) {
-        let metrics = member.metrics
-        let now = member.status.engineStatus
+        let metrics = telemetry.metrics
+        let now = links.status.engineStatus
         metrics.member.hasLeader.set(now.leader != nil)
-        metrics.member.isLeader.set(now.leader == member.metadata.memberID)
-        metrics.member.isLearner.set(member.membership.isLocalLearner)
-        metrics.member.leaderChanges.raise(to: member.status.leaderChanges)
+        metrics.member.isLeader.set(now.leader == store.membership.localID)
+        metrics.member.isLearner.set(store.membership.isLocalLearner)
+        metrics.member.leaderChanges.raise(to: links.status.leaderChanges)
         metrics.proposals.committed.set(Double(now.committed.rawValue))
         metrics.proposals.applied.set(Double(now.applied.rawValue))
-        let version = member.membership.clusterVersion?.text
+        let version = store.membership.clusterVersion?.text
         if version != shown.clusterVersion {
             shown.clusterVersion = version
             metrics.member.clusterVersion.removeAll()
             if let version { metrics.member.clusterVersion.with(Self.short(version)).set(1) }
         }
-        let alarms = member.alarms.list()
+        let alarms = store.alarms.list()
         if alarms != shown.alarms {
             for alarm in shown.alarms { gauge(of: alarm).set(0) }
             for alarm in alarms { gauge(of: alarm).set(1) }
@@ -89,11 +95,11 @@ final class MemberFeed: Sendable {
             case .noSpace: "NOSPACE"
             case .corrupt: "CORRUPT"
             }
-        return member.metrics.member.alarms.with(String(alarm.member.rawValue, radix: 16), name)
+        return telemetry.metrics.member.alarms.with(String(alarm.member.rawValue, radix: 16), name)
     }
 
     private func updateDurations(_ totals: CallMetrics.Totals) {
-        let proposals = member.metrics.proposals
+        let proposals = telemetry.metrics.proposals
         for succeeded in [true, false] {
             let label = "\(succeeded)"
             if let times = totals.ranges(succeeded: succeeded) {
@@ -108,13 +114,13 @@ final class MemberFeed: Sendable {
     }
 
     private func updateCalls() {
-        let metrics = member.metrics
-        for (known, counts) in zip(metrics.grpc.methods, member.calls.methods()) {
+        let metrics = telemetry.metrics
+        for (known, counts) in zip(metrics.grpc.methods, telemetry.calls.methods()) {
             known.raise(
                 started: counts.started, received: counts.received, sent: counts.sent,
                 handledByCode: counts.handledByCode)
         }
-        let totals = member.calls.totals()
+        let totals = telemetry.calls.totals()
         metrics.network.clientReceivedBytes.raise(to: totals.receivedBytes)
         metrics.network.clientSentBytes.raise(to: totals.sentBytes)
         for (version, count) in totals.unaryByVersion where count > 0 {
@@ -128,7 +134,7 @@ final class MemberFeed: Sendable {
                 metrics.requests.ends.with("\(kind)", reason.rawValue).raise(to: count)
             }
         }
-        if let audit = member.audit { metrics.requests.auditLinesDropped.raise(to: audit.dropped.value) }
+        if let audit = telemetry.audit { metrics.requests.auditLinesDropped.raise(to: audit.dropped.value) }
         let failures = metrics.network.streamFailures
         if totals.watchStreamFailures > 0 {
             failures.with("receive", "watch").raise(to: totals.watchStreamFailures)
@@ -140,8 +146,8 @@ final class MemberFeed: Sendable {
         metrics.proposals.failed.raise(to: totals.proposalsFailed)
         metrics.proposals.slowReadIndexes.raise(to: totals.slowReadIndexes)
         metrics.proposals.failedReadIndexes.raise(to: totals.failedReadIndexes)
-        metrics.keyspace.ranges.raise(to: totals.ranges + member.applied.ranges.value)
-        metrics.keyspace.txns.raise(to: totals.readTxns + member.applied.txns.value)
+        metrics.keyspace.ranges.raise(to: totals.ranges + telemetry.applied.ranges.value)
+        metrics.keyspace.txns.raise(to: totals.readTxns + telemetry.applied.txns.value)
         metrics.lease.expired.raise(to: totals.leasesExpired)
         metrics.lease.renewed.raise(to: totals.leasesRenewed)
         metrics.watch.events.raise(to: totals.events)

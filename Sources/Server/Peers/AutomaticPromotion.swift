@@ -1,5 +1,4 @@
 import HTTP
-import Journal
 import Logging
 import Net
 import Peers
@@ -14,7 +13,10 @@ import Store
 /// is enough for `member promote`, may be minutes behind. Writes would then wait if the new voter is needed
 /// for the quorum.
 final class AutomaticPromotion {
-    private let member: Member
+    private let membership: Membership
+    private let links: MemberLinks
+    private let electionTimeout: Duration
+    private let logger: Logger
     private let queries: LeaderQueryHandler
     private let transport: PeerTransport
     /// The last index of this member at the last ticks, the oldest first.
@@ -28,22 +30,28 @@ final class AutomaticPromotion {
     private static let marksMax = 4
     private static let pause: Duration = .seconds(1)
 
-    init(member: Member, queries: LeaderQueryHandler, transport: PeerTransport, now: MonotonicTime) {
-        self.member = member
+    init(
+        membership: Membership, links: MemberLinks, electionTimeout: Duration, logger: Logger,
+        queries: LeaderQueryHandler, transport: PeerTransport, now: MonotonicTime
+    ) {
+        self.membership = membership
+        self.links = links
+        self.electionTimeout = electionTimeout
+        self.logger = logger
         self.queries = queries
         self.transport = transport
         due = now
     }
 
     func tick(now: MonotonicTime) {
-        let progress = member.link.progress
-        guard member.status.engineStatus.leader == member.metadata.memberID,
-            let own = progress[member.metadata.memberID]
+        let progress = links.engine.progress
+        guard links.status.engineStatus.leader == membership.localID,
+            let own = progress[membership.localID]
         else { return marks.removeAll() }
         marks.append(own)
         if marks.count <= Self.marksMax { return }
         let mark = marks.removeFirst()
-        let candidates = member.membership.members.filter { $0.becomesVoter && $0.isStarted }
+        let candidates = membership.members.filter { $0.becomesVoter && $0.isStarted }
         guard !isAsking, now >= due,
             let next = candidates.first(where: { progress[$0.id].map { $0 >= mark } ?? false })
         else { return }
@@ -58,12 +66,12 @@ final class AutomaticPromotion {
         of candidate: ClusterMember, _ progress: [MemberID: LogIndex], _ now: MonotonicTime
     ) -> LeaderAnswer.Failure? {
         let heard = transport.lastHeard.filter {
-            now - $0.value < member.configuration.consensus.electionTimeout
+            now - $0.value < electionTimeout
         }
         return MembershipGuard(
-            members: member.membership.members, local: member.metadata.memberID,
+            members: membership.members, local: membership.localID,
             rules: MembershipRules(isStrict: true, learnersMax: 0),
-            active: member.link.activePeers.filter { heard[$0.key] != nil }, now: now
+            active: links.engine.activePeers.filter { heard[$0.key] != nil }, now: now
         ).refusalOfPromoting(candidate.id, progress: progress)
     }
 
@@ -71,7 +79,7 @@ final class AutomaticPromotion {
         isAsking = false
         if case .failed(let failure) = answer { return note(failure, candidate) }
         refusals[candidate.id] = nil
-        member.logger.info(
+        logger.info(
             "a member that was added as a learner keeps up and is a voter now",
             metadata: ["member": "\(candidate.id.hex)", "name": "\(candidate.name)"])
     }
@@ -80,7 +88,7 @@ final class AutomaticPromotion {
     private func note(_ failure: LeaderAnswer.Failure, _ candidate: ClusterMember) {
         let reason = GRPCStatus(leader: failure).message
         if refusals.updateValue(reason, forKey: candidate.id) == reason { return }
-        member.logger.info(
+        logger.info(
             "a member that was added as a learner is no voter yet",
             metadata: ["member": "\(candidate.id.hex)", "name": "\(candidate.name)", "reason": "\(reason)"])
     }

@@ -1,6 +1,5 @@
 import EtcdAPI
 import HTTP
-import Journal
 import Logging
 import MVCC
 import Net
@@ -16,7 +15,9 @@ import Wire
 /// stops the cluster from serving wrong data. With the feature CompactHashCheck the hashes at the last
 /// compaction are compared as well, every --compact-hash-check-time. Belongs to the peers thread.
 final class CorruptionMonitor {
-    private let member: Member
+    private let store: MemberStore
+    private let status: MemberStatus
+    private let logger: Logger
     private let client: PeerClient
     private let pages: ActionPages
     private let queries: LeaderQueryHandler
@@ -27,12 +28,16 @@ final class CorruptionMonitor {
 
     private static let timeout: Duration = .seconds(5)
 
-    init(member: Member, client: PeerClient, pages: ActionPages, queries: LeaderQueryHandler) {
-        self.member = member
+    init(
+        configuration: ServerConfiguration, store: MemberStore, status: MemberStatus, logger: Logger,
+        client: PeerClient, pages: ActionPages, queries: LeaderQueryHandler
+    ) {
+        self.store = store
+        self.status = status
+        self.logger = logger
         self.client = client
         self.pages = pages
         self.queries = queries
-        let configuration = member.configuration
         periodic = Recurrence(every: configuration.diagnostics.corruptCheckTime)
         compacted = Recurrence(
             every: configuration.features.isEnabled(.compactHashCheck)
@@ -40,21 +45,21 @@ final class CorruptionMonitor {
     }
 
     func tick(now: MonotonicTime) {
-        let leads = member.status.engineStatus.leader == member.metadata.memberID
+        let leads = status.engineStatus.leader == store.membership.localID
         if periodic.isDue(at: now, while: leads) { check() }
-        if compacted.isDue(at: now, while: leads), member.keyspace.compactedRevision > judged {
+        if compacted.isDue(at: now, while: leads), store.keyspace.compactedRevision > judged {
             checkCompaction()
         }
     }
 
     private var others: [ClusterMember] {
-        member.membership.members.filter { $0.id != member.metadata.memberID }
+        store.membership.members.filter { $0.id != store.membership.localID }
     }
 
     private func check() {
         pages.hashKV(revision: 0) { [weak self] answer in
             guard let self, case .hash(let own) = answer else { return }
-            member.logger.info(
+            logger.info(
                 "comparing the hashes of all members",
                 metadata: [
                     "revision": .stringConvertible(own.hashRevision), "hash": .stringConvertible(own.hash),
@@ -66,12 +71,13 @@ final class CorruptionMonitor {
     /// Asks all members for the hash that they have computed during the last compaction. Members that do not
     /// answer, or have not finished it, are asked again later.
     private func checkCompaction() {
-        let revision = member.keyspace.compactedRevision
+        let revision = store.keyspace.compactedRevision
         pages.hashKV(revision: revision) { [weak self] answer in
             guard let self, case .hash(let own) = answer else { return }
-            let poll = CompactionPoll(own, of: member.metadata.memberID, awaiting: others.count)
+            let poll = CompactionPoll(own, of: store.membership.localID, awaiting: others.count)
             for other in others {
-                Self.ask(client, other, revision: revision, member) { [weak self] answer in
+                Self.ask(client, other, revision: revision, cluster: store.membership.clusterID) {
+                    [weak self] answer in
                     guard let verdict = poll.heard(answer, from: other.id) else { return }
                     self?.judge(verdict, at: revision)
                 }
@@ -82,12 +88,12 @@ final class CorruptionMonitor {
     private func judge(_ verdict: CompactionPoll.Verdict, at revision: Int64) {
         if verdict.isFinal { judged = max(judged, revision) }
         if verdict.isFinal, verdict.suspects.isEmpty {
-            member.logger.info(
+            logger.info(
                 "finished compaction hash check", metadata: ["compact-revision": .stringConvertible(revision)]
             )
         }
         for suspect in verdict.suspects {
-            member.logger.error(
+            logger.error(
                 "found different compaction hash values",
                 metadata: [
                     "remote-peer-id": "\(suspect.hex)", "compact-revision": .stringConvertible(revision),
@@ -97,9 +103,10 @@ final class CorruptionMonitor {
     }
 
     private func compare(_ own: HashAnswer.Hash, with other: ClusterMember) {
-        Self.ask(client, other, revision: own.hashRevision, member) { [weak self] answer in
+        Self.ask(client, other, revision: own.hashRevision, cluster: store.membership.clusterID) {
+            [weak self] answer in
             guard let self, case .hash(let theirs)? = answer, own.contradicts(theirs) else { return }
-            member.logger.error(
+            logger.error(
                 "found different hash values from remote peer",
                 metadata: [
                     "remote-peer-id": "\(other.id.hex)", "revision": .stringConvertible(own.hashRevision),
@@ -112,11 +119,11 @@ final class CorruptionMonitor {
 
     /// Asks a member for its hash. The answer is nil if there is none.
     static func ask(
-        _ client: PeerClient, _ other: ClusterMember, revision: Int64, _ member: Member,
+        _ client: PeerClient, _ other: ClusterMember, revision: Int64, cluster: UInt64,
         _ answer: @escaping (HashAnswer?) -> Void
     ) {
         guard let url = other.peerURLs.first else { return answer(nil) }
-        let headers = [WebHeader("X-Etcd-Cluster-ID", String(member.metadata.clusterID, radix: 16))]
+        let headers = [WebHeader("X-Etcd-Cluster-ID", String(cluster, radix: 16))]
         client.request(
             "GET", url: url, path: "/members/hashkv", headers: headers,
             body: HashAnswer.request(revision: revision), timeout: timeout
@@ -127,7 +134,7 @@ final class CorruptionMonitor {
 
     /// AlarmRequest {1 action ACTIVATE, 2 member, 3 alarm CORRUPT}.
     private func raiseAlarm(for id: MemberID) {
-        if member.alarms.list(.corrupt).contains(where: { $0.member == id }) { return }
+        if store.alarms.list(.corrupt).contains(where: { $0.member == id }) { return }
         var request: [UInt8] = []
         request.appendField(1, UInt64(1))
         request.appendField(2, id.rawValue)

@@ -1,4 +1,3 @@
-import Journal
 import Logging
 import Net
 import Peers
@@ -9,27 +8,38 @@ import Synchronization
 /// A different hash at the same revision and the same compaction ends the start. Members that do not answer,
 /// or have another revision, are ignored. Belongs to the peers thread.
 final class InitialCorruptionCheck {
-    private let member: Member
+    private let isEnabled: Bool
+    private let membership: Membership
+    private let findings: PeerFindings
+    private let logger: Logger
+    private let fatal: FatalError
     private let client: PeerClient
     private let pages: ActionPages
     private var missing = 0
 
-    init(member: Member, client: PeerClient, pages: ActionPages) {
-        self.member = member
+    init(
+        isEnabled: Bool, membership: Membership, findings: PeerFindings, logger: Logger, fatal: FatalError,
+        client: PeerClient, pages: ActionPages
+    ) {
+        self.isEnabled = isEnabled
+        self.membership = membership
+        self.findings = findings
+        self.logger = logger
+        self.fatal = fatal
         self.client = client
         self.pages = pages
     }
 
     /// Starts the check. `Member.isChecked` becomes true when the member may serve.
     func begin() {
-        let others = member.membership.members.filter { $0.id != member.metadata.memberID }
-        guard member.configuration.features.isEnabled(.initialCorruptCheck), !others.isEmpty else {
+        let others = membership.members.filter { $0.id != membership.localID }
+        guard isEnabled, !others.isEmpty else {
             return pass()
         }
         missing = others.count
-        member.logger.info(
+        logger.info(
             "starting initial corruption check",
-            metadata: ["local-member-id": "\(member.metadata.memberID.hex)"])
+            metadata: ["local-member-id": "\(membership.localID.hex)"])
         pages.hashKV(revision: 0) { [self] answer in
             guard case .hash(let own) = answer else { return pass() }
             for other in others { compare(own, with: other) }
@@ -37,9 +47,10 @@ final class InitialCorruptionCheck {
     }
 
     private func compare(_ own: HashAnswer.Hash, with other: ClusterMember) {
-        CorruptionMonitor.ask(client, other, revision: own.hashRevision, member) { [self] answer in
+        CorruptionMonitor.ask(client, other, revision: own.hashRevision, cluster: membership.clusterID) {
+            [self] answer in
             if case .hash(let theirs)? = answer, own.contradicts(theirs) {
-                member.fatal(
+                fatal(
                     "checkInitialHashKV failed: found different hash values from remote peer "
                         + "\(other.id.hex) at revision \(own.hashRevision): \(own.hash) here, "
                         + "\(theirs.hash) there. One of the two is damaged: compare `etcdctl endpoint "
@@ -47,12 +58,12 @@ final class InitialCorruptionCheck {
             }
             missing -= 1
             if missing > 0 { return }
-            member.logger.info(
+            logger.info(
                 "initial corruption checking passed; no corruption",
-                metadata: ["local-member-id": "\(member.metadata.memberID.hex)"])
+                metadata: ["local-member-id": "\(membership.localID.hex)"])
             pass()
         }
     }
 
-    private func pass() { member.isChecked.store(true, ordering: .releasing) }
+    private func pass() { findings.isChecked.store(true, ordering: .releasing) }
 }

@@ -1,5 +1,4 @@
 import HTTP
-import Journal
 import Logging
 import Net
 import Peers
@@ -17,7 +16,10 @@ final class LeaderClient {
         var attempts = 0
     }
 
-    private let member: Member
+    private let membership: Membership
+    private let links: MemberLinks
+    private let requestTimeout: Duration
+    private let logger: Logger
     private let loop: EventLoop
     private let client: PeerClient
     private let queries: LeaderQueryHandler
@@ -25,8 +27,14 @@ final class LeaderClient {
 
     private static let retryPause: Duration = .milliseconds(50)
 
-    init(member: Member, loop: EventLoop, client: PeerClient, queries: LeaderQueryHandler) {
-        self.member = member
+    init(
+        membership: Membership, links: MemberLinks, requestTimeout: Duration, logger: Logger, loop: EventLoop,
+        client: PeerClient, queries: LeaderQueryHandler
+    ) {
+        self.membership = membership
+        self.links = links
+        self.requestTimeout = requestTimeout
+        self.logger = logger
         self.loop = loop
         self.client = client
         self.queries = queries
@@ -34,22 +42,22 @@ final class LeaderClient {
 
     /// The answer is sent as `leaderAnswered` to the event loop that made the id.
     func ask(_ id: UInt64, _ request: LeaderQuery) {
-        pending[id] = Pending(request: request, deadline: loop.now + member.requestTimeout)
+        pending[id] = Pending(request: request, deadline: loop.now + requestTimeout)
         attempt(id)
     }
 
     private func attempt(_ id: UInt64) {
         guard var current = pending[id] else { return }
         if loop.now >= current.deadline { return end(id, .failed(.timedOut)) }
-        guard let leader = member.status.engineStatus.leader else { return retry(id) }
-        if leader == member.metadata.memberID {
+        guard let leader = links.status.engineStatus.leader else { return retry(id) }
+        if leader == membership.localID {
             return queries.handle(current.request) { [weak self] answer in
                 // Another member may lead now.
                 let leadsNoMore = answer == LeaderQueryHandler.notPrimary || answer == .failed(.notLeading)
                 if leadsNoMore { self?.retry(id) } else { self?.end(id, answer) }
             }
         }
-        guard let urls = member.membership.member(leader)?.peerURLs, !urls.isEmpty else { return retry(id) }
+        guard let urls = membership.member(leader)?.peerURLs, !urls.isEmpty else { return retry(id) }
         let url = urls[current.attempts % urls.count]
         current.attempts += 1
         pending[id] = current
@@ -75,7 +83,7 @@ final class LeaderClient {
 
     private func end(_ id: UInt64, _ answer: LeaderAnswer) {
         guard pending.removeValue(forKey: id) != nil else { return }
-        if case .proposed(let note?) = answer { member.logger.warning("\(note)") }
-        member.switchboard.tell(waiterOf: id, .leaderAnswered(id, answer))
+        if case .proposed(let note?) = answer { logger.warning("\(note)") }
+        links.switchboard.tell(waiterOf: id, .leaderAnswered(id, answer))
     }
 }

@@ -1,6 +1,5 @@
 import EtcdAPI
 import HTTP
-import Journal
 import Net
 import Raft
 import Replication
@@ -27,7 +26,10 @@ final class LeaderQueryHandler {
         var reply: Reply
     }
 
-    private let member: Member
+    private let configuration: ServerConfiguration
+    private let store: MemberStore
+    private let links: MemberLinks
+    private let metrics: ServerMetrics
     private let loop: EventLoop
     private var ids: RequestIDs
     private var promotions: [UInt64: Reply] = [:]
@@ -36,7 +38,9 @@ final class LeaderQueryHandler {
     /// Requests that wait for a read point, by its token.
     private var rounds: [UInt64: [Waiting]] = [:]
     private(set) lazy var membership = MembershipChanger(
-        member: member, loop: loop, drawID: { [unowned self] in drawID() })
+        membership: store.membership, links: links, requestTimeout: configuration.requestTimeout,
+        electionTimeout: configuration.consensus.electionTimeout, loop: loop,
+        drawID: { [unowned self] in drawID() })
 
     /// How long a request waits for the applied index.
     private static let applyTimeout: Duration = .seconds(1)
@@ -46,10 +50,16 @@ final class LeaderQueryHandler {
     /// again.
     static let notPrimary = LeaderAnswer.failed(.other("not a primary lessor"))
 
-    init(member: Member, loop: EventLoop) {
-        self.member = member
+    init(
+        configuration: ServerConfiguration, store: MemberStore, links: MemberLinks, metrics: ServerMetrics,
+        loop: EventLoop
+    ) {
+        self.configuration = configuration
+        self.store = store
+        self.links = links
+        self.metrics = metrics
         self.loop = loop
-        ids = member.boot.ids(loop: Switchboard.peersLoop)
+        ids = links.boot.ids(loop: Switchboard.peersLoop)
     }
 
     func drawID() -> UInt64 { ids.draw() }
@@ -60,14 +70,14 @@ final class LeaderQueryHandler {
         var reply = reply
         if case .promote = request { reply = counting(reply) }
         let waiting = Waiting(
-            request: request, committed: member.status.engineStatus.committed,
+            request: request, committed: links.status.engineStatus.committed,
             deadline: loop.now + Self.applyTimeout, reply: reply)
-        if member.status.allowsLocalReads { answer(waiting) } else { gathered.append(waiting) }
+        if links.status.allowsLocalReads { answer(waiting) } else { gathered.append(waiting) }
     }
 
     /// Counts how a promotion ended.
     private func counting(_ reply: @escaping Reply) -> Reply {
-        { [metrics = member.metrics.member] answer in
+        { [metrics = metrics.member] answer in
             switch answer {
             case .failed(let failure):
                 metrics.learnerPromoteFailures.with(GRPCStatus(leader: failure).message).add()
@@ -83,7 +93,7 @@ final class LeaderQueryHandler {
         let token = drawID()
         rounds[token] = gathered
         gathered.removeAll(keepingCapacity: true)
-        member.switchboard.deliver(.event(.readIndex(token: token)), to: member.switchboard.replica)
+        links.switchboard.deliver(.event(.readIndex(token: token)), to: links.switchboard.replica)
         loop.schedule(after: Self.applyTimeout) { [weak self] in self?.giveUp([token]) }
     }
 
@@ -96,7 +106,7 @@ final class LeaderQueryHandler {
     func giveUp(_ tokens: [UInt64]) {
         for token in tokens {
             for waiting in rounds.removeValue(forKey: token) ?? [] {
-                let hasApplied = member.status.appliedIndex >= waiting.committed
+                let hasApplied = links.status.appliedIndex >= waiting.committed
                 waiting.reply(hasApplied ? Self.notPrimary : .failed(.applyTooSlow))
             }
         }
@@ -139,7 +149,7 @@ final class LeaderQueryHandler {
     private var leaseTime: Duration { .nanoseconds(MonotonicTime.now().nanoseconds) }
 
     private func renew(_ lease: Int64, _ resetProposed: inout Bool) -> Attempt? {
-        switch member.lessor.renew(id: lease, at: leaseTime) {
+        switch store.lessor.renew(id: lease, at: leaseTime) {
         case .renewed(let ttl): return .answered(.renewed(ttl: ttl))
         case .notFound: return .answered(.failed(.leaseNotFound))
         case .notPrimary: return .answered(Self.notPrimary)
@@ -164,16 +174,16 @@ final class LeaderQueryHandler {
     /// Proposes a request without waiting for its answer.
     func propose(_ kind: InternalRaftRequest.Kind, _ request: [UInt8]) {
         let id = drawID()
-        let asker = member.auth.ownIdentity
+        let asker = store.auth.ownIdentity
         var data: [UInt8] = []
         // The span does not outlive `request`.
         unsafe data.appendInternalRaftRequest(
             kind, request.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
-        _ = member.switchboard.replica.push(.proposals([ProposedEntry(tag: id, data: data)]))
+        _ = links.switchboard.replica.push(.proposals([ProposedEntry(tag: id, data: data)]))
     }
 
     private func timeToLive(_ lease: Int64, _ wantsKeys: Bool) -> Attempt? {
-        switch member.lessor.standing(of: lease, wantsKeys: wantsKeys, at: leaseTime) {
+        switch store.lessor.standing(of: lease, wantsKeys: wantsKeys, at: leaseTime) {
         case .lives(let found): .answered(.timeToLive(found))
         case .notFound: .answered(.failed(.leaseNotFound))
         case .notPrimary: .answered(Self.notPrimary)
@@ -184,15 +194,15 @@ final class LeaderQueryHandler {
 
     private func promote(_ id: MemberID, _ reply: @escaping Reply) -> Attempt {
         let guardian = MembershipGuard(
-            members: member.membership.members, local: member.metadata.memberID,
-            rules: member.configuration.membershipRules, active: member.link.activePeers, now: loop.now)
-        if let refusal = guardian.refusalOfPromoting(id, progress: member.link.progress) {
+            members: store.membership.members, local: store.membership.localID,
+            rules: configuration.membershipRules, active: links.engine.activePeers, now: loop.now)
+        if let refusal = guardian.refusalOfPromoting(id, progress: links.engine.progress) {
             return .answered(.failed(refusal))
         }
         let request = drawID()
         promotions[request] = reply
-        member.link.proposeConfigurationChange(request, MembershipProposal(.promote(id)))
-        loop.schedule(after: member.requestTimeout) { [weak self] in
+        links.engine.proposeConfigurationChange(request, MembershipProposal(.promote(id)))
+        loop.schedule(after: configuration.requestTimeout) { [weak self] in
             self?.promotions.removeValue(forKey: request)?(.failed(.timedOut))
         }
         return .underWay

@@ -1,5 +1,4 @@
 import HTTP
-import Journal
 import Net
 import Peers
 import Raft
@@ -30,7 +29,10 @@ final class MembershipChanger {
 
     /// Knows which members are connected. It has to be set before the first request.
     weak var transport: PeerTransport?
-    private let member: Member
+    private let membership: Membership
+    private let links: MemberLinks
+    private let requestTimeout: Duration
+    private let electionTimeout: Duration
     private let loop: EventLoop
     private let drawID: () -> UInt64
     private var proposed: Proposed?
@@ -40,25 +42,31 @@ final class MembershipChanger {
     /// An applied change is recognised by its effect. After this time without one it is no longer waited for.
     private static let applyTimeout: Duration = .seconds(1)
 
-    init(member: Member, loop: EventLoop, drawID: @escaping () -> UInt64) {
-        self.member = member
+    init(
+        membership: Membership, links: MemberLinks, requestTimeout: Duration, electionTimeout: Duration,
+        loop: EventLoop, drawID: @escaping () -> UInt64
+    ) {
+        self.membership = membership
+        self.links = links
+        self.requestTimeout = requestTimeout
+        self.electionTimeout = electionTimeout
         self.loop = loop
         self.drawID = drawID
     }
 
     /// Calls `reply` once, at once or later, on this thread.
     func handle(_ request: MembershipRequest, _ reply: @escaping Reply) {
-        look(at: request, committed: member.status.engineStatus.committed, asked: loop.now, reply)
+        look(at: request, committed: links.status.engineStatus.committed, asked: loop.now, reply)
     }
 
     private func look(
         at request: MembershipRequest, committed: LogIndex, asked: MonotonicTime, _ reply: @escaping Reply
     ) {
-        guard member.status.engineStatus.leader == member.metadata.memberID else {
+        guard links.status.engineStatus.leader == membership.localID else {
             return reply(.failed(.notLeading))
         }
-        if loop.now >= asked + member.requestTimeout { return reply(.failed(.timedOut)) }
-        guard proposed == nil, member.status.appliedIndex >= committed, let active = activePeers(since: asked)
+        if loop.now >= asked + requestTimeout { return reply(.failed(.timedOut)) }
+        guard proposed == nil, links.status.appliedIndex >= committed, let active = activePeers(since: asked)
         else {
             loop.schedule(after: Self.lookInterval) { [weak self] in
                 self?.look(at: request, committed: committed, asked: asked, reply)
@@ -72,21 +80,21 @@ final class MembershipChanger {
     /// something.
     func activePeers(since time: MonotonicTime) -> [MemberID: MonotonicTime]? {
         let lastHeard = transport?.lastHeard ?? [:]
-        let patience = member.configuration.consensus.electionTimeout
+        let patience = electionTimeout
         let silent = lastHeard.filter { $0.value <= time }
         if silent.contains(where: { loop.now - $0.value < patience }) { return nil }
-        return member.link.activePeers.filter { lastHeard[$0.key] != nil && silent[$0.key] == nil }
+        return links.engine.activePeers.filter { lastHeard[$0.key] != nil && silent[$0.key] == nil }
     }
 
     private func judge(
         _ request: MembershipRequest, _ active: [MemberID: MonotonicTime], asked: MonotonicTime,
         _ reply: @escaping Reply
     ) {
-        if let error = member.membership.refusal(of: request.change) {
+        if let error = membership.refusal(of: request.change) {
             return reply(.failed(.refused(GRPCStatus(error))))
         }
         let guardian = MembershipGuard(
-            members: member.membership.members, local: member.metadata.memberID, rules: request.rules,
+            members: membership.members, local: membership.localID, rules: request.rules,
             active: active, now: loop.now)
         switch guardian.judge(request.change) {
         case .refuse(let status): reply(.failed(.refused(status)))
@@ -96,20 +104,20 @@ final class MembershipChanger {
                 request: request, change: change, tag: tag, note: note, asked: asked, reply: reply)
             // The entry carries the id that the asked member has given it, because its client waits for that.
             let proposal = MembershipProposal(change)
-            member.switchboard.deliver(
+            links.switchboard.deliver(
                 .event(
                     .proposeConfigurationChange(
                         tag: tag,
                         ConfigurationProposal(
                             kind: .configurationChange, data: proposal.entryData(id: request.id),
-                            change: proposal.change))), to: member.switchboard.replica)
+                            change: proposal.change))), to: links.switchboard.replica)
             awaitEffect(of: tag, until: loop.now + Self.applyTimeout)
         }
     }
 
     private func awaitEffect(of tag: UInt64, until deadline: MonotonicTime) {
         guard let current = proposed, current.tag == tag else { return }
-        if member.membership.refusal(of: current.change) != nil || hasEffect(current.change)
+        if membership.refusal(of: current.change) != nil || hasEffect(current.change)
             || loop.now >= deadline
         {
             proposed = nil
@@ -121,7 +129,7 @@ final class MembershipChanger {
     /// Whether an update is applied; any other change is refused the second time.
     private func hasEffect(_ change: MembershipChange) -> Bool {
         guard case .update(let id, let urls) = change else { return false }
-        return member.membership.member(id)?.peerURLs == urls
+        return membership.member(id)?.peerURLs == urls
     }
 
     /// Has to be called when proposals were refused: another change was not applied yet, or the leadership

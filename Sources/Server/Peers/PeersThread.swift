@@ -13,7 +13,9 @@ import Telemetry
 /// answers the requests that members make of each other. It never waits for a disk, so that heartbeats go on
 /// while one is slow.
 final class PeersThread {
-    private let member: Member
+    private let store: MemberStore
+    private let links: MemberLinks
+    private let ending: Ending
     private let loop: EventLoop
     private let transport: PeerTransport
     private let mail: PeerMail
@@ -33,45 +35,61 @@ final class PeersThread {
 
     private static let tickInterval: Duration = .milliseconds(250)
 
-    /// `founders` are the other members that `Booter` has found.
-    init(member: Member, sockets: [Sockets.Port], founders: [PeerAddress], budget: ConnectionBudget) throws {
-        self.member = member
+    /// `founders` are the other members that `Booter` has found. `snapshots` is the folder for received
+    /// snapshots.
+    init(
+        configuration: ServerConfiguration, telemetry: MemberTelemetry, security: MemberSecurity,
+        findings: PeerFindings, snapshots: String, store: MemberStore, links: MemberLinks, ending: Ending,
+        sockets: [Sockets.Port], founders: [PeerAddress], budget: ConnectionBudget
+    ) throws {
+        self.store = store
+        self.links = links
+        self.ending = ending
         self.founders = founders
-        loop = try EventLoop(doorbell: member.switchboard.peersBell)
-        queries = LeaderQueryHandler(member: member, loop: loop)
+        loop = try EventLoop(doorbell: links.switchboard.peersBell)
+        queries = LeaderQueryHandler(
+            configuration: configuration, store: store, links: links, metrics: telemetry.metrics, loop: loop)
         pages = ActionPages(
-            membership: member.membership, keyspace: member.keyspace, engine: member.link, queries: queries)
-        mail = PeerMail(loop: loop, switchboard: member.switchboard, ending: member.ending)
-        let configuration = member.configuration
+            membership: store.membership, keyspace: store.keyspace, engine: links.engine, queries: queries)
+        mail = PeerMail(loop: loop, switchboard: links.switchboard, ending: ending)
         transport = PeerTransport(
             loop: loop,
             identity: PeerIdentity(
-                member: member.metadata.memberID, cluster: member.metadata.clusterID, version: Version.etcd,
+                member: store.membership.localID, cluster: store.membership.clusterID, version: Version.etcd,
                 minimumVersion: Version.minimumCluster,
                 peerURLs: configuration.cluster.advertisePeerURLs.map(\.description)),
             settings: PeerSettings(configuration),
             snapshots: SnapshotDirectory(
-                member.snapshots.path,
-                disk: MeasuringDisk(snapshots: member.metrics.snapshots, areReceived: true)), pages: pages,
+                snapshots,
+                disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots, areReceived: true)), pages: pages,
             budget: budget,
-            security: member.security.calling?.identity,
-            metrics: member.metrics.network,
-            host: mail, logger: member.logger)
-        requests = LeaderClient(member: member, loop: loop, client: transport.client, queries: queries)
+            security: security.calling?.identity,
+            metrics: telemetry.metrics.network,
+            host: mail, logger: telemetry.logger)
+        requests = LeaderClient(
+            membership: store.membership, links: links, requestTimeout: configuration.requestTimeout,
+            logger: telemetry.logger, loop: loop, client: transport.client, queries: queries)
         versions = ClusterVersionPoll(
-            membership: member.membership, status: member.status, client: transport.client
-        ) { decision in member.versionDecision.withLock { $0 = decision } }
+            membership: store.membership, status: links.status, client: transport.client
+        ) { decision in findings.versionDecision.withLock { $0 = decision } }
         corruption = CorruptionMonitor(
-            member: member, client: transport.client, pages: pages, queries: queries)
-        initialCheck = InitialCorruptionCheck(member: member, client: transport.client, pages: pages)
+            configuration: configuration, store: store, status: links.status, logger: telemetry.logger,
+            client: transport.client, pages: pages, queries: queries)
+        initialCheck = InitialCorruptionCheck(
+            isEnabled: configuration.features.isEnabled(.initialCorruptCheck), membership: store.membership,
+            findings: findings, logger: telemetry.logger, fatal: telemetry.fatal, client: transport.client,
+            pages: pages)
         queries.membership.transport = transport
-        promotion = AutomaticPromotion(member: member, queries: queries, transport: transport, now: loop.now)
+        promotion = AutomaticPromotion(
+            membership: store.membership, links: links,
+            electionTimeout: configuration.consensus.electionTimeout, logger: telemetry.logger,
+            queries: queries, transport: transport, now: loop.now)
         earlyElection = EarlyElection(
-            configuration.consensus, status: member.status, switchboard: member.switchboard,
+            configuration.consensus, status: links.status, switchboard: links.switchboard,
             links: transport.links, now: loop.now)
-        member.link.connect(transport.links)
+        links.engine.connect(transport.links)
         let doors = Doors(
-            loop, member.security.peer?.identity, "peer", member.logger,
+            loop, security.peer?.identity, "peer", telemetry.logger,
             checksAddress: !configuration.security.peer.skipClientSANVerification)
         transport.whenGreetedByTLS(doors.greetedByTLS)
         for port in sockets { try transport.serve(port.socket, carry: doors.carry(port)) }
@@ -100,10 +118,10 @@ final class PeersThread {
     }
 
     private func takeInboxes() {
-        member.switchboard.peers.drain(into: &batch)
+        links.switchboard.peers.drain(into: &batch)
         for input in batch { take(input) }
         batch.removeAll(keepingCapacity: true)
-        member.switchboard.peersAnswers.drain(into: &answers)
+        links.switchboard.peersAnswers.drain(into: &answers)
         for input in answers { take(input) }
         answers.removeAll(keepingCapacity: true)
     }
@@ -135,7 +153,7 @@ final class PeersThread {
     /// Connects with the members that the log names, and with founders that it does not name yet. A member
     /// that joins learns of the others entry by entry, over connections that would otherwise be closed.
     private func connectMembers() {
-        let membership = member.membership
+        let membership = store.membership
         let removed = Set(membership.removedIDs)
         var peers = membership.members.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
         for founder in founders where !removed.contains(founder.id) {
@@ -143,7 +161,7 @@ final class PeersThread {
         }
         peers.removeAll { $0.id == membership.localID }
         transport.setPeers(peers, removed: removed)
-        if removed.contains(membership.localID) { member.ending.removed(after: loop) }
+        if removed.contains(membership.localID) { ending.removed(after: loop) }
     }
 }
 

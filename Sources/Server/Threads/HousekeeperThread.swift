@@ -27,8 +27,7 @@ struct HousekeeperThread {
     private let auth: AuthStore
     private let switchboard: Switchboard
     private let status: MemberStatus
-    private let mayServe: () -> Bool
-    private let versionDecision: () -> VersionDecision
+    private let findings: PeerFindings
     private var ids: RequestIDs
     private var compactor: AutoCompactor
     private var underWay: (id: UInt64, work: Work, deadline: MonotonicTime)?
@@ -53,8 +52,7 @@ struct HousekeeperThread {
     init(
         member: Identity, keyspace: Keyspace, membership: Membership, auth: AuthStore,
         switchboard: Switchboard, status: MemberStatus, boot: RequestIDs.Boot,
-        compaction: AutoCompactor.Mode, mayServe: @escaping () -> Bool,
-        versionDecision: @escaping () -> VersionDecision
+        compaction: AutoCompactor.Mode, findings: PeerFindings
     ) {
         self.member = member
         self.keyspace = keyspace
@@ -62,8 +60,7 @@ struct HousekeeperThread {
         self.auth = auth
         self.switchboard = switchboard
         self.status = status
-        self.mayServe = mayServe
-        self.versionDecision = versionDecision
+        self.findings = findings
         ids = boot.ids(loop: Switchboard.housekeeper)
         compactor = AutoCompactor(mode: compaction, now: MonotonicTime.now())
     }
@@ -97,7 +94,7 @@ struct HousekeeperThread {
             finish(current.work, succeeded: false)
         }
         let engine = status.engineStatus
-        guard engine.leader != nil, mayServe() else { return }
+        guard engine.leader != nil, findings.isChecked.load(ordering: .acquiring) else { return }
         let isLeader = engine.leader == member.id
         if !isPublished { return propose(.publish, .clusterMemberAttrSet, attributes(), at: now) }
         if isLeader, let version = dueVersion {
@@ -118,7 +115,7 @@ struct HousekeeperThread {
     private var dueVersion: ClusterVersion? {
         let current = membership.clusterVersion
         let isAlone = membership.members.allSatisfy { $0.id == member.id }
-        switch isAlone ? .minimum(member.version) : versionDecision() {
+        switch isAlone ? .minimum(member.version) : findings.versionDecision.withLock({ $0 }) {
         case .unasked: return nil
         case .undecided: return current == nil ? ClusterVersion(major: 3, minor: 0) : nil
         case .minimum(let version): return current.map { $0 < version } ?? true ? version : nil

@@ -101,13 +101,13 @@ struct AuditedRequest {
     }
 }
 
-extension LoopServices {
+extension Responder {
     /// Remembers a call until it ends.
-    func beginAudit(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+    func beginAudit(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan, _ access: Access) {
         guard method.isAudited else { return }
         var request = AuditedRequest(
             method: method, request: bytes.copied(), certificate: call.peerCommonName, address: call.peer)
-        if context.auth.isEnabled, let user = (try? identity(of: call))?.user, !user.isEmpty {
+        if context.auth.isEnabled, let user = (try? access.identity(of: call))?.user, !user.isEmpty {
             request.user = user
         }
         if method == .leaseRevoke, let lease = (try? TwoNumbers(decoding: bytes))?.first {

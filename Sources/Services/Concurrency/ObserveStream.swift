@@ -19,15 +19,15 @@ final class ObserveStream: InnerCall {
         case over
     }
 
-    private let services: LoopServices
+    private let service: ConcurrencyService
     private let call: GRPCCall
     private let prefix: [UInt8]
     private var state = State.finding
     /// What the watcher saw since the last wake, with the revision of its response.
     private var seen: [(revision: Int64, events: WatchEvents)] = []
 
-    init(_ services: LoopServices, _ call: GRPCCall, name: [UInt8]) {
-        self.services = services
+    init(_ service: ConcurrencyService, _ call: GRPCCall, name: [UInt8]) {
+        self.service = service
         self.call = call
         prefix = queuePrefix(name: name)
     }
@@ -35,21 +35,21 @@ final class ObserveStream: InnerCall {
     func start() {
         call.handler = self
         call.begin()
-        services.concurrencyCalls.open[call.id] = self
+        service.open[call.id] = self
         find()
     }
 
     private func find() {
         stopWatching()
         state = .finding
-        services.reads.gather(.step(self))
+        service.requests.reads.gather(.step(self))
     }
 
     func readable() {
         guard case .finding = state else { return }
         let found: (revision: Int64, pair: FoundPair?)
         do {
-            found = try services.findPair(electionQuery(prefix: prefix), for: call)
+            found = try service.findPair(electionQuery(prefix: prefix), for: call)
         } catch { return failed(error) }
         guard let leader = found.pair else {
             let range = KeyRange(key: prefix, rangeEnd: TxnBuilder.prefixEnd(prefix))
@@ -68,11 +68,11 @@ final class ObserveStream: InnerCall {
     private func watch(_ range: KeyRange, from revision: Int64, wantsDeletes: Bool) -> WatcherID {
         var options = WatchOptions(range: range, startRevision: revision)
         options.wantsDeletes = wantsDeletes
-        return services.watchers.begin(options, for: .inner(self)).watcher
+        return service.watches.watchers.begin(options, for: .inner(self)).watcher
     }
 
     func changed(revision: Int64, events: WatchEvents) {
-        if seen.isEmpty { services.concurrencyCalls.noted.append(self) }
+        if seen.isEmpty { service.watches.wakeLater(self) }
         seen.append((revision, events))
     }
 
@@ -80,7 +80,7 @@ final class ObserveStream: InnerCall {
     func compacted() {
         seen.removeAll()
         state = .finding
-        services.reads.gather(.step(self))
+        service.requests.reads.gather(.step(self))
     }
 
     func wake() {
@@ -118,9 +118,9 @@ final class ObserveStream: InnerCall {
 
     private func send(_ leader: FoundPair, revision: Int64) {
         guard call.queuedBytes < Self.queuedBytesMax else { return failed(GRPCStatus(.resourceExhausted)) }
-        var message = services.responses.begin(revision: revision)
+        var message = service.responder.responses.begin(revision: revision)
         message.appendField(LeaderResponse.Field.kv, always: leader.bytes)
-        services.send(call, .observe, message)
+        service.responder.send(call, .observe, message)
     }
 
     var asker: GRPCCall? { call }
@@ -129,14 +129,14 @@ final class ObserveStream: InnerCall {
 
     func failed(_ status: GRPCStatus) {
         close()
-        services.finish(call, .observe, status.asInnerClientError)
+        service.responder.finish(call, .observe, status.asInnerClientError)
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {}
 
     func cancelled(_ call: GRPCCall) {
         close()
-        services.cancelled(call, .observe)
+        service.responder.cancelled(call, .observe)
     }
 
     func end(_ status: GRPCStatus) { failed(status) }
@@ -144,12 +144,12 @@ final class ObserveStream: InnerCall {
     private func close() {
         stopWatching()
         state = .over
-        services.concurrencyCalls.open[call.id] = nil
+        service.open[call.id] = nil
     }
 
     private func stopWatching() {
         switch state {
-        case .awaiting(let watcher), .following(let watcher): services.watchers.end(watcher)
+        case .awaiting(let watcher), .following(let watcher): service.watches.watchers.end(watcher)
         case .finding, .over: break
         }
         seen.removeAll()

@@ -28,7 +28,7 @@ final class QueueCall: InnerCall {
         case over
     }
 
-    private let services: LoopServices
+    private let service: ConcurrencyService
     private let call: GRPCCall
     private let method: Method
     private let name: [UInt8]
@@ -42,8 +42,8 @@ final class QueueCall: InnerCall {
     private var joinRevision: Int64 = 0
     private var state = State.granting
 
-    init(_ services: LoopServices, _ call: GRPCCall, _ method: Method, _ request: Fields) {
-        self.services = services
+    init(_ service: ConcurrencyService, _ call: GRPCCall, _ method: Method, _ request: Fields) {
+        self.service = service
         self.call = call
         self.method = method
         name = request.bytes(1)
@@ -54,16 +54,18 @@ final class QueueCall: InnerCall {
 
     func start() {
         call.handler = self
-        services.concurrencyCalls.open[call.id] = self
+        service.open[call.id] = self
         guard lease == 0 else { return join() }
-        if let refusal = services.proposeGrant(id: 0, ttl: Self.sessionTTL, .step(self)) { failed(refusal) }
+        if let refusal = service.leases.proposeGrant(id: 0, ttl: Self.sessionTTL, .step(self)) {
+            failed(refusal)
+        }
     }
 
     private func join() {
         state = .joining
         key = queueKey(prefix: prefix, lease: lease)
         let oldest = TxnBuilder.getOldest(prefix: prefix)
-        services.propose(
+        service.requests.propose(
             .txn,
             TxnBuilder.txn(
                 ifCreated: 0, key, then: [TxnBuilder.put(key, value, lease: lease), oldest],
@@ -105,7 +107,7 @@ final class QueueCall: InnerCall {
         ownRevision = answer.succeeded ? answer.revision : answer.pair(0)?.createRevision ?? answer.revision
         if method == .campaign, !answer.succeeded, answer.pair(0)?.value != value {
             state = .proclaiming
-            return services.propose(
+            return service.requests.propose(
                 .txn,
                 TxnBuilder.txn(
                     ifCreated: ownRevision, key, then: [TxnBuilder.put(key, value, lease: lease)]),
@@ -118,7 +120,7 @@ final class QueueCall: InnerCall {
 
     private func find() {
         state = .finding
-        services.reads.gather(.step(self))
+        service.requests.reads.gather(.step(self))
     }
 
     func readable() {
@@ -129,26 +131,26 @@ final class QueueCall: InnerCall {
         query.maxCreateRevision = ownRevision - 1
         query.limit = 1
         let found: (revision: Int64, pair: FoundPair?)
-        do { found = try services.findPair(query, for: call) } catch { return failed(error) }
+        do { found = try service.findPair(query, for: call) } catch { return failed(error) }
         guard let before = found.pair else { return isFirst() }
         var options = WatchOptions(range: KeyRange(key: before.key, rangeEnd: []))
         options.startRevision = found.revision
         options.wantsPuts = false
-        state = .watching(services.watchers.begin(options, for: .inner(self)).watcher)
+        state = .watching(service.watches.watchers.begin(options, for: .inner(self)).watcher)
     }
 
     /// Nobody is before us, if we are still there ourselves.
     private func isFirst() {
         if method == .campaign { return succeed(revision: joinRevision) }
         do {
-            let own = try services.findPair(RangeQuery(key: key), for: call)
+            let own = try service.findPair(RangeQuery(key: key), for: call)
             if own.pair == nil { failed(.sessionExpired) } else { succeed(revision: own.revision) }
         } catch { failed(error) }
     }
 
-    func changed(revision: Int64, events: WatchEvents) { services.concurrencyCalls.noted.append(self) }
+    func changed(revision: Int64, events: WatchEvents) { service.watches.wakeLater(self) }
 
-    func compacted() { services.concurrencyCalls.noted.append(self) }
+    func compacted() { service.watches.wakeLater(self) }
 
     func wake() {
         guard case .watching = state else { return }
@@ -158,7 +160,7 @@ final class QueueCall: InnerCall {
 
     private func succeed(revision: Int64) {
         close()
-        var message = services.responses.begin(revision: revision)
+        var message = service.responder.responses.begin(revision: revision)
         if method == .lock {
             message.appendField(2, key)
         } else {
@@ -169,7 +171,7 @@ final class QueueCall: InnerCall {
             leader.appendField(4, lease)
             message.appendField(2, always: leader)
         }
-        services.respond(call, method, message)
+        service.responder.respond(call, method, message)
     }
 
     // Ends.
@@ -179,7 +181,7 @@ final class QueueCall: InnerCall {
         let isQueued = ownRevision != 0
         close()
         if isQueued { leave() }
-        services.finish(call, method, status.asInnerClientError)
+        service.responder.finish(call, method, status.asInnerClientError)
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {}
@@ -188,28 +190,28 @@ final class QueueCall: InnerCall {
         let isQueued = ownRevision != 0
         close()
         if isQueued { leave() }
-        services.cancelled(call, method)
+        service.responder.cancelled(call, method)
     }
 
     func end(_ status: GRPCStatus) {
         close()
-        services.finish(call, method, status.asInnerClientError)
+        service.responder.finish(call, method, status.asInnerClientError)
     }
 
     private func close() {
         stopWatching()
         state = .over
-        services.concurrencyCalls.open[call.id] = nil
+        service.open[call.id] = nil
     }
 
     private func stopWatching() {
-        if case .watching(let watcher) = state { services.watchers.end(watcher) }
+        if case .watching(let watcher) = state { service.watches.watchers.end(watcher) }
     }
 
     /// Takes the own key out of the queue; nobody waits for it.
     private func leave() {
         var request: [UInt8] = []
         request.appendField(1, key)
-        _ = services.propose(.deleteRange, request, .unattended)
+        _ = service.requests.propose(.deleteRange, request, .unattended)
     }
 }

@@ -143,7 +143,7 @@ final class TestMember: SessionHost {
 
     /// Lets the worker end the one operation it was given.
     func perform(_ body: (MaintenanceOperation) -> MaintenanceResult) {
-        for (id, operation) in engine.take(\.operations) { services.performed(id, body(operation)) }
+        for (id, operation) in engine.take(\.operations) { services.take(.performed(id, body(operation))) }
         run()
     }
 
@@ -168,7 +168,7 @@ final class TestMember: SessionHost {
         return streams
     }
 
-    var watcherCount: Int { services.watchers.hub.count }
+    var watcherCount: Int { services.watches.watchers.hub.count }
 
     // The member's machinery.
 
@@ -229,7 +229,7 @@ final class TestMember: SessionHost {
 
     private func doPasswords() -> Bool {
         let passwords = engine.take(\.passwords)
-        for (id, work) in passwords { services.worked(id, work.perform()) }
+        for (id, work) in passwords { services.take(.worked(id, work.perform())) }
         return !passwords.isEmpty
     }
 

@@ -1,0 +1,300 @@
+import Backend
+import HTTP
+import Journal
+import Logging
+import MVCC
+import Net
+import Peers
+import Raft
+import Replication
+import Services
+import Store
+import Telemetry
+
+/// Starts and stops the threads of one member, and gives each of them the parts that it uses.
+///
+/// Starting order: the event loops, which do not listen yet; the threads for peers, journal, apply, flush,
+/// snapshot, maintenance and passwords; the replica, which takes part in elections; the housekeeper, which
+/// publishes the member. Stopping order: first the leadership is given away. Then the event loops end, so
+/// that no more requests arrive; then housekeeper, replica, snapshot and peers; then apply and flush, so that
+/// everything applied is in the database; last the journal.
+final class Member: Sendable {
+    let store: MemberStore
+    let links: MemberLinks
+    let telemetry: MemberTelemetry
+    let ending: Ending
+    private let configuration: ServerConfiguration
+    private let directory: DataDirectory
+    private let loopCount: Int
+    private let security: MemberSecurity
+    private let tokenKeys: TokenKeys?
+    private let endOfRenewal: Renewal.StopSignal
+    private let findings = PeerFindings()
+    private let threads = MemberThreads()
+
+    /// Takes over the state that `Booter` has read. Starts no thread.
+    init(
+        configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, loopCount: Int,
+        log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics,
+        security: MemberSecurity = MemberSecurity()
+    ) throws {
+        self.configuration = configuration
+        self.security = security
+        self.directory = directory
+        self.loopCount = loopCount
+        telemetry = try MemberTelemetry(
+            configuration, loopCount: loopCount, log: log, registry: registry, metrics: metrics)
+        ending = Ending(logger: log.logger)
+        let option = try TokenOption(configuration.security.authToken)
+        let tokens = try option.makeProvider(simpleTTL: configuration.security.authTokenTTL)
+        tokenKeys = TokenKeys(option, tokens)
+        endOfRenewal = try Renewal.StopSignal()
+        store = try MemberStore(booted, configuration.consensus, tokens: tokens)
+        links = try MemberLinks(
+            localID: booted.metadata.memberID, loopCount: loopCount,
+            requestTimeout: configuration.requestTimeout)
+    }
+
+    private var localID: MemberID { store.membership.localID }
+
+    /// Starts the event loops, which serve clients and metrics once they are told `.serve`.
+    func startLoops(sockets: Sockets, budget: ConnectionBudget) throws(NetError) {
+        let feed = MemberFeed(configuration: configuration, store: store, links: links, telemetry: telemetry)
+        telemetry.registry.beforeText { feed.update() }
+        let setup = LoopSetup(
+            configuration: configuration, store: store, links: links, telemetry: telemetry,
+            security: security, sockets: sockets, budget: budget)
+        for index in 0..<loopCount { try threads.start("loop-\(index)") { setup.runLoop(index) } }
+    }
+
+    /// Starts every thread but the event loops. `published` is called by the housekeeper thread when the
+    /// cluster knows this member.
+    ///
+    /// `peerSockets` are bound already. `budget` limits all connections together.
+    func start(
+        _ booted: consuming Boot, peerSockets: [Sockets.Port], budget: ConnectionBudget,
+        published: @escaping @Sendable () -> Void
+    ) throws {
+        try startPeers(sockets: peerSockets, founders: booted.founders, budget: budget)
+        let replica = try makeReplica(start: booted.start, lastSnapshot: booted.lastSnapshot)
+        let state = booted.state
+        let (environment, newestFile) = (booted.environment, booted.newestFile)
+        let retention = RetentionLimits(
+            walsMax: Int(configuration.consensus.walsMax),
+            snapshotsMax: Int(configuration.consensus.snapshotsMax))
+        let replicaWorker = SharedWorker(
+            ReplicaWorker(
+                replica: replica,
+                journaler: Journaler(
+                    log: booted.log, switchboard: links.switchboard, limits: retention,
+                    fatal: telemetry.fatal,
+                    written: telemetry.metrics.disk.walWriteBytes),
+                localID: localID, lessor: store.lessor, switchboard: links.switchboard, status: links.status,
+                fatal: telemetry.fatal, replacement: Replacement(of: localID, configuration),
+                stalls: StallWatch(
+                    electionTicks: UInt64(configuration.consensus.electionTicks), logger: telemetry.logger),
+                leadership: LeadershipLog(
+                    localID: localID,
+                    pace: LeadershipLog.Pace(
+                        heartbeatInterval: configuration.consensus.heartbeatInterval,
+                        electionTimeout: configuration.consensus.electionTimeout),
+                    logger: telemetry.logger,
+                    lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures)))
+        try threads.start("journal") { [links] in JournalThread(switchboard: links.switchboard).run() }
+        let applyWorker = try startApplying(state: state, environment: environment)
+        links.engine.connect(
+            ShortPath(
+                switchboard: links.switchboard, replica: replicaWorker, apply: applyWorker,
+                keyspace: store.keyspace))
+        let snapshots = SnapshotDirectory(
+            directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots))
+        try threads.start("snapshot") { [store, links, telemetry] in
+            var thread = SnapshotThread(
+                environment: environment, keyspace: store.keyspace,
+                directory: snapshots, newest: newestFile, switchboard: links.switchboard, limits: retention,
+                logger: telemetry.logger, metrics: telemetry.metrics.snapshots,
+                answerPeer: { [links] answer in
+                    links.switchboard.deliver(.snapshotForPeer(answer), to: links.switchboard.replica)
+                })
+            thread.run()
+        }
+        try startWorkers()
+        let replicaThread = ReplicaThread(
+            worker: replicaWorker, bell: links.switchboard.replicaBell,
+            tickInterval: configuration.consensus.heartbeatInterval)
+        try threads.start("replica") { replicaThread.run() }
+        try startRenewal()
+        if let tracer = telemetry.tracer {
+            try threads.start("traces") { [telemetry] in tracer.export(telemetry.logger) }
+        }
+        try startHousekeeping(published)
+    }
+
+    /// Starts the threads that do slow work for the event loops.
+    private func startWorkers() throws {
+        try threads.start("maintenance") { [store, directory, links, telemetry] in
+            var thread = MaintenanceThread(
+                keyspace: store.keyspace, directory: directory, switchboard: links.switchboard,
+                metrics: telemetry.metrics)
+            thread.run()
+        }
+        for index in links.switchboard.passwords.indices {
+            try threads.start("passwords-\(index)") { [links] in
+                PasswordThread(index: index, switchboard: links.switchboard).run()
+            }
+        }
+    }
+
+    private func startRenewal() throws {
+        let renewal = Renewal(
+            security, tokens: tokenKeys, stop: endOfRenewal, metrics: telemetry.metrics,
+            logger: telemetry.logger)
+        guard renewal.isNeeded else { return }
+        try threads.start("renewal") {
+            var renewal = renewal
+            renewal.run()
+        }
+    }
+
+    /// Starts the thread that serves the peer port.
+    private func startPeers(
+        sockets: [Sockets.Port], founders: [PeerAddress], budget: ConnectionBudget
+    ) throws {
+        try threads.start("peers") { [self] in
+            do {
+                try PeersThread(
+                    configuration: configuration, telemetry: telemetry, security: security,
+                    findings: findings, snapshots: directory.snapshots, store: store, links: links,
+                    ending: ending, sockets: sockets, founders: founders, budget: budget
+                ).run()
+            } catch {
+                telemetry.fatal("the peer port cannot be served: \(error)")
+            }
+        }
+    }
+
+    private func makeReplica(start: Node.Start, lastSnapshot: LogIndex) throws -> Replica {
+        let consensus = configuration.consensus
+        let node = Node.Settings(
+            id: localID, electionTicks: UInt64(consensus.electionTicks),
+            isPreVoting: consensus.preVote, quietTicks: 2, seed: UInt64.random(in: .min ... .max))
+        var limits = Replica.Limits()
+        limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
+        limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
+        let settings = Replica.Settings(
+            node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
+            limits: limits)
+        return try Replica(settings, start: start)
+    }
+
+    /// Starts the threads that own the state machine and the database.
+    private func startApplying(state: StoredState, environment: Environment) throws -> SharedWorker<
+        ApplyWorker
+    > {
+        let demand = FlushDemand(
+            keyspace: store.keyspace, bell: links.switchboard.flushBell,
+            batchLimit: configuration.storage.batchLimit)
+        let pace = FlushPace(
+            interval: configuration.storage.batchInterval,
+            compactionPause: configuration.compaction.sleepInterval)
+        let flusher = OwnershipTransfer(
+            Flusher(store.keyspace, compactionBatch: configuration.compaction.batchLimit))
+        try threads.start("flush") { [environment, links, telemetry] in
+            FlushThread(
+                flusher: flusher.take(), environment: environment, switchboard: links.switchboard,
+                demand: demand,
+                sizes: links.sizes, pace: pace, fatal: telemetry.fatal, metrics: telemetry.metrics
+            ).run()
+        }
+        let free = Int64(environment.sizeOnDisk) - Int64(environment.sizeInUse)
+        let threshold = Int64(clamping: configuration.storage.bootstrapDefragThresholdMegabytes)
+        if threshold > 0, free >> 20 >= threshold {
+            // No call waits for the request id 0.
+            links.switchboard.deliver(.defragment(id: 0), to: links.switchboard.flush)
+        }
+        let machine = StateMachine(
+            keyspace: store.keyspace, lessor: store.lessor, membership: store.membership,
+            alarms: store.alarms, auth: store.auth,
+            boot: links.boot, state: state,
+            compacted: { [links] revision in links.switchboard.tellLoops(.compacted(through: revision)) })
+        let worker = SharedWorker(
+            ApplyWorker(
+                machine: machine, lessor: store.lessor, localID: localID, switchboard: links.switchboard,
+                status: links.status, flushing: demand,
+                electionTimeout: configuration.consensus.electionTimeout, fatal: telemetry.fatal,
+                snapshots: SnapshotDirectory(directory.snapshots),
+                metrics: ApplyMetrics(
+                    telemetry.metrics, telemetry.applied,
+                    warningDuration: configuration.diagnostics.warningApplyDuration,
+                    logger: telemetry.logger),
+                log: StateLog(
+                    localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger)))
+        let thread = ApplyThread(worker: worker, bell: links.switchboard.applyBell, flushing: demand)
+        try threads.start("apply") { thread.run() }
+        return worker
+    }
+
+    private func startHousekeeping(_ published: @escaping @Sendable () -> Void) throws {
+        let version = ClusterVersion(Version.etcd) ?? ClusterVersion(major: 3, minor: 5)
+        let identity = HousekeeperThread.Identity(
+            id: localID, name: configuration.member.name,
+            clientURLs: configuration.cluster.advertiseClientURLs.map(\.description),
+            version: ClusterVersion(major: version.major, minor: version.minor),
+            requestTimeout: configuration.requestTimeout)
+        let mode: AutoCompactor.Mode =
+            switch configuration.compaction.automatic {
+            case .off: .off
+            case .periodic(let period): .periodic(period)
+            case .revision(let count): .revision(count)
+            }
+        try threads.start("housekeeper") { [store, links, findings] in
+            var thread = HousekeeperThread(
+                member: identity, keyspace: store.keyspace, membership: store.membership, auth: store.auth,
+                switchboard: links.switchboard, status: links.status, boot: links.boot, compaction: mode,
+                findings: findings)
+            thread.run(published: published)
+        }
+    }
+
+    /// Gives the leadership to the voter with the oldest connection, so that the others do not have to notice
+    /// that the leader is gone. Gives up after two election timeouts.
+    private func handLeadershipOn() {
+        let voters = store.membership.members.filter { !$0.isLearner && $0.id != localID }
+        let active = links.engine.activePeers.filter { peer in voters.contains { $0.id == peer.key } }
+        guard links.status.engineStatus.leader == localID, !ending.isRemoved,
+            let target = active.min(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key,
+            let bell = try? Doorbell()
+        else { return }
+        links.engine.transferLeadership(to: target)
+        let deadline = MonotonicTime.now() + configuration.consensus.electionTimeout * 2
+        while links.status.engineStatus.leader == localID, MonotonicTime.now() < deadline {
+            bell.wait(timeout: .milliseconds(5))
+        }
+    }
+
+    /// Lets requests in flight finish, writes everything to the disk, and joins all threads.
+    func stop() {
+        handLeadershipOn()
+        links.switchboard.tellLoops(.drain)
+        for index in 0..<loopCount { threads.join("loop-\(index)") }
+        telemetry.tracer?.stop()
+        links.switchboard.deliver(.drain, to: links.switchboard.housekeeper)
+        links.switchboard.deliver(.stop, to: links.switchboard.replica)
+        links.switchboard.deliver(.stop, to: links.switchboard.maintenance)
+        links.switchboard.deliver(.stop, to: links.switchboard.snapshot)
+        endOfRenewal.send()
+        for passwords in links.switchboard.passwords { links.switchboard.deliver(.stop, to: passwords) }
+        for name in ["housekeeper", "replica", "maintenance", "snapshot", "renewal"] { threads.join(name) }
+        links.switchboard.deliver(.stop, to: links.switchboard.peers)
+        threads.join("peers")
+        for index in links.switchboard.passwords.indices { threads.join("passwords-\(index)") }
+        links.switchboard.deliver(.stop, to: links.switchboard.apply)
+        threads.join("apply")
+        links.switchboard.deliver(.stop, to: links.switchboard.flush)
+        threads.join("flush")
+        links.switchboard.deliver(.stop, to: links.switchboard.journal)
+        threads.join("journal")
+        telemetry.audit?.flush()
+        threads.join("traces")
+    }
+}

@@ -1,0 +1,19 @@
+import Raft
+import Store
+
+/// How a thread of a member reaches the others: their mailboxes, and the values that they publish.
+struct MemberLinks: Sendable {
+    let switchboard: Switchboard
+    let status = MemberStatus()
+    let sizes = BackendSizes()
+    let engine: EngineLink
+    /// The source of request ids. An id names the thread that gets the answer.
+    let boot: RequestIDs.Boot
+
+    init(localID: MemberID, loopCount: Int, requestTimeout: Duration) throws {
+        switchboard = try Switchboard(loopCount: loopCount, passwordThreads: Processors.passwordThreads)
+        engine = EngineLink(
+            switchboard: switchboard, status: status, sizes: sizes, passwordTimeout: requestTimeout)
+        boot = RequestIDs.Boot(member: localID, microseconds: WallTime.microseconds())
+    }
+}

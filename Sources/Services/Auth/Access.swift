@@ -1,0 +1,166 @@
+import EtcdAPI
+import HTTP
+import Raft
+import Store
+import Wire
+
+/// Finds the user of a call and checks the permissions, while authentication is on (docs/protocol/auth.md).
+///
+/// Writes are checked when they are applied, by the identity in their entry. Only calls that do not go
+/// through the log, and rules that the entry does not cover, are checked here. The callers test
+/// `context.auth.isEnabled` first, so that this costs nothing while authentication is off.
+final class Access {
+    private let context: ServicesContext
+
+    init(_ context: ServicesContext) {
+        self.context = context
+    }
+
+    // Identity.
+
+    /// The user of a call. Empty when it has neither token nor certificate. Throws `invalidAuthToken`.
+    func identity(of call: GRPCCall) throws(StoreError) -> AuthIdentity {
+        if let token = Self.token(of: call) {
+            return try context.auth.identity(token: token, at: context.leaseTime)
+        }
+        // The certificate of a gateway does not name the user for whom it calls.
+        guard context.limits.knowsUsersByCertificate, call.metadata("grpcgateway-accept") == nil,
+            let name = call.peerCommonName
+        else { return AuthIdentity() }
+        return AuthIdentity(user: name, revision: context.auth.revision)
+    }
+
+    private static func token(of call: GRPCCall) -> [UInt8]? {
+        if let token = call.metadata("token") { return token }
+        guard let value = call.metadata("authorization") else { return nil }
+        let prefix = Array("Bearer ".utf8)
+        return value.starts(with: prefix) ? Array(value.dropFirst(prefix.count)) : value
+    }
+
+    /// The user in whose name a proposal is made: that of the waiting call, or the member itself.
+    func identity(of waiter: Waiter) throws(StoreError) -> AuthIdentity {
+        switch waiter {
+        case .expiry, .unattended, .noSpace: return context.auth.serverIdentity
+        // The password was checked before.
+        case .token: return AuthIdentity()
+        case .step(let step):
+            guard let call = step.asker else { preconditionFailure("a step that proposes has a call") }
+            return try identity(of: call)
+        default:
+            guard let (call, _) = waiter.call else { preconditionFailure("nobody asks for \(waiter)") }
+            return try identity(of: call)
+        }
+    }
+
+    /// Whether the token of the call belongs to an entry that this member has not applied yet, because
+    /// another member has answered the Authenticate. The call then has to wait for a read point.
+    func isTokenAhead(of call: GRPCCall) -> Bool {
+        guard let token = Self.token(of: call), let index = SimpleTokens.index(of: token) else {
+            return false
+        }
+        return index > context.engine.status.applied.rawValue
+    }
+
+    // Calls.
+
+    /// The refusal of a call, or nil if it has what it needs besides permissions on keys.
+    func refusal(of call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) -> GRPCStatus? {
+        do {
+            try check(call, method, bytes)
+            return nil
+        } catch { return status(of: error, method) }
+    }
+
+    private func check(
+        _ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan
+    ) throws(StoreError) {
+        switch method.permission {
+        // The user of `keys` is asked for where the keys are known: by its handler, or by the entry.
+        case .anybody, .keys: break
+        case .user: try checkIdentified(call)
+        case .userToRead:
+            // Only Alarm has both, and its AlarmAction GET is 0.
+            let isGet = (try? TwoNumbers(decoding: bytes))?.first == 0
+            if isGet { try checkIdentified(call) } else { try checkAdmin(call) }
+        // A request that is proposed as it came is judged by its entry.
+        case .root, .rootOrOneself: if AuthService.entryKind(of: method) == nil { try checkAdmin(call) }
+        }
+    }
+
+    private func status(of refusal: StoreError, _ method: Method) -> GRPCStatus {
+        switch method {
+        case .defragment, .hash, .hashKV, .snapshot:
+            context.storageVersion == nil ? GRPCStatus(unmapped: refusal) : GRPCStatus(refusal)
+        default: GRPCStatus(refusal)
+        }
+    }
+
+    func checkAdmin(_ call: GRPCCall) throws(StoreError) {
+        try context.auth.checkAdmin(try identity(of: call))
+    }
+
+    private func checkIdentified(_ call: GRPCCall) throws(StoreError) {
+        if try identity(of: call).user.isEmpty { throw .userEmpty }
+    }
+
+    // Keys.
+
+    private func permissions(of call: GRPCCall) throws(StoreError) -> UserPermissions {
+        try context.auth.permissions(of: try identity(of: call))
+    }
+
+    /// The refusal of a read, or nil if the call may read every key of the range.
+    func refusalOfReading(_ call: GRPCCall, _ key: [UInt8], _ rangeEnd: [UInt8]) -> GRPCStatus? {
+        do {
+            try permissions(of: call).check(.read, key, rangeEnd)
+            return nil
+        } catch { return GRPCStatus(error) }
+    }
+
+    /// Whether permissions that were checked at `revision` may have changed since. A pair that was put after
+    /// a permission was revoked must not be shown by that permission.
+    func isStale(_ revision: UInt64) -> Bool { context.auth.isEnabled && context.auth.revision != revision }
+
+    /// The refusal of a watch, or nil if the call may read the range. An empty key stands for the smallest
+    /// one. Permissions are checked only when the watch is created.
+    func refusalOfWatching(_ call: GRPCCall, _ key: [UInt8], _ rangeEnd: [UInt8]) -> GRPCStatus? {
+        refusalOfReading(call, key.isEmpty ? [0] : key, rangeEnd)
+    }
+
+    /// The refusal of a Txn that only reads, or nil.
+    func refusalOfReading(_ call: GRPCCall, _ transaction: Transaction) -> GRPCStatus? {
+        do {
+            try permissions(of: call).check(reading: transaction)
+            return nil
+        } catch { return GRPCStatus(error) }
+    }
+
+    /// The refusal of a question for the keys of a lease, or nil if the call may read all of them.
+    func refusalOfKeys(_ call: GRPCCall, lease: Int64) -> GRPCStatus? {
+        do {
+            let permissions = try permissions(of: call)
+            for key in context.lessor.keys(of: lease) { try permissions.check(.read, key) }
+            return nil
+        } catch { return GRPCStatus(error) }
+    }
+
+    /// The refusal of a question for all leases, or nil. Their list tells something about every key with a
+    /// lease, so the user has to be allowed to read all of them.
+    func refusalOfLeases(_ call: GRPCCall) -> GRPCStatus? {
+        do {
+            let permissions = try permissions(of: call)
+            for lease in context.lessor.leases() {
+                for key in context.lessor.keys(of: lease) { try permissions.check(.read, key) }
+            }
+            return nil
+        } catch { return GRPCStatus(error) }
+    }
+
+    /// The refusal of a renewal, or nil if the call may write all keys of the lease.
+    func refusalOfKeepingAlive(_ call: GRPCCall, lease: Int64) -> GRPCStatus? {
+        do {
+            try permissions(of: call).checkLease(lease, of: context.lessor)
+            return nil
+        } catch { return GRPCStatus(error) }
+    }
+}

@@ -1,0 +1,137 @@
+import EtcdAPI
+import HTTP
+import Net
+import Raft
+import Store
+import SwiftProtobuf
+import Wire
+
+/// The Cluster service (docs/protocol/members.md). The leader checks changes before it proposes them
+/// (`MembershipGuard`), and every member checks them when they are applied.
+final class ClusterService {
+    private let context: ServicesContext
+    private let responder: Responder
+    private let requests: EngineRequests
+
+    init(_ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests) {
+        self.context = context
+        self.responder = responder
+        self.requests = requests
+    }
+
+    func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        let request = bytes.copied()
+        do {
+            switch method {
+            case .memberAdd: memberAdd(call, try MemberAddRequest(serializedBytes: request))
+            case .memberRemove: memberRemove(call, try MemberRemoveRequest(serializedBytes: request))
+            case .memberUpdate: memberUpdate(call, try MemberUpdateRequest(serializedBytes: request))
+            case .memberPromote: memberPromote(call, try MemberPromoteRequest(serializedBytes: request))
+            case .memberList:
+                let list = try MemberListRequest(serializedBytes: request)
+                if list.linearizable {
+                    requests.reads.gather(.memberList(call))
+                } else {
+                    respondMemberList(call)
+                }
+            default: preconditionFailure("\(method) is no call of Cluster")
+            }
+        } catch {
+            responder.finish(call, method, .malformedRequest)
+        }
+    }
+
+    private func memberAdd(_ call: GRPCCall, _ request: MemberAddRequest) {
+        guard let urls = PeerURLs(request.peerUrls) else {
+            return responder.finish(call, .memberAdd, .memberURLsInvalid)
+        }
+        // The id is made of the URLs and the second, and the id of a removed member is never used again. So
+        // the next free second counts if such a member was added and removed within this one.
+        var second = wallClockSeconds()
+        while context.membership.isRemoved(MemberID(peerURLs: urls.sorted, addedAt: second)) { second += 1 }
+        let id = MemberID(peerURLs: urls.sorted, addedAt: second)
+        let member = ClusterMember(id: id, peerURLs: urls.sorted, isLearner: request.isLearner)
+        change(.add(member), .memberAdd(call))
+    }
+
+    private func memberRemove(_ call: GRPCCall, _ request: MemberRemoveRequest) {
+        guard request.id != 0 else {
+            return responder.finish(call, .memberRemove, GRPCStatus(.memberNotFound))
+        }
+        change(.remove(MemberID(request.id)), .memberRemove(call))
+    }
+
+    /// The URLs are not checked, as in etcd.
+    private func memberUpdate(_ call: GRPCCall, _ request: MemberUpdateRequest) {
+        guard request.id != 0 else {
+            return responder.finish(call, .memberUpdate, GRPCStatus(.memberNotFound))
+        }
+        change(.update(MemberID(request.id), peerURLs: request.peerUrls), .memberUpdate(call))
+    }
+
+    private func memberPromote(_ call: GRPCCall, _ request: MemberPromoteRequest) {
+        requests.askLeader(.promote(MemberID(request.id)), .promote(call))
+    }
+
+    /// Asks the leader to check and propose a change. The call is answered when this member applies the entry
+    /// with the id of the request, or when the leader refuses it.
+    private func change(_ change: MembershipChange, _ waiter: Waiter) {
+        if context.engine.status.leader == nil, guardian.lacksQuorum {
+            return requests.fail(waiter, .unhealthyCluster)
+        }
+        let request = MembershipRequest(
+            id: requests.drawID(), change: change, rules: context.limits.membershipRules)
+        requests.waiters.insert(waiter, id: request.id, deadline: requests.deadline)
+        requests.askLeader(.change(request), .change(request))
+    }
+
+    private var guardian: MembershipGuard {
+        MembershipGuard(
+            members: context.membership.members, local: context.member, rules: context.limits.membershipRules,
+            active: context.engine.activePeers, now: requests.now)
+    }
+
+    /// Answers a call whose change the leader has not proposed.
+    func changeFailed(_ request: MembershipRequest, _ failure: LeaderAnswer.Failure) {
+        // The timeout of the call gives a better reason.
+        if failure == .timedOut { return }
+        var refusal = GRPCStatus(leader: failure)
+        if failure == .notServed {
+            // The leader has an earlier version, in which the asked member checks the change.
+            switch guardian.judge(request.change) {
+            case .propose(let change, _):
+                return context.engine.proposeConfigurationChange(request.id, MembershipProposal(change))
+            case .refuse(let status): refusal = status
+            }
+        }
+        if let waiter = requests.waiters.remove(request.id) { requests.fail(waiter, refusal) }
+    }
+
+    func respondMemberList(_ call: GRPCCall) {
+        respondMembers(call, .memberList, member: nil, all: context.membership.members)
+    }
+
+    /// MemberAdd carries the new member as field 2 and all as field 3; the others all as field 2.
+    /// The header has no revision.
+    func respondMembers(_ call: GRPCCall, _ method: Method, member: ClusterMember?, all: [ClusterMember]) {
+        var message = responder.responses.begin(revision: 0)
+        if method == .memberAdd, let member {
+            message.appendField(2, always: encoded(member))
+        }
+        for other in all.sorted(by: { $0.id < $1.id }) {
+            message.appendField(method == .memberAdd ? 3 : 2, always: encoded(other))
+        }
+        responder.respond(call, method, message)
+    }
+
+    /// Member {1 ID, 2 name, 3 peerURLs, 4 clientURLs, 5 isLearner}.
+    private func encoded(_ member: ClusterMember) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.appendField(1, member.id.rawValue)
+        bytes.appendField(2, member.name)
+        for url in member.peerURLs { bytes.appendField(3, always: Array(url.utf8)) }
+        for url in member.clientURLs { bytes.appendField(4, always: Array(url.utf8)) }
+        bytes.appendField(5, member.isLearner)
+        return bytes
+    }
+}

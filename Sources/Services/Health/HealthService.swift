@@ -1,0 +1,56 @@
+import EtcdAPI
+import HTTP
+import SwiftProtobuf
+import Wire
+
+/// grpc.health.v1.Health: only the service "" exists, and it serves.
+final class HealthService {
+    private static let serving: UInt64 = 1
+    private static let serviceUnknown: UInt64 = 3
+
+    private let responder: Responder
+    /// The open calls of Watch, by their ids.
+    private(set) var watches: [UInt64: GRPCCall] = [:]
+
+    init(_ responder: Responder) { self.responder = responder }
+
+    func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        guard let request = try? HealthCheckRequest(serializedBytes: bytes.copied()) else {
+            return responder.finish(call, method, .malformedRequest)
+        }
+        switch method {
+        case .healthCheck:
+            guard request.service.isEmpty else {
+                return responder.finish(call, method, .unknownHealthService)
+            }
+            responder.respond(call, method, Self.status(Self.serving))
+        case .healthWatch:
+            // The stream stays open, as the protocol demands, because the status may change.
+            watches[call.id] = call
+            responder.send(
+                call, method, Self.status(request.service.isEmpty ? Self.serving : Self.serviceUnknown))
+        case .healthList:
+            // HealthListResponse {1 statuses: map of string to HealthCheckResponse}.
+            var entry: [UInt8] = []
+            entry.appendField(1, always: [UInt8]())
+            entry.appendField(2, always: Self.status(Self.serving))
+            var message: [UInt8] = []
+            message.appendField(1, always: entry)
+            responder.respond(call, method, message)
+        default: preconditionFailure("\(method) is no call of Health")
+        }
+    }
+
+    private static func status(_ value: UInt64) -> [UInt8] {
+        var message: [UInt8] = []
+        message.appendField(1, value)
+        return message
+    }
+
+    func forget(_ call: GRPCCall) { watches[call.id] = nil }
+
+    func endAll(_ status: GRPCStatus) {
+        for call in watches.values { responder.finish(call, .healthWatch, status) }
+        watches.removeAll()
+    }
+}

@@ -1,0 +1,132 @@
+import EtcdAPI
+import HTTP
+import MVCC
+import Net
+import Raft
+import Store
+import Wire
+
+/// The Lease service of one event loop (docs/protocol/leases.md).
+final class LeaseService {
+    /// The bytes that a lease counts against the quota.
+    private static let leaseCost = 64
+
+    let context: ServicesContext
+    let responder: Responder
+    let requests: EngineRequests
+    let access: Access
+    /// The open streams, by the id of their call.
+    var keepAlives: [UInt64: KeepAliveStream] = [:]
+
+    init(_ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access) {
+        self.context = context
+        self.responder = responder
+        self.requests = requests
+        self.access = access
+    }
+
+    func leaseGrant(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        guard let numbers = try? TwoNumbers(decoding: bytes) else {
+            return responder.finish(call, .leaseGrant, .malformedRequest)
+        }
+        guard requests.fitsQuota(cost: Self.leaseCost) else {
+            return requests.refuseForSpace(call, .leaseGrant)
+        }
+        if let refusal = proposeGrant(id: numbers.second, ttl: numbers.first, .leaseGrant(call)) {
+            responder.finish(call, .leaseGrant, refusal)
+        }
+    }
+
+    /// Proposes a grant; an id of 0 is replaced by a random positive one, and too short a TTL is raised.
+    func proposeGrant(id: Int64, ttl: Int64, _ waiter: Waiter) -> GRPCStatus? {
+        var request: [UInt8] = []
+        request.appendField(1, max(ttl, context.lessor.minimumTTL))
+        request.appendField(2, id == 0 ? Int64.random(in: 1...Int64.max) : id)
+        return requests.propose(.leaseGrant, request, waiter)
+    }
+
+    func respondLeaseGrant(_ call: GRPCCall, revision: Int64, id: Int64, ttl: Int64) {
+        var message = responder.responses.begin(revision: revision)
+        message.appendField(2, id)
+        message.appendField(3, ttl)
+        responder.respond(call, .leaseGrant, message)
+    }
+
+    func leaseRevoke(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        guard (try? TwoNumbers(decoding: bytes)) != nil else {
+            return responder.finish(call, .leaseRevoke, .malformedRequest)
+        }
+        requests.proposeOrRefuse(call, .leaseRevoke, .leaseRevoke, bytes, .leaseRevoke(call))
+    }
+
+    func leaseTimeToLive(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        guard let numbers = try? TwoNumbers(decoding: bytes) else {
+            return responder.finish(call, .leaseTimeToLive, .malformedRequest)
+        }
+        let (id, wantsKeys) = (numbers.first, numbers.second != 0)
+        if context.auth.isEnabled, wantsKeys, let refusal = access.refusalOfKeys(call, lease: id) {
+            return responder.finish(call, .leaseTimeToLive, refusal)
+        }
+        if context.engine.decidesAlone || !context.lessor.isPrimary {
+            tellTimeToLive(call, lease: id, wantsKeys: wantsKeys)
+        } else {
+            requests.reads.gather(.timeToLive(call, lease: id, wantsKeys: wantsKeys))
+        }
+    }
+
+    /// Answers if this member leads, and otherwise asks the leader.
+    func tellTimeToLive(_ call: GRPCCall, lease id: Int64, wantsKeys: Bool) {
+        switch context.lessor.standing(of: id, wantsKeys: wantsKeys, at: context.leaseTime) {
+        case .lives(let lease): respondTimeToLive(call, lease: id, lease)
+        case .notFound: respondTimeToLive(call, lease: id, nil)
+        case .notPrimary:
+            requests.askLeader(.timeToLive(lease: id, wantsKeys: wantsKeys), .timeToLive(call, lease: id))
+        }
+    }
+
+    /// Answers the call. A nil `lease` means that it does not exist.
+    func respondTimeToLive(_ call: GRPCCall, lease id: Int64, _ lease: Lessor.TimeToLive?) {
+        var message = responder.responses.begin(revision: context.keyspace.currentRevision)
+        message.appendField(2, id)
+        message.appendField(3, lease?.remaining ?? -1)
+        message.appendField(4, lease?.granted ?? 0)
+        for key in lease?.keys ?? [] { message.appendField(5, always: key) }
+        responder.respond(call, .leaseTimeToLive, message)
+    }
+
+    func leaseLeases(_ call: GRPCCall) {
+        if context.auth.isEnabled, let refusal = access.refusalOfLeases(call) {
+            return responder.finish(call, .leaseLeases, refusal)
+        }
+        var message = responder.responses.begin(revision: context.keyspace.currentRevision)
+        for lease in context.lessor.leases() {
+            message.appendBytesTag(2)
+            message.appendVarint(UInt64(1 + varintSize(UInt64(bitPattern: lease))))
+            message.appendField(1, lease)
+        }
+        responder.respond(call, .leaseLeases, message)
+    }
+
+    /// Proposes a LeaseCheckpointRequest. It must not be forwarded to another leader, which may have renewed
+    /// the leases: the leader after that one would then end them too early.
+    func proposeCheckpoints(_ checkpoints: [(id: Int64, remainingTTL: Int64)]) {
+        let status = context.engine.status
+        guard status.leader == context.member else { return }
+        var request: [UInt8] = []
+        for checkpoint in checkpoints {
+            var item: [UInt8] = []
+            item.appendField(1, checkpoint.id)
+            item.appendField(2, checkpoint.remainingTTL)
+            request.appendField(1, always: item)
+        }
+        requests.proposeWhileLeading(status.term, .leaseCheckpoint, request, .unattended)
+    }
+
+    func tick() {
+        for stream in keepAlives.values { stream.tick() }
+    }
+
+    func endAll(_ status: GRPCStatus) {
+        for stream in keepAlives.values { stream.end(status) }
+    }
+}
