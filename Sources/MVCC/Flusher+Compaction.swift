@@ -10,7 +10,9 @@ struct CompactionScan {
     /// The records of the present piece in the order of revisions.
     private var run: ArraySlice<SupersededRecords.Item> = []
     /// The records that were found and that no flush has deleted yet.
-    var doomed: [RevisionKey] = []
+    private(set) var doomed: [RevisionKey] = []
+    /// The pages of the database that they lie on.
+    var pages = PageBudget()
     /// On the monotonic clock.
     let began: Int64
 
@@ -23,17 +25,28 @@ struct CompactionScan {
     /// True when the compaction has found every record that it deletes.
     var isAtEnd: Bool { due.isEmpty && run.isEmpty }
     /// True when the compaction goes on only after a flush.
-    var isFull: Bool { isAtEnd || doomed.count >= Limits.compactionDoomedMax }
+    var isFull: Bool { isAtEnd || pages.isSpent || doomed.count >= Limits.compactionDoomedMax }
 
-    /// The next records in the order of revisions, at most `limit`.
+    /// The next records in the order of revisions, at most `limit`. They stay the next until `doom`.
     mutating func next(_ limit: Int) -> ArraySlice<SupersededRecords.Item> {
         if run.isEmpty {
             var items: [SupersededRecords.Item] = []
             while items.count < Limits.compactionRunMax, let piece = due.popLast() { items += piece }
             run = items.sorted { $0.revision < $1.revision }[...]
         }
-        defer { run = run.dropFirst(limit) }
         return run.prefix(limit)
+    }
+
+    /// Gives the next `count` records to the next flush.
+    mutating func doom(_ count: Int) {
+        doomed += run.prefix(count).lazy.map(\.key)
+        run = run.dropFirst(count)
+    }
+
+    /// Has to be called when a flush has deleted what was found.
+    mutating func flushed() {
+        doomed.removeAll(keepingCapacity: true)
+        pages = PageBudget()
     }
 
     /// Deletes what was found; the last time it also notes that the compaction is finished.
@@ -60,9 +73,11 @@ extension Flusher {
         if scan == nil { scan = begin(compaction) }
         guard var scan, !scan.isFull else { return }
         let items = scan.next(compactionBatch)
-        let keys = try look(at: items)
+        scan.pages.allow(keyspace.unflushedRecords.load(ordering: .relaxed))
+        let (keys, count) = try look(at: items, within: &scan.pages)
         prune(keys, through: compaction.revision, &report)
-        scan.doomed += items.map(\.key)
+        scan.doom(count)
+        report.sliceShare = Double(count) / Double(compactionBatch)
         self.scan = scan
         report.compactionTime = platform_monotonic_ns() - began
     }
@@ -87,7 +102,7 @@ extension Flusher {
     /// The deletions have become durable.
     mutating func deleted(_ deletions: CompactionScan, _ report: inout FlushReport) {
         report.deleted = deletions.doomed.count
-        scan?.doomed.removeAll(keepingCapacity: true)
+        scan?.flushed()
         guard deletions.isAtEnd else { return }
         scan = nil
         report.endedCompaction = platform_monotonic_ns() - deletions.began
@@ -97,39 +112,45 @@ extension Flusher {
     }
 
     private func begin(_ compaction: Compaction) -> CompactionScan {
-        let (isKeepEmpty, due) = keyspace.lock.write {
+        let (index, blank, due) = keyspace.lock.write {
             (
-                keyspace.isKeepEmpty(at: compaction.revision),
+                keyspace.index, keyspace.blankRevision,
                 keyspace.index.takeSuperseded(through: compaction.revision)
             )
         }
-        let rule = HashRule(
-            revision: compaction.revision, compacted: compaction.previous, isKeepEmpty: isKeepEmpty)
+        let rule = keyspace.hashRule(
+            at: compaction.revision, compacted: compaction.previous, index, blank: blank)
         keyspace.hashes.withLock { if compaction.isWhole { $0.begin(rule) } else { $0.forgetAll() } }
         return CompactionScan(compaction, due)
     }
 
     /// Reads the keys of the records, and notes the records for the hashes before they are deleted.
-    private func look(at items: ArraySlice<SupersededRecords.Item>) throws(BackendError) -> [[UInt8]] {
+    /// It stops when `pages` is spent; `count` says how many of the items it has read.
+    private func look(at items: ArraySlice<SupersededRecords.Item>, within pages: inout PageBudget)
+        throws(BackendError) -> (keys: [[UInt8]], count: Int)
+    {
         let transaction = try keyspace.environment.read(.vital)
         var cursor = try Cursor(transaction, .key)
         var keys: [[UInt8]] = []
         keys.reserveCapacity(items.count)
         var deleted: [DeletedRecord] = []
         deleted.reserveCapacity(items.count)
-        for (place, item) in items.enumerated() {
-            if place % Limits.yieldRecords == 0 { platform_thread_yield() }
+        var count = 0
+        for item in items where !pages.isSpent {
+            if count % Limits.yieldRecords == 0 { platform_thread_yield() }
+            count += 1
             let key = item.key
             let found = unsafe try key.withBytes { (key) throws(BackendError) in try unsafe cursor.seek(key) }
             // A record that does not exist need not be deleted.
             guard let record = unsafe found, unsafe RevisionKey(record.key)?.revision == key.revision,
                 let head = unsafe RecordHead(record.value)
             else { continue }
+            pages.spend(at: unsafe UInt(bitPattern: record.key.baseAddress))
             unsafe keys.append(Array(head.key))
             unsafe deleted.append(DeletedRecord(key, record.value))
         }
         keyspace.hashes.withLock { $0.add(deleted) }
-        return keys
+        return (keys, count)
     }
 
     /// Prunes the index, some keys under one hold of its lock.

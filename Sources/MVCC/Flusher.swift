@@ -20,6 +20,8 @@ package struct FlushReport: Sendable, Equatable {
     package var writeTime: Int64? = nil
     /// Nanoseconds of the slice of compaction; nil when there was none.
     package var compactionTime: Int64? = nil
+    /// The records of that slice as a share of the most that one may have; nil when there was none.
+    package var sliceShare: Double? = nil
     /// The longest time in nanoseconds for which pruning locked the index, and so kept all writes waiting;
     /// nil when nothing was pruned.
     package var pruneHold: Int64? = nil
@@ -28,8 +30,8 @@ package struct FlushReport: Sendable, Equatable {
 }
 
 /// Moves the pending tail into LMDB: one synced transaction per `flush`. Compactions go in slices, which
-/// only look for what to delete; the next flush deletes it in its transaction, so that a compaction costs no
-/// sync of its own. Owned by the flush thread.
+/// only look for what to delete; the next flush deletes it in its transaction, together with the
+/// writes. Owned by the flush thread.
 package struct Flusher: ~Copyable {
     let keyspace: Keyspace
     let compactionBatch: Int

@@ -87,7 +87,7 @@ extension Keyspace {
     /// and the same as etcd's. Reads every record: not for an event loop.
     package func hashKV(revision: Int64) throws(MVCCError) -> KeyspaceHash {
         if revision > 0, let hash = try compactionHash(at: revision) { return hash }
-        var begun: (rule: HashRule, index: KeyIndex)? = nil
+        var begun: (revision: Int64, compacted: Int64, index: KeyIndex, blank: Int64?)? = nil
         let view = try lock.read { () throws(MVCCError) -> View in
             let (current, compacted) = (currentRevision, compactedRevision)
             if revision > 0, revision < compacted { throw .compacted(compacted) }
@@ -95,21 +95,21 @@ extension Keyspace {
             let revision = revision > 0 ? revision : current
             let view = try View(self)
             walks.withLock { $0.begin(revision) }
-            let rule = HashRule(
-                revision: revision, compacted: compacted, isKeepEmpty: isKeepEmpty(at: revision))
-            begun = (rule, index)
+            begun = (revision, compacted, index, blankRevision)
             return view
         }
-        guard let (rule, index) = begun else {
-            preconditionFailure("The rule of a hash was not set while the keyspace was locked.")
+        guard let (revision, compacted, index, blank) = begun else {
+            preconditionFailure("The revision of a hash was not set while the keyspace was locked.")
         }
-        defer { walks.withLock { $0.end(rule.revision) } }
+        defer { walks.withLock { $0.end(revision) } }
+        let rule = hashRule(at: revision, compacted: compacted, index, blank: blank)
         return try hash(view, index, rule, with: [])
     }
 
-    /// Whether no record at or below `revision` outlives a compaction there. Call it under the lock.
-    func isKeepEmpty(at revision: Int64) -> Bool {
-        !index.hasLive(at: revision) && blankRevision.map { $0 > revision } ?? true
+    /// The rule for a hash of `index`, whose `blankRevision` is `blank`. The caller must not hold the lock.
+    func hashRule(at revision: Int64, compacted: Int64, _ index: KeyIndex, blank: Int64?) -> HashRule {
+        let isKeepEmpty = (blank ?? .max) > revision && !hasLive(in: index, at: revision)
+        return HashRule(revision: revision, compacted: compacted, isKeepEmpty: isKeepEmpty)
     }
 
     /// Feeds the records that `rule` includes. `deleted` are, in order, those of them that are gone since;

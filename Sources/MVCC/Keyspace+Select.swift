@@ -43,6 +43,16 @@ extension Keyspace {
         return Selection(walk, currentRevision: top, view: view, of: self)
     }
 
+    /// Whether any key of `index` lives at `revision`. Millions of deleted or newer keys may come before the
+    /// first one, so this takes the lock step by step. No later compaction may prune the index meanwhile.
+    func hasLive(in index: KeyIndex, at revision: Int64) -> Bool {
+        var walk = RangeWalk(range: .all, revision: revision, options: SelectionOptions())
+        walk.options.limit = 1
+        walk.options.wantsTotal = false
+        while !walk.isDone { lock.read { index.advance(&walk, keysMax: Keyspace.walkKeysMax) } }
+        return walk.count > 0
+    }
+
     private func step(_ walk: inout RangeWalk, _ range: KeyRange) {
         if walk.isDone { return }
         guard range.end == .single else { return index.advance(&walk, keysMax: Keyspace.walkKeysMax) }

@@ -86,6 +86,43 @@ import Testing
         #expect(try stored(keyspace).count == 11)
     }
 
+    @Test(arguments: [(0, 128), (200, 200)])
+    func `scattered records are deleted from few pages at a time, or as fast as others are written`(
+        written: Int, deleted: Int
+    ) throws {
+        let scratch = Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        let keyspace = try Keyspace(in: scratch)
+        var flusher = Flusher(keyspace)
+        // A page has room for fewer than four of them.
+        let value = String(repeating: "v", count: 1100)
+        for number in 0..<1600 { keyspace.put("k\(number)", value) }
+        for number in 0..<400 { keyspace.put("k\(4 * number)", "new") }
+        let revision = keyspace.currentRevision
+        try keyspace.compact(at: revision)
+        keyspace.enqueueFlush([], position: 1)
+        _ = try flusher.flush()
+        for number in 0..<written { keyspace.put("other\(number)", "1") }
+        keyspace.enqueueFlush([], position: 2)
+        let slice = try flusher.compact()
+        #expect(slice.isFlushDue && slice.sliceShare == Double(deleted) / 1000)
+        #expect(try flusher.flush().deleted == deleted)
+        try drain(keyspace, &flusher)
+        #expect(try stored(keyspace).count == 1600 + written)
+        #expect(keyspace.hashes.withLock { $0.traces(from: revision)?.first?.deleted.count } == 400)
+        keyspace.checkInvariants()
+    }
+
+    @Test func `a living key is found behind more newer ones than one step visits`() throws {
+        let scratch = Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        let keyspace = try Keyspace(in: scratch)
+        keyspace.put("z", "1")
+        for number in 0..<9000 { keyspace.put("k\(number)", "1") }
+        #expect(!keyspace.hasLive(in: keyspace.index, at: 1))
+        #expect(keyspace.hasLive(in: keyspace.index, at: 2))
+    }
+
     @Test func `what was found is not deleted while a dump or a watch needs it`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }

@@ -239,15 +239,6 @@ final class KeyIndex {
         return true
     }
 
-    /// Whether any key lives at `revision`.
-    func hasLive(at revision: Int64) -> Bool {
-        var walk = RangeWalk(range: .all, revision: revision, options: SelectionOptions())
-        walk.options.limit = 1
-        walk.options.wantsTotal = false
-        advance(&walk, keysMax: .max)
-        return walk.count > 0
-    }
-
     /// Ends the process when the tree and the histories contradict themselves or each other.
     func checkInvariants() {
         tree.checkInvariants()

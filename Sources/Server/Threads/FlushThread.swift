@@ -27,6 +27,8 @@ struct FlushThread: ~Copyable {
     private var isStopping = false
     /// A compaction is under way.
     private var isCompacting = false
+    /// The end of the pause after the last slice of a compaction. A flush counts as a part of the pause.
+    private var sliceDue = MonotonicTime.now()
     private var readersCheckDue = MonotonicTime.now()
     /// True while the disk is full; the log has said so once.
     private var isOutOfSpace = false
@@ -76,12 +78,15 @@ struct FlushThread: ~Copyable {
         let due = MonotonicTime.now() + pace.interval
         var isFlushDue = false
         repeat {
-            if switchboard.flushBell.wait(timeout: pace.compactionPause) || demand.isUrgent { return }
+            if switchboard.flushBell.wait(timeout: sliceDue - MonotonicTime.now()) || demand.isUrgent {
+                return
+            }
             do throws(MVCCError) {
                 let report = try flusher.compact()
                 measure(report)
                 isCompacting = report.hasMore
                 isFlushDue = report.isFlushDue
+                sliceDue = MonotonicTime.now() + pace.compactionPause * (report.sliceShare ?? 1)
             } catch {
                 end("compacted", error)
             }
@@ -228,6 +233,6 @@ struct FlushThread: ~Copyable {
 struct FlushPace: Sendable {
     /// --backend-batch-interval.
     var interval: Duration
-    /// --compaction-sleep-interval: the pause between two slices of a compaction.
+    /// --compaction-sleep-interval: the pause after a whole slice of a compaction.
     var compactionPause: Duration
 }
