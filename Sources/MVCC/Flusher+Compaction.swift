@@ -158,7 +158,7 @@ extension Flusher {
         for first in stride(from: 0, to: keys.count, by: Limits.pruneKeysMax) {
             platform_thread_yield()
             let some = keys[first..<min(first + Limits.pruneKeysMax, keys.count)]
-            let held = keyspace.lock.write {
+            let held = keyspace.lock.writeAfterOthers {
                 let began = platform_monotonic_ns()
                 keyspace.index.prune(some, through: revision)
                 return platform_monotonic_ns() - began

@@ -1,4 +1,5 @@
 import Glibc
+import Synchronization
 
 /// A lock for many readers or one writer. A waiting writer comes before new readers, so that constant reads
 /// do not keep the apply thread waiting. It is locked for microseconds, and never during a system call that
@@ -6,6 +7,9 @@ import Glibc
 @safe final class ReadWriteLock: @unchecked Sendable {
     // Sendable: the pthread lock is made to be shared; its address never changes.
     private let lock: UnsafeMutablePointer<pthread_rwlock_t>
+    /// How many writers have had to wait so far, and how many of those have got the lock.
+    private let blocked = Atomic<UInt64>(0)
+    private let admitted = Atomic<UInt64>(0)
 
     init() {
         unsafe lock = .allocate(capacity: 1)
@@ -33,9 +37,27 @@ import Glibc
 
     @inline(__always)
     func write<R: ~Copyable, E: Error>(_ body: () throws(E) -> R) throws(E) -> R {
-        let code = unsafe pthread_rwlock_wrlock(lock)
-        precondition(code == 0, "The system could not lock for writing: error \(code).")
+        if unsafe pthread_rwlock_trywrlock(lock) != 0 { waitToWrite() }
         defer { unsafe pthread_rwlock_unlock(lock) }
         return try body()
+    }
+
+    /// As `write`, but the writers that wait already come first.
+    ///
+    /// A thread that writes again and again would otherwise take the lock back each time before a waiting one
+    /// has woken up, and its short holds would act as one long one.
+    func writeAfterOthers<R>(_ body: () -> R) -> R {
+        let ahead = blocked.load(ordering: .relaxed)
+        while admitted.load(ordering: .relaxed) < ahead { sched_yield() }
+        return write(body)
+    }
+
+    var hasWaitingWriter: Bool { admitted.load(ordering: .relaxed) < blocked.load(ordering: .relaxed) }
+
+    private func waitToWrite() {
+        blocked.add(1, ordering: .relaxed)
+        let code = unsafe pthread_rwlock_wrlock(lock)
+        precondition(code == 0, "The system could not lock for writing: error \(code).")
+        admitted.add(1, ordering: .relaxed)
     }
 }

@@ -79,14 +79,17 @@ import Testing
         try keyspace.compact(at: 25_000)
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
+        // These writes allow it more pages than it needs.
+        for _ in 0..<500 { keyspace.put("other", "1") }
+        keyspace.enqueueFlush([], position: 2)
         for _ in 0..<30 { _ = try flusher.compact() }
         let report = try flusher.flush()
         #expect(report.deleted == 10_000 && report.hasMore && report.endedCompaction == nil)
         try drain(keyspace, &flusher)
-        #expect(try stored(keyspace).count == 11)
+        #expect(try stored(keyspace).count == 511)
     }
 
-    @Test(arguments: [(0, 128), (200, 200)])
+    @Test(arguments: [(0, 64), (200, 200)])
     func `scattered records are deleted from few pages at a time, or as fast as others are written`(
         written: Int, deleted: Int
     ) throws {
