@@ -41,7 +41,7 @@ import Glibc
     /// The flags of a page; others (dirty, loose …) LMDB trusts, but never writes.
     private static let (branch, leaf, overflow, meta): (UInt16, UInt16, UInt16, UInt16) = (1, 2, 4, 8)
     private static let depthMax = 32
-    package static let threadsMax = 8
+    private static let threadsMax = 8
 
     /// The size of the file; 0 when it does not exist or is empty (LMDB then makes a new database).
     package static func check(
@@ -185,6 +185,8 @@ import Glibc
                 let end = start + pageSize
                 try walkBranchNode(start + offset, isFirst: slot == 0, pageEnd: end, depth: depth)
             } else {
+                // The next leaf is most often the next page, with its nodes at the same places.
+                unsafe platform_prefetch(bytes.baseAddress?.advanced(by: start + pageSize + offset))
                 try walkLeafNode(start + offset, pageEnd: start + pageSize)
             }
         }

@@ -97,6 +97,15 @@ import Testing
         }
     }
 
+    @Test func `keys under a few long prefixes are divided evenly`() {
+        let keys = ["events/default", "pods/default"].flatMap { kind in
+            (1000..<2000).map { bytes("/registry/\(kind)/\($0)") }
+        }
+        let cuts = KeyCuts(keys, parts: 20)
+        let parts = keys.map { key in unsafe key.withUnsafeBytes { unsafe cuts.part(of: $0) } }
+        #expect(parts == keys.indices.map { $0 / 100 })
+    }
+
     @Test func `parts follow each other and are of about the same size`() {
         var random = Seeded(seed: 1)
         let keys = (0..<4000).map { _ in key(&random) }

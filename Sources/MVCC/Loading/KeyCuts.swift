@@ -2,9 +2,9 @@
 struct KeyCuts {
     /// Part n has the keys from cut n-1 on that are below cut n.
     private let cuts: [[UInt8]]
-    /// The prefix that all cuts share, and the 8 bytes behind it of each cut.
+    /// The prefix that all cuts share, and the 63 bits behind it of each cut.
     private let shared: [UInt8]
-    private let heads: [UInt64]
+    private let heads: [Int]
 
     /// Cuts `samples`, keys of records here and there, into at most `count` parts.
     init(_ samples: [[UInt8]], parts count: Int) {
@@ -17,7 +17,7 @@ struct KeyCuts {
         let size = cuts.isEmpty ? 0 : KeyTree.sharedPrefix(cuts[0], cuts[cuts.count - 1])
         shared = cuts.first.map { Array($0[..<size]) } ?? []
         // The buffers do not leave the closures.
-        heads = cuts.map { cut in unsafe cut.withUnsafeBytes { unsafe sortingHead($0, after: size) } }
+        heads = cuts.map { cut in unsafe cut.withUnsafeBytes { unsafe Self.head($0, after: size) } }
         self.cuts = cuts
     }
 
@@ -28,19 +28,30 @@ struct KeyCuts {
         let start = unsafe UnsafeRawBufferPointer(rebasing: key[..<min(shared.count, key.count)])
         let order = unsafe shared.withUnsafeBytes { unsafe compareBytes(start, $0) }
         if order != 0 { return order < 0 ? 0 : cuts.count }
-        let head = unsafe sortingHead(key, after: shared.count)
-        var part = countBelow(head)
-        while part < cuts.count, heads[part] == head, unsafe !isBelow(key, part) { part += 1 }
-        return part
+        let head = unsafe Self.head(key, after: shared.count)
+        var low = countBelow(head)
+        guard low < heads.count, heads[low] == head else { return low }
+        // Most cuts have the same head where most keys lie under one long prefix, as those of Kubernetes do.
+        var high = cuts.count
+        while low < high {
+            let middle = (low + high) / 2
+            if unsafe heads[middle] > head || isBelow(key, middle) { high = middle } else { low = middle + 1 }
+        }
+        return low
+    }
+
+    /// It is never negative, so that the difference of two heads cannot overflow.
+    private static func head(_ key: UnsafeRawBufferPointer, after prefix: Int) -> Int {
+        Int(unsafe sortingHead(key, after: prefix) >> 1)
     }
 
     /// How many heads are less than `head`. The search has no branch that depends on the key, because the
     /// processor would guess every second one wrong.
-    private func countBelow(_ head: UInt64) -> Int {
+    private func countBelow(_ head: Int) -> Int {
         var (start, count) = (0, heads.count)
         while count > 1 {
             let half = count / 2
-            start += heads[start + half - 1] < head ? half : 0
+            start += half & ((heads[start + half - 1] &- head) >> 63)
             count -= half
         }
         return count == 1 && heads[start] < head ? start + 1 : start

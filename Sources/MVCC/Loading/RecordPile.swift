@@ -1,3 +1,4 @@
+import CPlatform
 import Glibc
 
 /// A record on its way from the database to the index: what the index needs of it, and its key.
@@ -54,7 +55,7 @@ import Glibc
 /// A pile that a thread is adding to. A value, because a thread has hundreds of them and goes to another one
 /// with each record: counting references to objects took a tenth of the time of a start.
 @safe struct GrowingPile {
-    private static let chunkBytes = 256 << 10
+    private static let chunkBytes = 128 << 10
 
     private var chunks: [RecordChunk] = []
     /// The free part of the last chunk.
@@ -74,6 +75,8 @@ import Glibc
         unsafe place.storeBytes(of: UInt32(key.count), toByteOffset: 32, as: UInt32.self)
         unsafe memcpy(place + LoadedRecord.headSize, source, key.count)
         unsafe next = place + size
+        // The processor cannot foresee writes to hundreds of piles in turns.
+        unsafe platform_prefetch(place + size + 32)
         room -= size
         count += 1
     }
@@ -81,7 +84,9 @@ import Glibc
     private mutating func grow(by size: Int) {
         closeChunk()
         let bytes = max(GrowingPile.chunkBytes, (size + 4095) & ~4095)
-        let map = unsafe mmap(nil, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+        // Populated at once, the pages cost no fault each.
+        let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE
+        let map = unsafe mmap(nil, bytes, PROT_READ | PROT_WRITE, flags, -1, 0)
         guard let map = unsafe map, unsafe map != MAP_FAILED else {
             preconditionFailure(
                 "The system has no memory for the \(bytes) bytes that the next keys of the index need.")

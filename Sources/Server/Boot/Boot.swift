@@ -88,9 +88,7 @@ struct Booter {
     // A member that ran before.
 
     private func restart(_ opener: DatabaseOpener, _ file: DatabaseFile) throws(BootError) -> Boot {
-        let path = directory.wal
-        let reading = Meanwhile("outline") { () throws(JournalError) in try LogOutline(of: path) }
-        let (database, outline) = try database(opener, file, reading)
+        let (database, outline) = try database(opener, file)
         let state = database.state
         try refuseLostEnd(outline, state)
         // The database contains everything up to its consistent index. So the log is read from the newest
@@ -203,17 +201,26 @@ struct Booter {
     /// Opens the database and reads it, while the log is read. A lost or damaged database is rebuilt before,
     /// and that of an etcd converted.
     private func database(
-        _ opener: DatabaseOpener, _ file: DatabaseFile, _ reading: Meanwhile<LogOutline, JournalError>
+        _ opener: DatabaseOpener, _ file: DatabaseFile
     ) throws(BootError) -> (OpenDatabase, LogOutline) {
+        let outline = { @Sendable [directory] () throws(JournalError) in
+            try LogOutline(of: directory.wal)
+        }
+        var reading: Meanwhile<LogOutline, JournalError>?
         var (opened, damage): (OpenDatabase?, String?) = (nil, nil)
         if file == .own {
-            do throws(DatabaseOpener.Failure) { opened = try opener.open() } catch .damaged(let reason) {
+            do throws(DatabaseOpener.Failure) {
+                // The database has the disk first. The log is read while the processors build the index.
+                opened = try opener.open(checked: { reading = Meanwhile("outline", outline) })
+            } catch .damaged(let reason) {
                 damage = reason
             } catch {
                 throw error.bootError
             }
         }
-        let log = try journal { () throws(JournalError) in try reading.value() }
+        let log = try journal { () throws(JournalError) in
+            if let reading { try reading.value() } else { try outline() }
+        }
         let rebuilder = DatabaseRebuilder(directory: directory, log: log, logger: logger)
         switch file {
         case .missing: try rebuilder.rebuild(reason: "it is missing")

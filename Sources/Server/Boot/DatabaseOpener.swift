@@ -43,14 +43,16 @@ struct DatabaseOpener {
         self.logger = logger
     }
 
-    /// Reads everything that can show damage before it is used.
-    func open() throws(Failure) -> OpenDatabase {
+    /// Reads everything that can show damage before it is used. `checked` is called when the pages of the
+    /// file are found sound; from then on it is in the page cache, if it fits.
+    func open(checked: () -> Void = {}) throws(Failure) -> OpenDatabase {
         let environment: Environment
         do throws(BackendError) {
             environment = try Environment(path: path, options: options, lock: lock)
         } catch {
             throw failure(error)
         }
+        checked()
         let keyspace: Keyspace
         do throws(MVCCError) {
             let log = LoadingLog(logger, path: path)
