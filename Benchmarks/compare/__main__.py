@@ -17,7 +17,7 @@ import time
 import traceback
 
 from groups import GROUPS
-from machine import LoneConnectionDetector, machine
+from machine import OtherLoad, machine
 from report import render, save
 from rows import Sheet
 from run import REPOSITORY, Options
@@ -77,12 +77,12 @@ def names(text):
 
 def run_group(name, options):
     title, group = GROUPS[name]
-    began, company, sheet = time.monotonic(), LoneConnectionDetector(), Sheet()
+    began, others, sheet = time.monotonic(), OtherLoad(), Sheet()
     print(f"{name}: {title}", flush=True)
     try:
         here = machine(options)
         group(options, sheet)
-        here["others"], here["stolen"] = company.percent()
+        here["others"], here["stolen"] = others.percent()
     except Exception:
         traceback.print_exc()
         return False

@@ -184,8 +184,8 @@ def beside_a_writer(server, action):
     return Waits(seconds, *(reports[0].microseconds(each) for each in ("50", "99", "slowest")))
 
 
-def add_waits(sheet, samples, what, command):
+def add_waits(sheet, samples, what, command, longest=None):
     sheet.add(what, "s", samples, "seconds", command)
     beside = f"{command}; beside it {benchmark_text(*WRITER)}"
-    for field, name in (("p50", "p50"), ("p99", "p99"), ("slowest", "the longest")):
-        sheet.add(f"{what}: Put of one client meanwhile, {name}", "us", samples, field, beside)
+    for field, name, target in (("p50", "p50", None), ("p99", "p99", None), ("slowest", "the longest", longest)):
+        sheet.add(f"{what}: Put of one client meanwhile, {name}", "us", samples, field, beside, target)

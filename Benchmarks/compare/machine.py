@@ -59,7 +59,7 @@ def machine(options):
     }
 
 
-class LoneConnectionDetector:
+class OtherLoad:
     """What others used of the processors since this began, while all programs of ours that ran were waited for."""
 
     def __init__(self):

@@ -1,6 +1,7 @@
 """What operators wait for, as the store grows: start after a kill, backup, compaction, and the memory for it."""
 
 import dataclasses
+import os
 import pathlib
 import random
 import shutil
@@ -55,8 +56,11 @@ def waits(options, sheet, keys, start_seconds):
         add_costs(sheet, compactions(servers), f"compaction of nothing, {what}",
                   "Compact (physical) with nothing superseded", seconds=ours_at_most(0.1))
         backup(sheet, servers, what)
-        add_costs(sheet, {name: [start_again(server)] for name, server in servers.items()},
-                  f"start after kill -9, {what}", "from the start to the first /health 200, on both cores",
+        # A start of etcd with ten million keys takes minutes, so it is measured once.
+        starts = {"ours": [start_again(servers["ours"]) for _ in range(options.rounds)],
+                  "etcd": [start_again(servers["etcd"])] * options.rounds}
+        add_costs(sheet, starts, f"start after kill -9, {what}",
+                  "from the start to the first /health 200, on both cores, nothing in the page cache; etcd once",
                   seconds=ours_at_most(start_seconds))
         time.sleep(3)
         add_memory(sheet, servers, f"{what}, after it", at_most(0.33))
@@ -64,10 +68,20 @@ def waits(options, sheet, keys, start_seconds):
         for server in servers.values():
             fill(server, transactions(overwritten, VALUE[:100]))
         add_costs(sheet, compactions(servers), title, "Compact (physical)", seconds=at_most(0.25), cpu=at_most(0.5))
-        for server in servers.values():
-            fill(server, transactions(overwritten, VALUE[:100]))
-        samples = {name: [beside_a_writer(server, lambda: compact(server))] for name, server in servers.items()}
-        add_waits(sheet, samples, f"the next {title}", "Compact (physical)")
+        compact_beside_a_writer(sheet, servers, overwritten, f"the next {title}")
+        # Those before were written one after the other, so their records lay side by side in the database.
+        scattered = random.Random(2).sample(order, len(overwritten))
+        compact_beside_a_writer(sheet, servers, scattered, f"scattered {title}")
+        pause = options.seconds(4)
+        samples = {name: [beside_a_writer(server, lambda: time.sleep(pause))] for name, server in servers.items()}
+        add_waits(sheet, samples, f"no compaction, {what}", f"sleep {pause}")
+
+
+def compact_beside_a_writer(sheet, servers, overwritten, title):
+    for server in servers.values():
+        fill(server, transactions(overwritten, VALUE[:100]))
+    samples = {name: [beside_a_writer(server, lambda: compact(server))] for name, server in servers.items()}
+    add_waits(sheet, samples, title, "Compact (physical)", longest=ours_at_most(5000))
 
 
 def copy(servers):
@@ -86,9 +100,17 @@ def copy(servers):
 
 def start_again(server):
     server.kill()
+    drop_from_page_cache(server.data)
     began = time.monotonic()
     start_slowly(server)
     return Cost(time.monotonic() - began, server.cpu_seconds())
+
+
+def drop_from_page_cache(folder):
+    for path in filter(pathlib.Path.is_file, folder.rglob("*")):
+        with path.open("rb") as file:
+            os.fsync(file)
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def start_slowly(server):
