@@ -74,7 +74,7 @@ extension FlagTable {
             "Revisions a compaction visits at once (0: 1000).", experimental: true),
         Flag(
             "compaction-sleep-interval", .duration(\.configuration.compaction.sleepInterval),
-            "Pause between those steps (0: 10ms).", experimental: true),
+            "Time from one such step to the next (0: 10ms).", experimental: true),
         Flag(
             "downgrade-check-time", .duration(\.configuration.diagnostics.downgradeCheckTime),
             "Time between looks at a downgrade under way.", experimental: true,

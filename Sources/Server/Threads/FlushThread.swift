@@ -27,7 +27,7 @@ struct FlushThread: ~Copyable {
     private var isStopping = false
     /// A compaction is under way.
     private var isCompacting = false
-    /// The end of the pause after the last slice of a compaction. A flush counts as a part of the pause.
+    /// When the next slice of a compaction may begin.
     private var sliceDue = MonotonicTime.now()
     private var readersCheckDue = MonotonicTime.now()
     /// True while the disk is full; the log has said so once.
@@ -82,11 +82,12 @@ struct FlushThread: ~Copyable {
                 return
             }
             do throws(MVCCError) {
+                let began = MonotonicTime.now()
                 let report = try flusher.compact()
                 measure(report)
                 isCompacting = report.hasMore
                 isFlushDue = report.isFlushDue
-                sliceDue = MonotonicTime.now() + pace.compactionPause * (report.sliceShare ?? 1)
+                sliceDue = began + pace.compactionPause * (report.sliceShare ?? 1)
             } catch {
                 end("compacted", error)
             }
@@ -233,6 +234,6 @@ struct FlushThread: ~Copyable {
 struct FlushPace: Sendable {
     /// --backend-batch-interval.
     var interval: Duration
-    /// --compaction-sleep-interval: the pause after a whole slice of a compaction.
+    /// --compaction-sleep-interval: the time from the beginning of a whole slice to that of the next.
     var compactionPause: Duration
 }
