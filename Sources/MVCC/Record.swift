@@ -105,7 +105,7 @@ struct RecordFields {
         unsafe key = UnsafeRawBufferPointer(start: nil, count: 0)
         var cursor = WireCursor()
         do throws(WireError) {
-            while let field = try cursor.next(in: span) {
+            while let field = try cursor.nextInlined(in: span) {
                 switch (field.number, field.value) {
                 case (1, .bytes(let range)): unsafe key = UnsafeRawBufferPointer(rebasing: record[range])
                 case (2, .varint(let value)): unsafe createRevision = Int64(bitPattern: value)

@@ -7,7 +7,7 @@ package struct TwoNumbers {
 
     package init(decoding bytes: borrowing RawSpan) throws(WireError) {
         var cursor = WireCursor()
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             guard case .varint(let value) = field.value else { continue }
             if field.number == 1 { first = Int64(bitPattern: value) }
             if field.number == 2 { second = Int64(bitPattern: value) }

@@ -1,5 +1,5 @@
 /// Why a protobuf message cannot be read.
-package enum WireError: Error, Equatable {
+@usableFromInline package enum WireError: Error, Equatable {
     /// The message ends inside a field; `offset` is where the field began.
     case truncated(offset: Int)
     /// A varint of more than ten bytes, a field number of 0, or a group (wire types 3 and 4).
@@ -7,8 +7,8 @@ package enum WireError: Error, Equatable {
 }
 
 /// One field of a protobuf message, as it lies in the bytes it was read from.
-package struct WireField: Equatable {
-    package enum Value: Equatable {
+@usableFromInline package struct WireField: Equatable {
+    @usableFromInline package enum Value: Equatable {
         /// Wire type 0: varint, already joined (negative int32 and int64 arrive sign-extended).
         case varint(UInt64)
         /// Wire type 2: where the payload lies in the bytes handed to `WireCursor.next(in:)`.
@@ -18,10 +18,10 @@ package struct WireField: Equatable {
         case fixed32(UInt32)
     }
 
-    package var number: Int
-    package var value: Value
+    @usableFromInline package var number: Int
+    @usableFromInline package var value: Value
 
-    package init(number: Int, value: Value) {
+    @inlinable package init(number: Int, value: Value) {
         self.number = number
         self.value = value
     }
@@ -35,9 +35,9 @@ package struct WireField: Equatable {
 ///     while let field = try cursor.next(in: bytes) { switch field.number { … } }
 ///
 /// Source: the protobuf encoding page; groups are refused because no etcd message has one.
-package struct WireCursor {
-    package private(set) var offset: Int
-    private let end: Int?
+@usableFromInline package struct WireCursor {
+    @usableFromInline package internal(set) var offset: Int
+    @usableFromInline let end: Int?
 
     /// Reads from the start to the end of the bytes.
     package init() {
@@ -53,6 +53,13 @@ package struct WireCursor {
 
     /// The next field, or nil at the end of the message.
     package mutating func next(in bytes: borrowing RawSpan) throws(WireError) -> WireField? {
+        try nextInlined(in: bytes)
+    }
+
+    /// As `next`, compiled into the caller, for messages that are read by the million: the calls took 9 % of
+    /// the processor time of a start.
+    @inlinable @inline(__always)
+    package mutating func nextInlined(in bytes: borrowing RawSpan) throws(WireError) -> WireField? {
         let end = self.end ?? bytes.byteCount
         guard offset < end else { return nil }
         let start = offset
@@ -81,8 +88,8 @@ package struct WireCursor {
     }
 
     /// Tags, short lengths and small numbers are one byte.
-    @inline(__always)
-    private mutating func varint(
+    @inlinable @inline(__always)
+    mutating func varint(
         in bytes: borrowing RawSpan, end: Int, fieldStart: Int
     ) throws(WireError) -> UInt64 {
         guard offset < end else { throw .truncated(offset: fieldStart) }
@@ -92,7 +99,7 @@ package struct WireCursor {
         return UInt64(byte)
     }
 
-    private mutating func longVarint(
+    @inlinable mutating func longVarint(
         in bytes: borrowing RawSpan, end: Int, fieldStart: Int
     ) throws(WireError) -> UInt64 {
         var value: UInt64 = 0
@@ -108,7 +115,7 @@ package struct WireCursor {
         }
     }
 
-    private mutating func fixed(
+    @usableFromInline mutating func fixed(
         _ count: Int, in bytes: borrowing RawSpan, end: Int, fieldStart: Int
     ) throws(WireError) -> UInt64 {
         guard count <= end - offset else { throw .truncated(offset: fieldStart) }

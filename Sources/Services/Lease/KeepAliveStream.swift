@@ -20,7 +20,8 @@ import Wire
 final class KeepAliveStream: GRPCHandler {
     static let waitingMax = 4096
 
-    private unowned let service: LeaseService
+    /// The service holds this stream only until it ends. An unowned reference would be counted at each use.
+    private let service: LeaseService
     private let call: GRPCCall
     private var watchdog: LeaderWatchdog?
     private var waiting: [Request] = []

@@ -22,7 +22,8 @@ enum PendingRead {
     /// A read of a Lock or Election call.
     case step(any QueueStep)
 
-    var call: (GRPCCall, Method)? {
+    /// It is inlined, so that the request of a Range is not copied with its call.
+    @inline(__always) var call: (GRPCCall, Method)? {
         switch self {
         case .range(let call, _): (call, .range)
         case .rangeStream(let call, _): (call, .rangeStream)

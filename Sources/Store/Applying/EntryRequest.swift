@@ -16,7 +16,7 @@ struct EntryRequest {
     init(decoding bytes: borrowing RawSpan) throws(WireError) {
         var outerID: UInt64 = 0
         var cursor = WireCursor()
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             switch (field.number, field.value) {
             case (1, .varint(let number)): outerID = number
             case (InternalRaftRequest.headerNumber, .bytes(let at)): try header(bytes, at)
@@ -34,7 +34,7 @@ struct EntryRequest {
     private mutating func header(_ bytes: borrowing RawSpan, _ range: Range<Int>) throws(WireError) {
         hasHeader = true
         var cursor = WireCursor(range: range)
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             switch (field.number, field.value) {
             case (1, .varint(let number)): id = number
             case (2, .bytes(let at)): username = at
@@ -56,7 +56,7 @@ struct BareRequest: Equatable {
     init?(decoding bytes: borrowing RawSpan) {
         var cursor = WireCursor()
         do {
-            while let field = try cursor.next(in: bytes) {
+            while let field = try cursor.nextInlined(in: bytes) {
                 guard case .bytes(let at) = field.value else { continue }
                 switch field.number {
                 case 2 where BareRequest.isMessage(bytes, at): return nil

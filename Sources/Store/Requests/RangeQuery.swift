@@ -39,7 +39,7 @@ package struct RangeQuery: Sendable, Equatable {
 
     init(decoding bytes: borrowing RawSpan, at range: Range<Int>) throws(WireError) {
         var cursor = WireCursor(range: range)
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             switch (field.number, field.value) {
             case (1, .bytes(let at)): key = bytes.copied(at)
             case (2, .bytes(let at)): rangeEnd = bytes.copied(at)

@@ -33,7 +33,7 @@ package struct Transaction: Sendable, Equatable {
     private init(decoding bytes: borrowing RawSpan, at range: Range<Int>, depth: Int) throws(WireError) {
         guard depth < Transaction.depthMax else { throw .malformed(offset: range.lowerBound) }
         var cursor = WireCursor(range: range)
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             guard case .bytes(let at) = field.value else { continue }
             switch field.number {
             case 1: compares.append(try Comparison(decoding: bytes, at: at))
@@ -50,7 +50,7 @@ package struct Transaction: Sendable, Equatable {
     ) throws(WireError) -> Operation {
         var operation = Operation.empty
         var cursor = WireCursor(range: range)
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             guard case .bytes(let at) = field.value else { continue }
             switch field.number {
             case 1: operation = .range(try RangeQuery(decoding: bytes, at: at))
@@ -149,7 +149,7 @@ package struct Comparison: Sendable, Equatable {
 
     init(decoding bytes: borrowing RawSpan, at range: Range<Int>) throws(WireError) {
         var cursor = WireCursor(range: range)
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             switch (field.number, field.value) {
             case (1, .varint(let number)): result = Int32(truncatingIfNeeded: number)
             case (2, .varint(let number)): target = Int32(truncatingIfNeeded: number)

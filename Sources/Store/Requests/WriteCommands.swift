@@ -18,7 +18,7 @@ package struct PutCommand: Sendable, Equatable {
     /// Decodes the message at `range` of `bytes`. The positions are those in `bytes`.
     package init(decoding bytes: borrowing RawSpan, at range: Range<Int>) throws(WireError) {
         var cursor = WireCursor(range: range)
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             switch (field.number, field.value) {
             case (1, .bytes(let at)): key = at
             case (2, .bytes(let at)): value = at
@@ -60,7 +60,7 @@ package struct DeleteRangeCommand: Sendable, Equatable {
 
     init(decoding bytes: borrowing RawSpan, at range: Range<Int>) throws(WireError) {
         var cursor = WireCursor(range: range)
-        while let field = try cursor.next(in: bytes) {
+        while let field = try cursor.nextInlined(in: bytes) {
             switch (field.number, field.value) {
             case (1, .bytes(let at)): key = bytes.copied(at)
             case (2, .bytes(let at)): rangeEnd = bytes.copied(at)
