@@ -39,7 +39,8 @@ final class DirectEngine: Engine {
     private func refuse() -> Never { preconditionFailure("no workload asks for it") }
 
     let status = EngineStatus(leader: LocalStore.member, term: Term(2))
-    let decidesAlone = true
+    /// Reads are measured with their round, as in a cluster.
+    let decidesAlone = false
     let activePeers: [MemberID: MonotonicTime] = [:]
     let progress: [MemberID: LogIndex] = [:]
     let backendSize = BackendSize(total: 65_536, inUse: 16_384)

@@ -82,8 +82,9 @@ package struct ServicesContext: Sendable {
         return ClusterVersion(major: full.major, minor: full.minor)
     }
 
-    /// The time as the lessor counts it: monotonic, with the same origin on every thread.
-    var leaseTime: Duration { .nanoseconds(clock().nanoseconds) }
+    /// The time as the lessor counts it: monotonic, with the same origin on every thread. It is
+    /// inlined because a call may copy the whole context.
+    @inline(__always) var leaseTime: Duration { .nanoseconds(clock().nanoseconds) }
 
     package init(
         member: MemberID, clusterID: UInt64, version: String, limits: ServicesLimits,

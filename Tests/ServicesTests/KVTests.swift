@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import SwiftProtobuf
+import Synchronization
 import Testing
 
 @testable import Services
@@ -16,6 +17,17 @@ import Testing
         #expect(response.header.memberID == TestMember.rawID)
         #expect(response.header.raftTerm == 2)
         #expect(!response.hasPrevKv)
+    }
+
+    @Test(arguments: [true, false])
+    func `only a sole voter answers a linearizable range without a round`(isAlone: Bool) throws {
+        let member = try TestMember()
+        member.engine.state.withLock { $0.decidesAlone = isAlone }
+        try member.put("a", "1")
+        let round = member.services.requests.reads.number
+        let response: RangeResponse = try member.call(.range, RangeRequest.with { $0.key = data("a") })
+        #expect(response.kvs.map { text($0.value) } == ["1"] && response.header.raftTerm == 2)
+        #expect(member.services.requests.reads.number == round + (isAlone ? 0 : 1))
     }
 
     @Test func `a put returns the previous pair when asked`() throws {

@@ -13,7 +13,6 @@ import Testing
     private func leader() throws -> TestMember {
         let member = try TestMember()
         let _: LeaseGrantResponse = try member.call(.leaseGrant, grant(7))
-        member.engine.state.withLock { $0.decidesAlone = false }
         return member
     }
 

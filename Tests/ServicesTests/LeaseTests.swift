@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import SwiftProtobuf
+import Synchronization
 import Testing
 
 @testable import Services
@@ -54,6 +55,7 @@ import Testing
 
     @Test func `a lease past its expiry is answered with TTL 0 after its revoke, and its keys go`() throws {
         let member = try TestMember()
+        member.engine.state.withLock { $0.decidesAlone = true }
         _ = try grant(member, id: 7, ttl: 2)
         try member.put("k", "v", lease: 7)
         member.isStalled = true

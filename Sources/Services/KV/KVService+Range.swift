@@ -22,9 +22,20 @@ extension KVService {
         do { try query.validate() } catch { return responder.finish(call, .range, GRPCStatus(error)) }
         if query.serializable {
             evaluate(call, query, since: call.times.taken)
+        } else if context.engine.decidesAlone {
+            evaluateWithoutRound(call, query)
         } else {
             requests.reads.gather(.range(call, query))
         }
+    }
+
+    /// Answers a linearizable Range on a sole voter, which is always at its read point.
+    private func evaluateWithoutRound(_ call: GRPCCall, _ query: RangeQuery) {
+        responder.refreshTerm()
+        call.times.waiting = .readPoint
+        responder.answering.ready = call.times.taken
+        evaluate(call, query, since: call.times.taken)
+        responder.answering = AnswerTimes()
     }
 
     /// Answers the query, and counts the time since `began`, when this loop had finished its earlier work.

@@ -166,7 +166,7 @@ final class KeepAliveStream: GRPCHandler {
 
     /// The TTL to answer; nil when the answer has to wait.
     private func renew(_ lease: Int64) -> Int64? {
-        switch service.context.lessor.renew(id: lease, at: service.context.leaseTime) {
+        switch service.renew(lease) {
         case .renewed(let ttl):
             service.responder.counters.leasesRenewed += 1
             return ttl

@@ -94,6 +94,8 @@ final class LeaseService {
         responder.respond(call, .leaseTimeToLive, message)
     }
 
+    func renew(_ lease: Int64) -> Lessor.Renewal { context.lessor.renew(id: lease, at: context.leaseTime) }
+
     func leaseLeases(_ call: GRPCCall) {
         if context.auth.isEnabled, let refusal = access.refusalOfLeases(call) {
             return responder.finish(call, .leaseLeases, refusal)

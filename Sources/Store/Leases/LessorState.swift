@@ -67,14 +67,13 @@ struct LessorState {
     }
 
     mutating func setExpiry(_ id: Int64, to expiry: Duration) {
-        guard var lease = leases[id] else { return }
-        lease.expiry = expiry
+        guard let place = leases.index(forKey: id) else { return }
+        leases.values[place].expiry = expiry
         // A later expiry is noticed when the queued entry falls due.
-        if lease.queuedExpiry.map({ expiry < $0 }) ?? true {
-            lease.queuedExpiry = expiry
+        if leases[place].value.queuedExpiry.map({ expiry < $0 }) ?? true {
+            leases.values[place].queuedExpiry = expiry
             expiries.insert(id, due: expiry)
         }
-        leases[id] = lease
     }
 
     /// A checkpoint says less than the lease has left when it was renewed while the checkpoint was under way:

@@ -21,7 +21,7 @@ final class LocalEngine: Engine {
         var active: [MemberID: MonotonicTime] = [:]
         var progress: [MemberID: LogIndex] = [:]
         var status = EngineStatus()
-        var decidesAlone = true
+        var decidesAlone = false
         var size = BackendSize(total: 65_536, inUse: 16_384)
     }
 
