@@ -68,9 +68,13 @@ class Page:
         return [line for text in found for line in text.splitlines() if line.endswith(f"| [{name}](#{name}) |")]
 
     def programs(self, title):
-        """Values of the list at the top. Those with names of groups were not of all groups."""
-        values = re.findall(rf"^- {title}: (.*)$", self.head, re.M) if self.kept else []
-        return [value for value in values if not value.endswith(")")]
+        """Values of the list at the top, each with the kept groups that it names. The first names none."""
+        values = {}
+        for value, named in re.findall(rf"^- {title}: (.*?)(?: \(([a-z, -]+)\))?$", self.head, re.M):
+            names = [name for name in named.split(", ") if name in self.kept]
+            if names or self.kept and not named:
+                values[value] = names
+        return values
 
 
 def programs(groups, page):
@@ -80,7 +84,7 @@ def programs(groups, page):
         known = page.programs(title)
         values = dict.fromkeys([*known, *(group["machine"][key] for group in groups.values())])
         for place, value in enumerate(values):
-            names = [name for name, group in groups.items() if group["machine"][key] == value]
+            names = [name for name, group in groups.items() if group["machine"][key] == value] + known.get(value, [])
             lines.append(f"- {title}: {value}" + (f" ({', '.join(names)})" if place > 0 else ""))
     syncs = [group["machine"]["sync"] for group in groups.values()]
     for value in page.programs("Disk"):
