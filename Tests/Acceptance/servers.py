@@ -1,5 +1,6 @@
 """Starts our etcd and Debian's on ephemeral loopback ports, and talks to them as their users do."""
 
+import collections
 import os
 import pathlib
 import random
@@ -18,32 +19,38 @@ REAL = os.environ.get("ETCD_ORACLE", "/usr/bin/etcd")
 ETCDCTL = os.environ.get("ETCDCTL", "/usr/bin/etcdctl")
 
 GIVEN_PORTS = set()
+# The sockets that hold the ports given last. No test needs as many.
+RESERVATIONS = collections.deque()
+RESERVATIONS_MAX = 128
 
 
 def free_ports(count):
-    """Ports nobody listens on now, all different.
+    """Ports that nobody listens on, and that no other caller has got or will get."""
+    return [reserve_port() for _ in range(count)]
 
-    They lie below those the kernel gives to outgoing connections: a member that is down for a moment between
-    two starts does not lose its port to one. None is given twice: who got it may not listen yet.
+
+def reserve_port():
+    """Holds a port by a socket that does not listen, so that only a server with SO_REUSEADDR can take it.
+
+    Closing the socket would not free the port at once: a process that another thread is starting has a copy of
+    it. And a free port could go to another run of tests, or to an outgoing connection, while its member is down.
     """
-    sockets = []
-    try:
-        while len(sockets) < count:
-            port = random.randrange(10_000, 32_000)
-            if port in GIVEN_PORTS:
-                continue
-            each = socket.socket()
-            try:
-                each.bind(("127.0.0.1", port))
-            except OSError:
-                each.close()
-            else:
-                GIVEN_PORTS.add(port)
-                sockets.append(each)
-        return [each.getsockname()[1] for each in sockets]
-    finally:
-        for each in sockets:
-            each.close()
+    while True:
+        port = random.randrange(10_000, 32_000)
+        if port in GIVEN_PORTS:
+            continue
+        holder = socket.socket()
+        try:
+            holder.bind(("127.0.0.1", port))
+        except OSError:
+            holder.close()
+            continue
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        GIVEN_PORTS.add(port)
+        RESERVATIONS.append(holder)
+        if len(RESERVATIONS) > RESERVATIONS_MAX:
+            RESERVATIONS.popleft().close()
+        return port
 
 
 class Server:
