@@ -12,7 +12,7 @@ import time
 from keyspace import VALUE, compact, fill, transactions
 from loads import add_waits, beside_a_writer
 from rows import at_most, ours_at_least, ours_at_most
-from run import BOTH_CORES, ETCDCTL, single_members
+from run import BOTH_CORES, ETCDCTL, interleaved, single_members
 
 OVERWRITTEN = 300_000
 # etcd takes longer for more keys than for everything that is measured then. It gets a snapshot of ours.
@@ -55,7 +55,7 @@ def waits(options, sheet, keys, start_seconds):
         add_memory(sheet, servers, f"{what}, before a restart", None)
         add_costs(sheet, compactions(servers), f"compaction of nothing, {what}",
                   "Compact (physical) with nothing superseded", seconds=ours_at_most(0.1))
-        backup(sheet, servers, what)
+        backup(options, sheet, servers, what)
         # A start of etcd with ten million keys takes minutes, so it is measured once.
         starts = {"ours": [start_again(servers["ours"]) for _ in range(options.rounds)],
                   "etcd": [start_again(servers["etcd"])] * options.rounds}
@@ -140,14 +140,16 @@ def add_memory(sheet, servers, what, target):
                      {name: server.memory()[0] / 2**20 for name, server in servers.items()}, "/proc/PID/status", target)
 
 
-def backup(sheet, servers, what):
+def backup(options, sheet, servers, what):
     """`etcdctl snapshot save` of each kind: the whole way, from the call to the file."""
-    rates, cpu = {}, {}
-    for name, server in servers.items():
+    def per_megabyte(name):
         with tempfile.TemporaryDirectory() as folder:
             path = pathlib.Path(folder) / "snapshot"
-            spent = cost(server, lambda: save(name, server, str(path)))
+            spent = cost(servers[name], lambda: save(name, servers[name], str(path)))
             size = path.stat().st_size / 1e6
-        rates[name], cpu[name] = size / spent.seconds, 1000 * spent.cpu / size
-    sheet.add_values(f"backup, {what}", "MB/s", rates, "etcdctl snapshot save FILE", ours_at_least(200))
-    sheet.add_values(f"backup, {what}: server CPU", "ms/MB", cpu, "etcdctl snapshot save FILE")
+        return Cost(spent.seconds / size, spent.cpu / size)
+
+    samples = interleaved({name: name for name in servers}, options.rounds, per_megabyte)
+    command = "etcdctl snapshot save FILE"
+    sheet.add(f"backup, {what}", "MB/s", samples, lambda each: 1 / each.seconds, command, ours_at_least(200))
+    sheet.add(f"backup, {what}: server CPU", "ms/MB", samples, lambda each: 1000 * each.cpu, command)

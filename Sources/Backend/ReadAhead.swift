@@ -36,17 +36,23 @@ import Glibc
     /// The cursor has come to this record by a step.
     @inline(__always) mutating func stepped(to record: UnsafeRawPointer?) {
         let next = UInt(bitPattern: record) >> Self.pageShift
-        if next != page, let wanted = turn(to: next), waitsForDisk(at: platform_monotonic_ns()) {
+        if next != page { came(to: next) }
+    }
+
+    @inline(never) private mutating func came(to next: UInt) {
+        guard let wanted = turn(to: next) else { return }
+        if waitsForDisk(at: platform_monotonic_ns(), isInMemory: Self.isInMemory(wanted)) {
             Self.ask(for: wanted)
         }
     }
 
     /// Whether this walk reads pages that are not in memory, judged by the time that it takes. To ask for
     /// pages that are in memory made a Range of 1000 keys a fifth slower, and to ask the kernel whether they
-    /// are, by a twentieth.
-    mutating func waitsForDisk(at now: Int64) -> Bool {
+    /// are, by a twentieth. So `isInMemory` is asked only of a slow walk, which may have waited for its
+    /// client instead.
+    mutating func waitsForDisk(at now: Int64, isInMemory: @autoclosure () -> Bool) -> Bool {
         if isFromDisk { return true }
-        isFromDisk = checked > 0 && now - checked > turns * Self.pageNanoseconds
+        isFromDisk = checked > 0 && now - checked > turns * Self.pageNanoseconds && !isInMemory()
         (checked, turns) = (now, 0)
         return isFromDisk
     }
@@ -76,6 +82,18 @@ import Glibc
     private static func askWhole(_ value: UnsafeRawBufferPointer) {
         let start = UInt(bitPattern: value.baseAddress)
         ask(for: start >> pageShift..<((start + UInt(value.count) - 1) >> pageShift) + 1)
+    }
+
+    /// Judges by the first pages. Those beyond the end of the file count as missing.
+    private static func isInMemory(_ pages: Range<UInt>) -> Bool {
+        let count = min(pages.count, Int(requestPages))
+        let start = unsafe UnsafeMutableRawPointer(bitPattern: pages.lowerBound << pageShift)
+        // The kernel writes one byte for each page.
+        return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: count) { flags in
+            unsafe flags.initialize(repeating: 0)
+            return unsafe mincore(start, count << pageShift, flags.baseAddress) == 0
+                && flags.allSatisfy { $0 & 1 == 1 }
+        }
     }
 
     /// A hint: beyond the end of the file or of the map nothing is read.

@@ -2,6 +2,7 @@
 #include "process.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -63,3 +64,5 @@ int platform_send_as_file(int socket, const void *bytes, size_t count) {
   close(file);
   return result;
 }
+
+void platform_merge_freed_memory_at_once(void) { mallopt(M_MXFAST, 0); }

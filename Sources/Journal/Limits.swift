@@ -39,8 +39,9 @@ enum Limits {
     /// loop on the same core may have to wait. Such independent streams take 4 % more than ones of 256 KiB.
     static let snapshotBlockSize = 32 << 10
 
-    /// Written snapshot bytes after which writeback is started, so that the final sync is short.
-    static let snapshotWritebackSize: UInt64 = 4 << 20
+    /// Written snapshot bytes after which writeback is started, so that the final sync is short. A sync of
+    /// the log may have to wait until the disk has written as many.
+    static let snapshotWritebackSize: UInt64 = 512 << 10
 
     /// After a block that did not shrink by 1/16, so many are stored without trying.
     static let snapshotBlocksStoredUntried = 7

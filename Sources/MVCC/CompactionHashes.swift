@@ -20,9 +20,12 @@ struct DeletedRecord {
 struct CompactionHashes {
     struct Trace {
         let rule: HashRule
-        var deleted: [DeletedRecord] = []
+        /// The records slice by slice, because one array would take milliseconds each time that it grows.
+        var slices: [[DeletedRecord]] = []
         /// The hash, after it was asked for.
         var hash: UInt32?
+
+        var deleted: some Collection<DeletedRecord> { slices.joined() }
 
         var answer: KeyspaceHash? {
             hash.map {
@@ -45,7 +48,7 @@ struct CompactionHashes {
     /// never asked for are dropped, as a restart drops all of them.
     mutating func add(_ deleted: [DeletedRecord]) {
         guard !isLastFinished, let last = traces.indices.last else { return }
-        traces[last].deleted += deleted
+        traces[last].slices.append(deleted)
         recordCount += deleted.count
         while recordCount > Limits.deletedRecordsMax, let oldest = traces.first { forget(oldest) }
         if traces.isEmpty { isLastFinished = true }
@@ -61,7 +64,7 @@ struct CompactionHashes {
     mutating func forgetAll() { self = CompactionHashes() }
 
     private mutating func forget(_ trace: Trace) {
-        recordCount -= trace.deleted.count
+        for slice in trace.slices { recordCount -= slice.count }
         traces.removeFirst()
     }
 

@@ -29,12 +29,25 @@ struct CompactionScan {
 
     /// The next records in the order of revisions, at most `limit`. They stay the next until `doom`.
     mutating func next(_ limit: Int) -> ArraySlice<SupersededRecords.Item> {
-        if run.isEmpty {
-            var items: [SupersededRecords.Item] = []
-            while items.count < Limits.compactionRunMax, let piece = due.popLast() { items += piece }
-            run = items.sorted { $0.revision < $1.revision }[...]
-        }
+        if run.isEmpty { run = takeRun()[...] }
         return run.prefix(limit)
+    }
+
+    /// Sorts the next pieces. That takes up to 20 ms, during which other threads must get the processor.
+    private mutating func takeRun() -> [SupersededRecords.Item] {
+        var items: [SupersededRecords.Item] = []
+        items.reserveCapacity(min(due.reduce(0) { $0 + $1.count }, 2 * Limits.compactionRunMax))
+        while items.count < Limits.compactionRunMax, let piece = due.popLast() {
+            items += piece
+            platform_thread_yield()
+        }
+        var comparisons = 0
+        items.sort {
+            comparisons += 1
+            if comparisons % Limits.yieldComparisons == 0 { platform_thread_yield() }
+            return $0.revision < $1.revision
+        }
+        return items
     }
 
     /// Gives the next `count` records to the next flush.
@@ -134,7 +147,6 @@ extension Flusher {
         var keys: [[UInt8]] = []
         keys.reserveCapacity(items.count)
         var deleted: [DeletedRecord] = []
-        deleted.reserveCapacity(items.count)
         var count = 0
         for item in items where !pages.isSpent {
             if count % Limits.yieldRecords == 0 { platform_thread_yield() }

@@ -16,6 +16,8 @@ enum Limits {
     static let pruneKeysMax = 128
     /// Records after which the flush thread lets others run: some 100 us.
     static let yieldRecords = 128
+    /// The same for the comparisons of a sort.
+    static let yieldComparisons = 1 << 15
     /// Bytes by which compactions may let the file of a small database grow while a dump reads it.
     static let growthBesideDumpsMin = 64 << 20
     /// Nanoseconds for which compaction leaves alone what a slow reader (`Selection.park`) has still to get.

@@ -148,10 +148,16 @@ package final class Selection {
         try unsafe [UInt8](find(matches[index]))
     }
 
-    private func find(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
+    @inline(__always) private func find(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
+        if let record = unsafe try step(to: match.revision), record.count == match.size {
+            return unsafe record
+        }
+        return try unsafe search(match)
+    }
+
+    @inline(never) private func search(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
         let revision = match.revision
         if isParked { try resume() }
-        if let record = unsafe try step(to: revision), record.count == match.size { return unsafe record }
         if let tailFirst, tailFirst <= revision, let record = unsafe tail.find(revision),
             record.count == match.size
         {

@@ -24,14 +24,16 @@ import Testing
         var readAhead = ReadAhead()
         var now: Int64 = 1
         /// Comes to this many pages, each after this time, and answers how often the walk would have asked.
-        func walk(_ pages: ClosedRange<UInt>, each time: Int64) -> Int {
+        func walk(_ pages: ClosedRange<UInt>, each time: Int64, isInMemory: Bool = false) -> Int {
             var count = 0
             for page in pages {
                 now += time
-                if readAhead.turn(to: page) != nil, readAhead.waitsForDisk(at: now) { count += 1 }
+                guard readAhead.turn(to: page) != nil else { continue }
+                if readAhead.waitsForDisk(at: now, isInMemory: isInMemory) { count += 1 }
             }
             return count
         }
+        #expect(walk(100...999, each: 4 * ReadAhead.pageNanoseconds, isInMemory: true) == 0, "a slow client")
         #expect(walk(1000...3000, each: ReadAhead.pageNanoseconds / 2) == 0)
         #expect(walk(3001...5000, each: 4 * ReadAhead.pageNanoseconds) > 3)
         #expect(walk(5001...7000, each: 0) > 3, "the disk reads ahead of it, so it waits no more")

@@ -23,5 +23,9 @@ int platform_lock_exclusively(int descriptor);
 /// does nothing.
 void platform_unlock(int descriptor);
 
+/// close(2). A large file that has no name any more is closed by a thread of its own, because the kernel frees its
+/// pages and blocks within that call: some 10 ms for 64 MB, and longer on a disk that is told of free blocks.
+void platform_close_file(int descriptor);
+
 /// open(2) with O_CLOEXEC. The descriptor, or the negated errno.
 int platform_open(const char *path, int flags, unsigned permissions);

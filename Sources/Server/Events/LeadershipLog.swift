@@ -114,8 +114,9 @@ struct LeadershipLog {
     /// Whether this status differs from the last one in what is logged.
     func isNews(_ now: Node.Status) -> Bool {
         guard let last else { return true }
-        return last.term != now.term || last.leader != now.leader || last.role != now.role
-            || last.transferee != now.transferee
+        // Optional numbers are compared inline; optionals of another module's type are not.
+        return last.term != now.term || last.leader?.rawValue != now.leader?.rawValue || last.role != now.role
+            || last.transferee?.rawValue != now.transferee?.rawValue
     }
 
     /// Logs the changes since the last status. `stall` describes what delays this member, if anything does.

@@ -1,3 +1,4 @@
+import CPlatform
 import Glibc
 
 /// Owner of a finished copy of the database, read in pieces by the snapshot stream.
@@ -16,7 +17,7 @@ package final class SnapshotCopy: Sendable {
         self.size = size
     }
 
-    deinit { _ = close(descriptor) }
+    deinit { platform_close_file(descriptor) }
 
     /// Up to `count` bytes at `offset`; shorter only at the end of the file, nil when the disk fails.
     func read(at offset: UInt64, count: Int) -> [UInt8]? {

@@ -15,14 +15,14 @@ struct LastEvents {
 
     /// A response to the watcher `id`; the copies of one message share their bytes.
     mutating func message(
-        _ responses: ResponseWriter, id: Int64, revision: Int64, _ events: WatchEvents
+        _ responder: Responder, id: Int64, revision: Int64, _ events: WatchEvents
     ) -> [UInt8] {
-        let term = responses.term.rawValue
+        let term = responder.responses.term.rawValue
         if self.revision == revision, self.id == id, self.term == term, self.events.sharesBytes(with: events)
         {
             return message
         }
-        var bytes = responses.begin(revision: revision, reserving: events.byteCount)
+        var bytes = responder.responses.begin(revision: revision, reserving: events.byteCount)
         bytes.appendField(WatchResponse.Field.watchID, id)
         bytes += events.bytes
         // A large one is not worth holding until the next.

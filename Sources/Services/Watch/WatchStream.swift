@@ -30,6 +30,8 @@ final class WatchStream: GRPCHandler {
     private let call: GRPCCall
     private var watchdog: LeaderWatchdog?
     private var watching: [Int64: Watching] = [:]
+    /// False on most streams, whose events are then sent without a search in `watching`.
+    private var hasAskedForFragments = false
     /// The next id for a watcher without one. It never decreases.
     private var nextID: Int64 = 0
     /// Watchers whose events did not fit into the queue.
@@ -108,6 +110,7 @@ final class WatchStream: GRPCHandler {
             creation.options, for: .stream(.passUnretained(self), id: id))
         watching[id] = Watching(
             watcher: watcher, notifiesProgress: creation.notifiesProgress, mayFragment: creation.mayFragment)
+        if creation.mayFragment { hasAskedForFragments = true }
         var answer = response(revision: current, id: id)
         answer.appendField(WatchResponse.Field.created, true)
         service.responder.send(call, .watch, answer)
@@ -163,15 +166,14 @@ final class WatchStream: GRPCHandler {
             return false
         }
         service.responder.counters.events += UInt64(events.count)
-        if events.count > 1, watching[id]?.mayFragment == true {
+        if hasAskedForFragments, events.count > 1, watching[id]?.mayFragment == true {
             let head = response(revision: revision, id: id)
             if head.count + events.byteCount >= service.context.limits.fragmentBytes {
                 sendFragments(head: head, events)
                 return true
             }
         }
-        let message = service.lastEvents.message(
-            service.responder.responses, id: id, revision: revision, events)
+        let message = service.lastEvents.message(service.responder, id: id, revision: revision, events)
         service.responder.send(call, .watch, message)
         return true
     }
