@@ -95,7 +95,7 @@ let package = Package(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", "COpenSSL", "CPlatform", protobuf, logging,
+                "Telemetry", "COpenSSL", protobuf, logging,
             ]),
         module(
             "Peers",

@@ -1,11 +1,8 @@
 #define _GNU_SOURCE
 #include "files.h"
-#include "sockets.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 int platform_allocate(int descriptor, uint64_t size) {
   int result;
@@ -32,20 +29,6 @@ int platform_lock_exclusively(int descriptor) {
 void platform_unlock(int descriptor) {
   struct flock whole = {.l_type = F_UNLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 0, .l_pid = 0};
   if (fcntl(descriptor, F_OFD_SETLK, &whole) != 0) flock(descriptor, LOCK_UN);
-}
-
-static void close_descriptor(void *descriptor) { close((int)(intptr_t)descriptor); }
-
-void platform_close_file(int descriptor) {
-  const off_t large = 1 << 20;
-  struct stat status;
-  uint64_t thread;
-  if (fstat(descriptor, &status) == 0 && status.st_nlink == 0 && status.st_size >= large &&
-      platform_thread_start("close", close_descriptor, (void *)(intptr_t)descriptor, &thread) == 0) {
-    platform_thread_detach(thread);
-  } else {
-    close(descriptor);
-  }
 }
 
 int platform_open(const char *path, int flags, unsigned permissions) {

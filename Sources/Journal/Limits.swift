@@ -6,8 +6,8 @@ enum Limits {
     static let prepareAtOneIn: UInt64 = 4
 
     /// Zeros written between two pauses of the filler, and the pause. Together at most 250 MB/s.
-    static let fillChunkSize = 1 << 20
-    static let fillPauseNanoseconds = 4_000_000
+    static let fillChunkSize = 512 << 10
+    static let fillPauseNanoseconds = 2_000_000
 
     /// What writes past the page cache are multiples of: no disk in use has larger blocks.
     static let blockSize = 4096

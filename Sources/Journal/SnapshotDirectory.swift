@@ -95,6 +95,9 @@ package struct SnapshotDirectory: Sendable {
         var removed: [String] = []
         for id in try snapshots().dropFirst(maxSnapshots).reversed() where !held.contains(id) {
             let path = path(of: id)
+            // An open file is freed by `close`, which does that without delaying the log.
+            let file = try? disk.open(path, .readWrite)
+            defer { if let file { disk.close(file) } }
             try onDisk { () throws(DiskError) in try disk.remove(path) }
             removed.append(path)
         }

@@ -19,7 +19,7 @@ package final class SystemDisk: Disk {
 
     package func close(_ file: OpenFile) {
         platform_unlock(file.descriptor)
-        platform_close_file(file.descriptor)
+        unsafe platform_close_file(file.descriptor, file.path)
     }
 
     package func size(_ file: OpenFile) throws(DiskError) -> UInt64 {

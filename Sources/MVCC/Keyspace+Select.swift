@@ -38,7 +38,10 @@ extension Keyspace {
         // The walk goes on in the index that it began with, even if that was replaced meanwhile.
         if let index = walked {
             defer { walks.withLock { $0.end(walk.revision) } }
-            while !walk.isDone { lock.read { index.advance(&walk, keysMax: Keyspace.walkKeysMax) } }
+            while !walk.isDone {
+                walk.makeRoom(for: Keyspace.walkKeysMax)
+                lock.read { index.advance(&walk, keysMax: Keyspace.walkKeysMax) }
+            }
         }
         return Selection(walk, currentRevision: top, view: view, of: self)
     }

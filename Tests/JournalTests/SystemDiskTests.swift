@@ -7,6 +7,7 @@ import Testing
 @Suite struct SystemDiskTests {
     private let directory = Scratch()
     private let disk = SystemDisk()
+    private let content = [UInt8](repeating: 7, count: 3 << 20)
 
     /// Goes by the path, because another test may get the same descriptor.
     private func isOpen(_ file: OpenFile) -> Bool {
@@ -15,14 +16,38 @@ import Testing
         return path.starts(with: file.path.utf8CString.dropLast())
     }
 
-    @Test(arguments: [0, 64 << 20])
-    func `a removed file gives its space back when it is closed`(size: UInt64) throws {
-        let file = try disk.open(directory.path + "/segment", .create(permissions: 0o600))
-        try disk.truncate(file, size: size)
+    /// Removes a file as a purge does, and waits until it is closed.
+    private func purge(_ file: OpenFile) throws {
         try disk.remove(file.path)
         #expect(isOpen(file))
         disk.close(file)
-        for _ in 0..<30_000 where isOpen(file) { usleep(1000) }
+        let deadline = ContinuousClock.now + .seconds(60)
+        while isOpen(file), ContinuousClock.now < deadline { sched_yield() }
         #expect(!isOpen(file))
+    }
+
+    @Test func `a large removed file is shortened before it is closed`() throws {
+        let file = try disk.open(directory.file("segment", content), .readWrite)
+        // A duplicate does not count as another user.
+        let witness = OpenFile(descriptor: dup(file.descriptor), path: file.path)
+        defer { disk.close(witness) }
+        try purge(file)
+        #expect(try disk.size(witness) == 1 << 20)
+    }
+
+    @Test func `a removed file stays whole for a program that is copying it`() throws {
+        let path = directory.file("segment", content)
+        let reader = try disk.open(path, .read)
+        defer { disk.close(reader) }
+        try purge(disk.open(path, .readWrite))
+        #expect(try disk.size(reader) == content.count)
+    }
+
+    @Test func `a removed file stays whole under its other name`() throws {
+        let (path, other) = (directory.file("segment", content), directory.path + "/backup")
+        let result = unsafe link(path, other)
+        try #require(result == 0)
+        try purge(disk.open(path, .readWrite))
+        #expect(readFile(other).count == content.count)
     }
 }

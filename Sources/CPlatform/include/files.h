@@ -23,9 +23,12 @@ int platform_lock_exclusively(int descriptor);
 /// does nothing.
 void platform_unlock(int descriptor);
 
-/// close(2). A large file that has no name any more is closed by a thread of its own, because the kernel frees its
-/// pages and blocks within that call: some 10 ms for 64 MB, and longer on a disk that is told of free blocks.
-void platform_close_file(int descriptor);
+/// close(2), but a large file that has no name any more is given to a thread that frees it a MiB at a time.
+/// To free 64 MB at once takes 10 ms, and on a disk mounted with `discard` every sync waits 50 ms for it.
+///
+/// `path` is the name that the file has or had; empty if it never had one. The file stays whole for anyone
+/// else who has opened it, but `descriptor` must have no duplicate.
+void platform_close_file(int descriptor, const char *path);
 
 /// open(2) with O_CLOEXEC. The descriptor, or the negated errno.
 int platform_open(const char *path, int flags, unsigned permissions);

@@ -16,5 +16,5 @@ int platform_open_unnamed(const char *directory);
 int platform_send_as_file(int socket, const void *bytes, size_t count);
 
 /// Has malloc merge each small block with its neighbours when it is freed. Otherwise it collects them without
-/// limit, and some later call merges them all: after a compaction of 300,000 records a Put waits 25 ms for that.
+/// limit, and some later call merges them all: that takes 25 ms after a compaction of 300,000 records.
 void platform_merge_freed_memory_at_once(void);

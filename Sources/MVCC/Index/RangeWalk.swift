@@ -56,6 +56,14 @@ struct RangeWalk {
         fieldBytes += match.fieldSize
     }
 
+    /// Makes room for a step of about `keys` keys, so that a long list is copied seldom, and not while the
+    /// index is locked. Room that stays unused costs no memory, because it is never touched.
+    mutating func makeRoom(for keys: Int) {
+        guard matches.count >= keys, matches.capacity < matches.count + 2 * keys else { return }
+        let wanted = 2 * matches.count + 32 * keys
+        matches.reserveCapacity(options.limit > 0 ? min(options.limit, wanted) : wanted)
+    }
+
     /// Whether the rest of the range does not matter.
     var isSatisfied: Bool { !options.wantsTotal && options.limit > 0 && matches.count >= options.limit }
 }

@@ -99,7 +99,8 @@ struct MaintenanceThread {
         }
         do throws(TransferError) {
             let size = try writing.value()
-            return .snapshot(SnapshotCopy(descriptor: descriptor, size: size))
+            return .snapshot(
+                SnapshotCopy(descriptor: descriptor, size: size) { unsafe platform_close_file($0, "") })
         } catch {
             close(descriptor)
             return .failed("snapshot: \(error)")

@@ -1,4 +1,3 @@
-import CPlatform
 import Glibc
 
 /// Owner of a finished copy of the database, read in pieces by the snapshot stream.
@@ -10,14 +9,17 @@ package final class SnapshotCopy: Sendable {
     private let descriptor: Int32
     /// Length of the file in bytes.
     package let size: UInt64
+    private let close: @Sendable (Int32) -> Void
 
-    /// Takes over `descriptor`.
-    package init(descriptor: Int32, size: UInt64) {
+    /// Takes over `descriptor`. An event loop calls `close` with it, which must not wait until a large file
+    /// is freed.
+    package init(descriptor: Int32, size: UInt64, close: @escaping @Sendable (Int32) -> Void) {
         self.descriptor = descriptor
         self.size = size
+        self.close = close
     }
 
-    deinit { platform_close_file(descriptor) }
+    deinit { close(descriptor) }
 
     /// Up to `count` bytes at `offset`; shorter only at the end of the file, nil when the disk fails.
     func read(at offset: UInt64, count: Int) -> [UInt8]? {

@@ -79,5 +79,5 @@ func patternCopy(size: Int) -> (copy: SnapshotCopy, bytes: [UInt8]) {
     let scratch = Scratch()
     let descriptor = unsafe open(scratch.file("copy", bytes), O_RDONLY)
     precondition(descriptor >= 0, "A test cannot open the copy it made.")
-    return (SnapshotCopy(descriptor: descriptor, size: UInt64(size)), bytes)
+    return (SnapshotCopy(descriptor: descriptor, size: UInt64(size)) { close($0) }, bytes)
 }
