@@ -33,8 +33,9 @@ import Testing
             }
             return count
         }
-        #expect(walk(100...999, each: 4 * ReadAhead.pageNanoseconds, isInMemory: true) == 0, "a slow client")
-        #expect(walk(1000...3000, each: ReadAhead.pageNanoseconds / 2) == 0)
+        #expect(walk(1000...2000, each: ReadAhead.pageNanoseconds / 2) == 0)
+        // This part waits for its client.
+        #expect(walk(2001...3000, each: 4 * ReadAhead.pageNanoseconds, isInMemory: true) == 0)
         #expect(walk(3001...5000, each: 4 * ReadAhead.pageNanoseconds) > 3)
         #expect(walk(5001...7000, each: 0) > 3, "the disk reads ahead of it, so it waits no more")
     }
