@@ -65,4 +65,7 @@ int platform_send_as_file(int socket, const void *bytes, size_t count) {
   return result;
 }
 
-void platform_merge_freed_memory_at_once(void) { mallopt(M_MXFAST, 0); }
+void platform_merge_freed_memory_at_once(bool is_on) {
+  const int glibc_default = 16 * sizeof(size_t);
+  mallopt(M_MXFAST, is_on ? 0 : glibc_default);
+}

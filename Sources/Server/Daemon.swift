@@ -1,4 +1,3 @@
-import CPlatform
 import EtcdAPI
 import Glibc
 import HTTP
@@ -57,7 +56,6 @@ package enum Daemon {
     private static func run(_ configuration: ServerConfiguration, _ notices: [ConfigurationNotice]) -> Never {
         // This comes before any thread is started, so that all threads leave these signals to this one.
         let signals = Signals()
-        platform_merge_freed_memory_at_once()
         let daemonLog: DaemonLog
         do {
             daemonLog = try DaemonLog(configuration.logs)

@@ -4,12 +4,15 @@
 /// `appendTag`, `appendVarint(length)`, then exactly that many bytes; `varintSize` gives lengths ahead.
 extension [UInt8] {
     package mutating func appendVarint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
+        if value < 0x80 { return append(UInt8(truncatingIfNeeded: value)) }
+        append(addingCapacity: varintSize(value)) { bytes in
+            var rest = value
+            while rest >= 0x80 {
+                bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+                rest >>= 7
+            }
+            bytes.append(UInt8(truncatingIfNeeded: rest))
         }
-        append(UInt8(truncatingIfNeeded: rest))
     }
 
     /// The key of a length-delimited field (wire type 2).

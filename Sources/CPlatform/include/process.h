@@ -1,4 +1,5 @@
 #pragma once
+#include <stdbool.h>
 #include <stddef.h>
 
 /// Processors this process may run on; at least 1.
@@ -17,4 +18,5 @@ int platform_send_as_file(int socket, const void *bytes, size_t count);
 
 /// Has malloc merge each small block with its neighbours when it is freed. Otherwise it collects them without
 /// limit, and some later call merges them all: that takes 25 ms after a compaction of 300,000 records.
-void platform_merge_freed_memory_at_once(void);
+/// While it is on, the smallest requests cost some 3 % more.
+void platform_merge_freed_memory_at_once(bool is_on);

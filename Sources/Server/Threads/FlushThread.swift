@@ -1,4 +1,5 @@
 import Backend
+import CPlatform
 import Glibc
 import Logging
 import MVCC
@@ -25,8 +26,10 @@ struct FlushThread: ~Copyable {
     private var waitingCopies: [UInt64] = []
     private var waitingDefragmentations: [UInt64] = []
     private var isStopping = false
-    /// A compaction is under way.
-    private var isCompacting = false
+    /// A compaction is under way. It frees a small block of memory for each key.
+    private var isCompacting = false {
+        didSet { if isCompacting != oldValue { platform_merge_freed_memory_at_once(isCompacting) } }
+    }
     /// When the next slice of a compaction may begin.
     private var sliceDue = MonotonicTime.now()
     private var readersCheckDue = MonotonicTime.now()

@@ -18,10 +18,11 @@ extension Lessor {
     package func renew(id: Int64, at now: Duration) -> Renewal {
         state.withLock { state in
             guard state.isPrimary else { return .notPrimary }
-            guard let lease = state.leases[id] else { return .notFound }
+            guard let place = state.leases.index(forKey: id) else { return .notFound }
+            let lease = state.leases[place].value
             if let expiry = lease.expiry, expiry <= now { return .expired }
             if lease.remainingTTL > 0 { return .needsCheckpointReset }
-            state.setExpiry(id, to: now + .seconds(lease.fullTTL))
+            state.setExpiry(at: place, to: now + .seconds(lease.fullTTL))
             return .renewed(ttl: lease.fullTTL)
         }
     }

@@ -67,12 +67,15 @@ struct LessorState {
     }
 
     mutating func setExpiry(_ id: Int64, to expiry: Duration) {
-        guard let place = leases.index(forKey: id) else { return }
+        if let place = leases.index(forKey: id) { setExpiry(at: place, to: expiry) }
+    }
+
+    mutating func setExpiry(at place: [Int64: LeaseState].Index, to expiry: Duration) {
         leases.values[place].expiry = expiry
         // A later expiry is noticed when the queued entry falls due.
         if leases[place].value.queuedExpiry.map({ expiry < $0 }) ?? true {
             leases.values[place].queuedExpiry = expiry
-            expiries.insert(id, due: expiry)
+            expiries.insert(leases[place].key, due: expiry)
         }
     }
 
