@@ -17,6 +17,8 @@ final class LeaseService {
     let access: Access
     /// The open streams, by the id of their call.
     var keepAlives: [UInt64: KeepAliveStream] = [:]
+    /// Saves a system call for each grant. The id of a lease is no secret: etcd counts them up.
+    private var ids = SeededGenerator(seed: .random(in: .min ... .max))
 
     init(_ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access) {
         self.context = context
@@ -41,7 +43,7 @@ final class LeaseService {
     func proposeGrant(id: Int64, ttl: Int64, _ waiter: Waiter) -> GRPCStatus? {
         var request: [UInt8] = []
         request.appendField(1, max(ttl, context.lessor.minimumTTL))
-        request.appendField(2, id == 0 ? Int64.random(in: 1...Int64.max) : id)
+        request.appendField(2, id == 0 ? Int64.random(in: 1...Int64.max, using: &ids) : id)
         return requests.propose(.leaseGrant, request, waiter)
     }
 
