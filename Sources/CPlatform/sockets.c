@@ -8,7 +8,6 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <nss.h>
-#include <poll.h>
 #include <pthread.h>
 #include <string.h>
 #include <stdio.h>
@@ -93,16 +92,6 @@ int platform_eventfd_ring(int descriptor) {
         if (errno != EINTR) return -errno;
     }
     return 0;
-}
-
-int platform_eventfd_wait(int descriptor, int64_t timeout_ns) {
-    struct pollfd poll = {.fd = descriptor, .events = POLLIN};
-    struct timespec timeout = {.tv_sec = timeout_ns / 1000000000, .tv_nsec = timeout_ns % 1000000000};
-    int count = ppoll(&poll, 1, timeout_ns < 0 ? NULL : &timeout, NULL);
-    if (count < 0) return errno == EINTR ? 0 : -errno;
-    uint64_t rings;
-    if (count > 0 && read(descriptor, &rings, sizeof rings) < 0 && errno != EAGAIN) return -errno;
-    return count;
 }
 
 static int fail(int descriptor, const char *call, platform_listen_failure *failure) {

@@ -1,10 +1,13 @@
 #define _GNU_SOURCE
 #include "sockets.h"
 
+#include <linux/futex.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 typedef struct {
     void (*body)(void *);
@@ -47,7 +50,14 @@ void platform_thread_detach(uint64_t handle) { pthread_detach((pthread_t)handle)
 
 void platform_thread_yield(void) { sched_yield(); }
 
+void platform_futex_wait(const void *word, uint32_t expected, int64_t timeout_ns) {
+    struct timespec timeout = {.tv_sec = timeout_ns / 1000000000, .tv_nsec = timeout_ns % 1000000000};
+    syscall(SYS_futex, word, FUTEX_WAIT_PRIVATE, expected, timeout_ns < 0 ? NULL : &timeout);
+}
+
+void platform_futex_wake(const void *word) { syscall(SYS_futex, word, FUTEX_WAKE_PRIVATE, 1); }
+
 void platform_thread_stand_back(void) {
-    // Of nice 5 and nice 0 the scheduler's weights are 335 and 1024. On Linux 0 is the calling thread.
-    setpriority(PRIO_PROCESS, 0, 5);
+    // Five steps of niceness leave a third of the scheduler's weight. On Linux 0 is the calling thread.
+    setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
 }

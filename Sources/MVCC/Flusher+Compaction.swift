@@ -64,7 +64,8 @@ struct CompactionScan {
 
     /// Deletes what was found; the last time it also notes that the compaction is finished.
     func delete(from transaction: inout WriteTransaction) throws(BackendError) {
-        for (place, key) in doomed.enumerated() {
+        // LMDB closes the gap in a page by moving all records that were appended later, so those go first.
+        for (place, key) in doomed.reversed().enumerated() {
             if place % Limits.yieldRecords == 0 { platform_thread_yield() }
             unsafe try key.withBytes { (key) throws(BackendError) in
                 _ = try unsafe transaction.delete(.key, key)
@@ -158,7 +159,8 @@ extension Flusher {
                 let head = unsafe RecordHead(record.value)
             else { continue }
             pages.spend(at: unsafe UInt(bitPattern: record.key.baseAddress))
-            unsafe keys.append(Array(head.key))
+            // One pruning removes all superseded revisions of a key.
+            if unsafe keys.last?.elementsEqual(head.key) != true { unsafe keys.append(Array(head.key)) }
             unsafe deleted.append(DeletedRecord(key, record.value))
         }
         keyspace.hashes.withLock { $0.add(deleted) }

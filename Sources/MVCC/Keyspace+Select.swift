@@ -38,8 +38,9 @@ extension Keyspace {
         // The walk goes on in the index that it began with, even if that was replaced meanwhile.
         if let index = walked {
             defer { walks.withLock { $0.end(walk.revision) } }
+            let total = lock.read { index.keyCount }
             while !walk.isDone {
-                walk.makeRoom(for: Keyspace.walkKeysMax)
+                walk.makeRoom(for: Keyspace.walkKeysMax, of: total)
                 lock.read { index.advance(&walk, keysMax: Keyspace.walkKeysMax) }
             }
         }

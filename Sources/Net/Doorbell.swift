@@ -5,20 +5,23 @@ import Synchronization
 ///
 /// States and who moves them:
 ///
-///     awake ──(owner, about to sleep)──▶ asleep ──(ring: writes the eventfd)──▶ rung
-///       └──────────(ring: no system call)──────────────────────────────────────▶ rung
-///     rung, asleep ──(owner, awake again)──▶ awake
+///     awake ──(event loop, before epoll)──▶ polling ──(ring: writes the eventfd)──▶ rung
+///       ├─────(other owner, in `wait`)────▶ waiting ──(ring: wakes the futex)─────▶ rung
+///       └─────(ring: no system call)──────────────────────────────────────────────▶ rung
+///     any state ──(owner, awake again)──▶ awake
 ///
 /// The owner returns to `awake` before it reads its mailboxes. So an element that is pushed later rings
 /// again, and no wake-up is lost. Any thread may ring; one thread owns and waits.
 @usableFromInline package final class Doorbell: Sendable {
     private enum State {
-        static let awake: UInt8 = 0
-        static let asleep: UInt8 = 1
-        static let rung: UInt8 = 2
+        static let awake: UInt32 = 0
+        static let polling: UInt32 = 1
+        static let waiting: UInt32 = 2
+        static let rung: UInt32 = 3
     }
 
-    private let state = Atomic<UInt8>(State.awake)
+    /// This is also the word of the futex. An `Atomic` never moves, so its address is that of its value.
+    private let state = Atomic<UInt32>(State.awake)
     private let event: Descriptor
 
     package init() throws(NetError) {
@@ -27,7 +30,10 @@ import Synchronization
 
     /// Wakes the owner, now or as soon as it wants to sleep. Any thread.
     @usableFromInline package func ring() {
-        if state.exchange(State.rung, ordering: .acquiringAndReleasing) == State.asleep {
+        let before = state.exchange(State.rung, ordering: .acquiringAndReleasing)
+        if before == State.waiting {
+            unsafe withUnsafePointer(to: state) { unsafe platform_futex_wake($0) }
+        } else if before == State.polling {
             let result = platform_eventfd_ring(event.number)
             precondition(
                 result == 0,
@@ -37,19 +43,22 @@ import Synchronization
     }
 
     /// Sleeps until rung or until `timeout` has passed (nil: for ever); true when rung. Owner only.
+    /// It may return false early, after a signal or a late wake of an earlier ring.
     @discardableResult
     package func wait(timeout: Duration? = nil) -> Bool {
-        if beginSleep() {
-            _ = platform_eventfd_wait(event.number, timeout.map { max(0, $0.saturatedNanoseconds) } ?? -1)
+        let nanoseconds = timeout.map { max(0, $0.saturatedNanoseconds) } ?? -1
+        if nanoseconds != 0, fallAsleep(as: State.waiting) {
+            unsafe withUnsafePointer(to: state) { unsafe platform_futex_wait($0, State.waiting, nanoseconds) }
         }
         return endSleep()
     }
 
-    /// Says that the owner is about to sleep; false when it was rung and must not.
-    func beginSleep() -> Bool {
-        state.compareExchange(
-            expected: State.awake, desired: State.asleep, ordering: .acquiringAndReleasing
-        ).exchanged
+    /// Says that an event loop is about to sleep in epoll; false when it was rung and must not.
+    func beginSleep() -> Bool { fallAsleep(as: State.polling) }
+
+    private func fallAsleep(as asleep: UInt32) -> Bool {
+        state.compareExchange(expected: State.awake, desired: asleep, ordering: .acquiringAndReleasing)
+            .exchanged
     }
 
     /// Says that the owner is awake; true when it was rung since it last was.

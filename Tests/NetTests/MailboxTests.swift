@@ -47,6 +47,24 @@ import Testing
         #expect(!doorbell.wait(timeout: .milliseconds(1)))
     }
 
+    @Test func `two threads that wake each other in turns lose no ring`() throws {
+        let (here, there) = (try Doorbell(), try Doorbell())
+        let turns = 2000
+        let thread = try Thread(name: "other") {
+            for _ in 0..<turns {
+                while !there.wait() {}
+                here.ring()
+            }
+        }
+        for _ in 0..<turns {
+            let deadline = MonotonicTime.now() + .seconds(30)
+            there.ring()
+            while !here.wait(timeout: .seconds(30)), MonotonicTime.now() < deadline {}
+            try #require(MonotonicTime.now() < deadline)
+        }
+        thread.join()
+    }
+
     @Test func `a wait without a ring ends at its timeout`() throws {
         let doorbell = try Doorbell()
         let start = MonotonicTime.now()

@@ -18,7 +18,19 @@ private func niceness() -> Int32 { getpriority(Int32(PRIO_PROCESS.rawValue), 0) 
             inside.withLock { $0 = [first, niceness()] }
         }
         thread.join()
-        #expect(inside.withLock { $0 } == [before, max(before, 5)])
+        #expect(inside.withLock { $0 } == [before, min(before + 5, 19)])
         #expect(niceness() == before)
+    }
+
+    @Test func `standing back counts from the priority that the server was given`() throws {
+        let given = min(niceness() + 7, 19)
+        let inside = Mutex<Int32>(0)
+        let thread = try Thread(name: "polite") {
+            setpriority(Int32(PRIO_PROCESS.rawValue), 0, given)
+            platform_thread_stand_back()
+            inside.withLock { $0 = niceness() }
+        }
+        thread.join()
+        #expect(inside.withLock { $0 } == min(given + 5, 19))
     }
 }

@@ -49,8 +49,6 @@ int platform_sleep_precisely(void);
 
 int platform_eventfd_create(void);
 int platform_eventfd_ring(int descriptor);
-/// Waits until rung or timeout_ns have passed (-1: for ever) and clears it; 1 if rung, 0 if not.
-int platform_eventfd_wait(int descriptor, int64_t timeout_ns);
 
 /// The name an address has in the name service, asked there; 0, or getnameinfo's error. Blocks.
 int platform_name_of(const platform_address *address, char *name, int size);
@@ -105,6 +103,10 @@ void platform_thread_join(uint64_t handle);
 void platform_thread_stand_back(void);
 /// Lets threads run that wait for this processor. On a kernel without preemption they would wait up to 4 ms.
 void platform_thread_yield(void);
+/// Sleeps if the 32 bits at `word` are `expected`, until a wake, a signal or timeout_ns (-1: for ever).
+void platform_futex_wait(const void *word, uint32_t expected, int64_t timeout_ns);
+/// Wakes one thread of this process that sleeps on `word`.
+void platform_futex_wake(const void *word);
 
 /// Lets a thread end by itself.
 void platform_thread_detach(uint64_t handle);

@@ -57,10 +57,10 @@ struct RangeWalk {
     }
 
     /// Makes room for a step of about `keys` keys, so that a long list is copied seldom, and not while the
-    /// index is locked. Room that stays unused costs no memory, because it is never touched.
-    mutating func makeRoom(for keys: Int) {
+    /// index is locked. `total` is the number of keys in the index, which no list exceeds.
+    mutating func makeRoom(for keys: Int, of total: Int) {
         guard matches.count >= keys, matches.capacity < matches.count + 2 * keys else { return }
-        let wanted = 2 * matches.count + 32 * keys
+        let wanted = min(2 * matches.count + 32 * keys, total)
         matches.reserveCapacity(options.limit > 0 ? min(options.limit, wanted) : wanted)
     }
 

@@ -1,4 +1,5 @@
 import Backend
+import CPlatform
 import Journal
 import Logging
 import MVCC
@@ -33,7 +34,7 @@ struct SnapshotThread {
     /// The largest share of one processor core that a snapshot may use.
     private static let processorShare = 0.1
     /// The same while another member waits for the file, because the cluster may need that member for its
-    /// majority, or while a compaction waits.
+    /// majority, or while a compaction waits. Beside busy threads its low priority leaves it a quarter.
     private static let urgentShare = 0.5
 
     /// `newest` is the newest file the log has recorded. `answerPeer` is called on this thread.
@@ -55,6 +56,7 @@ struct SnapshotThread {
 
     /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
     mutating func run() {
+        platform_thread_stand_back()
         while !isStopping {
             switchboard.snapshotBell.wait()
             takeInputs()

@@ -123,7 +123,9 @@ extension KVService {
 
 /// A RangeResponse that is sent in pieces. It holds a view of the database within a pass only.
 final class RangeMessage: MessageSource {
-    private let body: RangeBody
+    /// Nil when the message is sent. It stays in `KVService.pulled` until the next pass ends, and must not
+    /// keep its list of matches while that pass makes the list for the client's next Range.
+    private var body: RangeBody?
     private let service: KVService
     /// True while this is in `KVService.pulled`.
     private var isPulled = false
@@ -144,20 +146,20 @@ final class RangeMessage: MessageSource {
 
     func park() {
         isPulled = false
-        body.park()
+        body?.park()
     }
 
     /// Returns 0 when the database fails, or when the client was so slow that the rest of the answer is
     /// compacted. The stream is then reset, because the size of the message was already sent.
     func fill(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
         notePulled()
-        do throws(MVCCError) { return unsafe try body.fill(buffer) } catch {
+        do throws(MVCCError) { return unsafe try body?.fill(buffer) ?? 0 } catch {
             if StoreError(error) == nil { service.responder.noteFailedRead(error, for: .range) }
             return 0
         }
     }
 
-    func released() { body.release() }
+    func released() { body.take()?.release() }
 }
 
 extension GRPCStatus {
