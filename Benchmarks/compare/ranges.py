@@ -31,7 +31,7 @@ def whole(options, sheet):
             sheet.add(title, "s/range", samples, lambda s: s[0].p50 / 1e6, command)
             sheet.add(f"{title}: server CPU", "ms/range", samples, lambda s: s[0].cpu / 1e3, command)
             sheet.add(f"{title}: anonymous memory more than before", "MiB", samples, lambda s: s[1] / 2**20, command,
-                      ours_at_most(40))
+                      ours_at_most(24))
 
 
 def read(server, call, amount):

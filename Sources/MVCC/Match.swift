@@ -7,7 +7,7 @@ package struct Match: Sendable, Equatable {
     /// Counts puts of the generation from 1.
     package var version: Int64
     /// `modSub` and `hasLease`, as in `Payload`.
-    private var subFlags: UInt32
+    private(set) var subFlags: UInt32
     /// Bytes of the stored KeyValue, which `Selection.withRecord` gives.
     package var size: UInt32
 
@@ -51,6 +51,9 @@ package struct SelectionOptions: Sendable {
     /// If false, no view of the database is kept, and the records of the matches cannot be read. That is
     /// enough for whoever needs only the revisions.
     package var wantsRecords = true
+    /// If false, `createRevision` and `version` of the listed matches are 0, and the list takes half the
+    /// memory. The bounds above hold in any case, and the records have both values.
+    package var wantsVersions = true
 
     package init() {}
 }

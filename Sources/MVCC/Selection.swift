@@ -13,7 +13,7 @@ package final class Selection {
     /// Keys that live in the range at the revision, whatever limit and filters say (see `wantsTotal`).
     package let count: Int
     /// In key order.
-    package let matches: [Match]
+    package let matches: MatchList
     /// The sum of their `Match.fieldSize`.
     package let fieldBytes: Int
     private let keys: [UInt8]

@@ -42,7 +42,7 @@ import Testing
         options.wantsKeys = true
         var walk = RangeWalk(range: .all, revision: revision, options: options)
         index.advance(&walk, keysMax: .max)
-        return (walk.keys, walk.matches)
+        return (walk.keys, Array(walk.matches))
     }
 
     @Test(arguments: 1...6 as ClosedRange<UInt64>)

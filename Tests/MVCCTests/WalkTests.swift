@@ -31,12 +31,12 @@ import Testing
         #expect(walk.count == 9000 && walk.matches.map(\.modRevision) == (0..<9000).map { Int64($0 + 2) })
         #expect(walk.keys == (0..<9000).flatMap { Self.key($0) })
         let selection = try keyspace.makeReader().select(.all, revision: revision)
-        #expect(selection.matches == walk.matches)
+        #expect(Array(selection.matches) == Array(walk.matches))
         options.limit = 5000
         #expect(try keyspace.makeReader().select(.all, revision: revision, options: options).count == 9000)
         options.wantsTotal = false
         let cut = try keyspace.makeReader().select(.all, revision: revision, options: options)
-        #expect(cut.count == 5000 && cut.matches == Array(walk.matches.prefix(5000)))
+        #expect(cut.count == 5000 && Array(cut.matches) == Array(walk.matches.prefix(5000)))
         #expect(cut.key(4999) == Self.key(4999))
         cut.withKey(4999) { #expect($0.byteCount == Self.key(4999).count) }
     }

@@ -10,7 +10,7 @@ struct RangeWalk {
 
     /// Keys that live in the range.
     private(set) var count = 0
-    private(set) var matches: [Match] = []
+    private(set) var matches: MatchList
     /// Bytes of their records in a message, each a field.
     private(set) var fieldBytes = 0
     /// The keys of the matches one after the other, and where each ends.
@@ -21,6 +21,7 @@ struct RangeWalk {
         position = range.start
         self.revision = revision
         self.options = options
+        matches = MatchList(hasVersions: options.wantsVersions)
         switch range.end {
         case .single, .fromKey: end = nil
         case .key(let key):

@@ -56,6 +56,7 @@ package struct RangeAnswer {
             options.createRevisionMin = query.minCreateRevision
             options.createRevisionMax = query.maxCreateRevision
             options.wantsKeys = query.keysOnly
+            options.wantsVersions = query.keysOnly || sorting != nil
             // One more than asked for tells whether there is more. etcd looks at the order alone to decide
             // whether everything must be fetched first: a target without an order sorts only what the
             // limit left (etcd 3.4, by experiment).
@@ -99,7 +100,7 @@ package struct RangeAnswer {
         var size = (more ? 2 : 0) + (count == 0 ? 0 : 1 + varintSize(UInt64(count)))
         if !isKeysOnly, order == nil {
             // What the limit cut off is at the end, and hardly ever more than one.
-            return selection.matches[length...].reduce(size + selection.fieldBytes) { $0 - $1.fieldSize }
+            return size + selection.fieldBytes - selection.matches.fieldBytes(from: length)
         }
         for position in 0..<length { size += fieldSize(try pairSize(at: position)) }
         return size

@@ -1,0 +1,42 @@
+/// The matches of a walk, in 32 bytes each, or in 16 without `SelectionOptions.wantsVersions`.
+///
+/// This list is all the memory that a large answer needs while its client reads it.
+package struct MatchList: RandomAccessCollection, Sendable {
+    /// The mod revision, then sub revision and size in one word. Where versions are kept, a second pair with
+    /// the create revision and the version follows.
+    private var pairs: [(Int64, Int64)] = []
+    private let hasVersions: Bool
+
+    init(hasVersions: Bool) { self.hasVersions = hasVersions }
+
+    /// Converts between numbers of matches and of pairs.
+    private var shift: Int { hasVersions ? 1 : 0 }
+
+    package var startIndex: Int { 0 }
+    package var endIndex: Int { pairs.count &>> shift }
+    package var count: Int { endIndex }
+    package var isEmpty: Bool { pairs.isEmpty }
+    var capacity: Int { pairs.capacity &>> shift }
+
+    package subscript(index: Int) -> Match {
+        @inline(__always) get {
+            let (modRevision, word) = pairs[index &<< shift]
+            let (createRevision, version) = hasVersions ? pairs[2 * index + 1] : (0, 0)
+            return Match(
+                createRevision: createRevision, modRevision: modRevision, version: version,
+                subFlags: UInt32(truncatingIfNeeded: word >> 32), size: UInt32(truncatingIfNeeded: word))
+        }
+    }
+
+    @inline(__always) mutating func append(_ match: Match) {
+        // One allocation holds both pairs of a single match.
+        if hasVersions, pairs.isEmpty { reserveCapacity(1) }
+        pairs.append((match.modRevision, Int64(match.subFlags) << 32 | Int64(match.size)))
+        if hasVersions { pairs.append((match.createRevision, match.version)) }
+    }
+
+    mutating func reserveCapacity(_ count: Int) { pairs.reserveCapacity(count << shift) }
+
+    /// The sum of `Match.fieldSize` of the matches from `start` on.
+    package func fieldBytes(from start: Int) -> Int { (start..<count).reduce(0) { $0 + self[$1].fieldSize } }
+}
