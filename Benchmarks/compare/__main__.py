@@ -1,7 +1,7 @@
 """Our etcd beside Debian's in one run, with ratios, and Benchmarks/RESULTS.md made of them.
 
     tools/compare-with-etcd [--only GROUP,…] [--list] [--ours PATH] [--etcd PATH] [--rounds 3] [--scale 1]
-                            [--data FOLDER] [--render]
+                            [--data FOLDER] [--render] [--baseline PATH [--passes 6]]
 
 Each group keeps its rows in .build/compare/GROUP.json; the page shows the newest of each. A group that fails, and a
 target that is missed, end nothing; the exit status is 1 if a group failed.
@@ -16,6 +16,7 @@ import tempfile
 import time
 import traceback
 
+from baseline import changes
 from groups import GROUPS
 from machine import OtherLoad, machine
 from report import render, save
@@ -38,6 +39,8 @@ def main():
     arguments.data.mkdir(parents=True, exist_ok=True)
     tempfile.tempdir = str(tempfile.mkdtemp(dir=arguments.data))
     try:
+        if arguments.baseline:
+            return compare_with_baseline(arguments, options)
         failed = [name for name in arguments.only if not run_group(name, options)]
     except KeyboardInterrupt:
         return 130
@@ -64,7 +67,13 @@ def parse():
     parser.add_argument("--data", type=pathlib.Path, default=REPOSITORY / ".build/compare/data",
                         help="where the servers' data is, of both on one disk")
     parser.add_argument("--render", action="store_true", help="only makes the page anew of the rows that are kept")
-    return parser.parse_args()
+    parser.add_argument("--baseline", metavar="PATH",
+                        help="compares with an earlier build of ours instead, keeps no rows, and fails if one is worse")
+    parser.add_argument("--passes", type=int, default=6, help="how often each group runs beside the baseline")
+    arguments = parser.parse_args()
+    if arguments.passes < 2:
+        parser.error("--passes must be at least 2, so that each build is measured first once")
+    return arguments
 
 
 def names(text):
@@ -73,6 +82,18 @@ def names(text):
         if each not in GROUPS:
             raise argparse.ArgumentTypeError(f"no group {each}; there are {', '.join(GROUPS)}")
     return chosen
+
+
+def compare_with_baseline(arguments, options):
+    verdicts = []
+    for name in arguments.only:
+        title, group = GROUPS[name]
+        print(f"{name}: {title}", flush=True)
+        for change in changes(group, options, arguments.baseline, arguments.passes):
+            print(f"  {change.line()}", flush=True)
+            verdicts.append(change.verdict)
+    print(", ".join(f"{verdict}: {verdicts.count(verdict)}" for verdict in ("holds", "unclear", "worse")))
+    return 1 if "worse" in verdicts else 0
 
 
 def run_group(name, options):

@@ -1,0 +1,36 @@
+"""The verdicts of `tools/compare-with-etcd --baseline`."""
+
+import dataclasses
+import sys
+
+import pytest
+
+from servers import REPOSITORY
+
+sys.path.append(str(REPOSITORY / "Benchmarks/compare"))
+
+from baseline import Change, changes  # noqa: E402
+
+
+@pytest.mark.parametrize("unit, now, verdict", [
+    ("requests/s", [80, 81, 79, 80], "worse"),
+    ("us", [80, 81, 79, 80], "holds"),
+    ("us", [120, 121, 119, 120], "worse"),
+    ("us", [102, 103, 102, 103], "holds"),
+    ("us", [70, 130, 80, 120], "unclear"),
+    ("us", [0, 100, 100, 100], "unclear"),
+    ("us", [200], "unclear"),
+])
+def test_a_verdict_needs_the_whole_interval_on_one_side(unit, now, verdict):
+    assert Change("Put", unit, now, [100] * len(now)).line().startswith(verdict)
+
+
+def test_the_advantage_of_being_measured_first_cancels_out():
+    cost = {"new": 30, "old": 20}
+
+    def group(options, sheet):
+        sheet.add_values("Put", "us", {"ours": cost[options.ours], "etcd": 2 * cost[options.etcd]}, "")
+        sheet.add_values("log", "us", {"ours": cost[options.ours], "dd": 7}, "", beside="dd")
+
+    options = dataclasses.make_dataclass("Options", ["ours", "etcd"])("new", "etcd")
+    assert [change.interval()[1] for change in changes(group, options, "old", 4)] == pytest.approx([1.5, 1.5])
