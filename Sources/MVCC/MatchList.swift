@@ -28,6 +28,20 @@ package struct MatchList: RandomAccessCollection, Sendable {
         }
     }
 
+    package func makeIterator() -> Iterator { Iterator(list: self) }
+
+    /// The standard iterator would allocate memory for each match when another module uses it.
+    package struct Iterator: IteratorProtocol {
+        let list: MatchList
+        var index = 0
+
+        package mutating func next() -> Match? {
+            guard index < list.count else { return nil }
+            defer { index += 1 }
+            return list[index]
+        }
+    }
+
     @inline(__always) mutating func append(_ match: Match) {
         // One allocation holds both pairs of a single match.
         if hasVersions, pairs.isEmpty { reserveCapacity(1) }

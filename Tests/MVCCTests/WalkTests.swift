@@ -53,7 +53,7 @@ import Testing
         var options = SelectionOptions()
         options.wantsRecords = false
         let bare = try keyspace.makeReader().select(KeyRange(key: Self.key(0)), options: options)
-        #expect(bare.count == 1 && bare.matches == whole.matches)
+        #expect(bare.count == 1 && Array(bare.matches) == Array(whole.matches))
         #expect(try whole.record(0).count == Int(whole.matches[0].size))
         #expect(throws: MVCCError.damagedRecord(Revision(main: 2))) { try bare.record(0) }
     }
