@@ -42,11 +42,21 @@ package struct MatchList: RandomAccessCollection, Sendable {
         }
     }
 
-    @inline(__always) mutating func append(_ match: Match) {
-        // One allocation holds both pairs of a single match.
-        if hasVersions, pairs.isEmpty { reserveCapacity(1) }
-        pairs.append((match.modRevision, Int64(match.subFlags) << 32 | Int64(match.size)))
-        if hasVersions { pairs.append((match.createRevision, match.version)) }
+    mutating func append(_ match: Match) { _ = append(0..<1) { _ in match } }
+
+    /// Appends the matches of those slots that have one, and returns the sum of their `Match.fieldSize`.
+    @inline(__always) mutating func append(_ slots: Range<Int>, _ match: (Int) -> Match?) -> Int {
+        guard !slots.isEmpty else { return 0 }
+        var bytes = 0
+        pairs.append(addingCapacity: slots.count << shift) { [hasVersions] pairs in
+            for slot in slots {
+                guard let match = match(slot) else { continue }
+                pairs.append((match.modRevision, Int64(match.subFlags) << 32 | Int64(match.size)))
+                if hasVersions { pairs.append((match.createRevision, match.version)) }
+                bytes += match.fieldSize
+            }
+        }
+        return bytes
     }
 
     mutating func reserveCapacity(_ count: Int) { pairs.reserveCapacity(count << shift) }

@@ -175,6 +175,7 @@ final class KeyIndex {
 
     /// Walks on over the keys of `walk`, about `keysMax` of them (whole leaves).
     func advance(_ walk: inout RangeWalk, keysMax: Int) {
+        let revision = walk.revision
         var visited = 0
         var cursor = unsafe walk.position.withUnsafeBytes { unsafe TreeCursor(tree, from: $0) }
         while let (page, ahead) = cursor.nextLeaf() {
@@ -183,16 +184,9 @@ final class KeyIndex {
                 let bound = unsafe end.withUnsafeBytes { unsafe page.count(below: $0) }
                 slots = slots.lowerBound..<max(slots.lowerBound, bound)
             }
-            for index in slots {
-                guard let match = match(page.payload(index), at: walk.revision) else { continue }
-                walk.found(match, page, index)
-                if walk.isSatisfied {
-                    walk.isDone = true
-                    return
-                }
-            }
+            walk.visit(slots, of: page) { match(page.payload($0), at: revision) }
             visited += slots.count
-            if slots.upperBound < page.count {
+            if walk.isSatisfied || slots.upperBound < page.count {
                 walk.isDone = true
                 return
             }

@@ -30,10 +30,31 @@ struct RangeWalk {
         }
     }
 
-    mutating func found(_ match: Match, _ page: Page, _ index: Int) {
+    /// Takes in the slots of one leaf; `match` is nil for a key that does not live at the revision. Most
+    /// leaves are listed whole or only counted, and then the options are not looked at for each key.
+    @inline(__always) mutating func visit(_ slots: Range<Int>, of page: Page, match: (Int) -> Match?) {
+        if room == 0 {
+            count += slots.count { match($0) != nil }
+        } else if room >= slots.count, !options.wantsKeys, !options.isFiltered {
+            let before = matches.count
+            fieldBytes += matches.append(slots, match)
+            count += matches.count - before
+        } else {
+            for slot in slots where !isSatisfied {
+                if let match = match(slot) { found(match, page, slot) }
+            }
+        }
+    }
+
+    /// The number of matches that may still be listed.
+    private var room: Int {
+        if options.isCountOnly { return 0 }
+        return options.limit > 0 ? options.limit - matches.count : .max
+    }
+
+    private mutating func found(_ match: Match, _ page: Page, _ index: Int) {
         count += 1
-        guard !options.isCountOnly, options.limit <= 0 || matches.count < options.limit else { return }
-        guard options.admits(match) else { return }
+        guard room > 0, options.admits(match) else { return }
         add(match)
         if options.wantsKeys {
             page.appendKey(index, to: &keys)
@@ -70,6 +91,8 @@ struct RangeWalk {
 }
 
 extension SelectionOptions {
+    var isFiltered: Bool { modRevisionMin | modRevisionMax | createRevisionMin | createRevisionMax != 0 }
+
     @inline(__always) func admits(_ match: Match) -> Bool {
         (modRevisionMin == 0 || match.modRevision >= modRevisionMin)
             && (modRevisionMax == 0 || match.modRevision <= modRevisionMax)

@@ -56,6 +56,7 @@ final class KeepAliveStream: GRPCHandler {
             service.responder.counters.keepAliveStreamFailures += 1
             return end(.malformedStreamMessage)
         }
+        if waiting.isEmpty, service.renewAtOnce(request.first, for: call) { return }
         guard waiting.count < Self.waitingMax else { return end(.tooManyRequests) }
         waiting.append(
             Request(
@@ -143,10 +144,7 @@ final class KeepAliveStream: GRPCHandler {
 
     private func answer(_ request: Request, ttl: Int64) {
         resetProposed = nil
-        var message = service.responder.responses.begin(revision: request.revision)
-        message.appendField(2, request.lease)
-        message.appendField(3, ttl)
-        service.responder.send(call, .leaseKeepAlive, message)
+        service.answerRenewal(of: request.lease, ttl: ttl, revision: request.revision, to: call)
     }
 
     /// The leader's answer to the front request, which was forwarded to it.

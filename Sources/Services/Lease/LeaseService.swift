@@ -98,6 +98,25 @@ final class LeaseService {
 
     func renew(_ lease: Int64) -> Lessor.Renewal { context.lessor.renew(id: lease, at: context.leaseTime) }
 
+    /// Renews and answers if no permission has to be checked and this member is known to lead. Returns false
+    /// if the request has to go through the queue of its stream.
+    func renewAtOnce(_ lease: Int64, for call: GRPCCall) -> Bool {
+        if context.auth.isEnabled { return false }
+        guard context.engine.decidesAlone || requests.isCertainToLead else { return false }
+        let revision = context.keyspace.currentRevision
+        guard case .renewed(let ttl) = renew(lease) else { return false }
+        responder.counters.leasesRenewed += 1
+        answerRenewal(of: lease, ttl: ttl, revision: revision, to: call)
+        return true
+    }
+
+    func answerRenewal(of lease: Int64, ttl: Int64, revision: Int64, to call: GRPCCall) {
+        var message = responder.responses.begin(revision: revision)
+        message.appendField(2, lease)
+        message.appendField(3, ttl)
+        responder.send(call, .leaseKeepAlive, message)
+    }
+
     func leaseLeases(_ call: GRPCCall) {
         if context.auth.isEnabled, let refusal = access.refusalOfLeases(call) {
             return responder.finish(call, .leaseLeases, refusal)
