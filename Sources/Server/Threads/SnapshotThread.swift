@@ -34,7 +34,7 @@ struct SnapshotThread {
     /// The largest share of one processor core that a snapshot may use.
     private static let processorShare = 0.1
     /// The same while another member waits for the file, because the cluster may need that member for its
-    /// majority, or while a compaction waits. Beside busy threads its low priority leaves it a quarter.
+    /// majority, or while a compaction waits. Beside busy threads its low priority leaves it less.
     private static let urgentShare = 0.5
 
     /// `newest` is the newest file the log has recorded. `answerPeer` is called on this thread.
