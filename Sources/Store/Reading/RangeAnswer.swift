@@ -1,3 +1,4 @@
+import EtcdAPI
 import MVCC
 import Wire
 
@@ -125,11 +126,11 @@ package struct RangeAnswer {
         bytes.appendVarint(UInt64(try pairSize(at: position)))
         guard isKeysOnly else { return try selection.appendRecord(place(position), to: &bytes) }
         let match = selection.matches[place(position)]
-        selection.withKey(place(position)) { bytes.appendField(1, always: $0) }
-        bytes.appendField(2, match.createRevision)
-        bytes.appendField(3, match.modRevision)
-        bytes.appendField(4, match.version)
-        bytes.appendField(6, try lease(at: position, match))
+        selection.withKey(place(position)) { bytes.appendField(KeyValue.Field.key, always: $0) }
+        bytes.appendField(KeyValue.Field.createRevision, match.createRevision)
+        bytes.appendField(KeyValue.Field.modRevision, match.modRevision)
+        bytes.appendField(KeyValue.Field.version, match.version)
+        bytes.appendField(KeyValue.Field.lease, try lease(at: position, match))
     }
 
     /// Writes the same of the pairs from `position` on to the start of `buffer`, without a copy in between,
@@ -182,12 +183,12 @@ package struct RangeAnswer {
     }
 
     package func appendTail(to bytes: inout [UInt8]) {
-        bytes.appendField(3, more)
-        bytes.appendField(4, count)
+        bytes.appendField(RangeResponse.Field.more, more)
+        bytes.appendField(RangeResponse.Field.count, count)
     }
 
     /// Field 2, length-delimited.
-    private static let pairTag: UInt8 = 2 << 3 | 2
+    private static var pairTag: UInt8 { UInt8(RangeResponse.Field.kvs << 3 | 2) }
 
     private func place(_ position: Int) -> Int { order.map { Int($0[position]) } ?? position }
 
