@@ -119,13 +119,13 @@ final class KeepAliveStream: GRPCHandler {
     ///
     /// 1. A leader is paused; the others elect another, and the lease is revoked.
     /// 2. It goes on, and still takes itself for the leader.
-    /// 3. Answered from memory, the holder of the lease would be told that it is his for another TTL.
+    /// 3. Answered from memory, the holder of the lease would be told that it lasts for another TTL.
     private func awaitsConfirmation() -> Bool {
-        // Whoever does not lead asks the leader, who sees to it.
+        // A follower forwards the renewal, and the leader confirms its own leadership.
         if service.context.engine.decidesAlone || !service.context.lessor.isPrimary { return false }
         if service.requests.isCertainToLead { return false }
         let round = service.requests.reads.number
-        // Who is in a round that was asked for waits for it, and then joins the next.
+        // A stream that is in an unanswered round waits for it, and then joins the next.
         if joinedRound <= confirmedRound {
             joinedRound = round
             service.requests.reads.gather(.renewals(self, round: round))
