@@ -65,7 +65,7 @@ def test_a_lost_or_damaged_database_is_rebuilt_from_snapshot_and_log(damage):
                 file.write(bytes(8192))
         server.start()
         assert count_keys(server) == 450
-        assert "rebuil" in server.log_text()
+        assert server.logged("rebuil")
 
 
 def test_a_damaged_newest_snapshot_is_set_aside_and_an_older_one_serves():
@@ -82,7 +82,7 @@ def test_a_damaged_newest_snapshot_is_set_aside_and_an_older_one_serves():
         (server.data / "d/member/snap/db").unlink()
         server.start()
         assert count_keys(server) == expected
-        assert newest.name in server.log_text()
+        assert server.logged(newest.name)
 
 
 def test_a_port_in_use_is_named():

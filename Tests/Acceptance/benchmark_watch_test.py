@@ -6,13 +6,12 @@ import re
 import signal
 import subprocess
 import threading
-import time
 import urllib.request
 
 import pytest
 
 from clusters import Cluster
-from servers import OURS, REAL, Server
+from servers import OURS, REAL, Server, eventually
 from tools import PROGRAMS, run
 
 
@@ -43,13 +42,6 @@ def revision(server):
     return json.loads(server.etcdctl("get", "x", "-w", "json")[1])["header"]["revision"]
 
 
-def wait_until(condition, seconds=20):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
-
-
 def distribution(output):
     """The error distribution: texts with their counts, of all reports together."""
     counts = {}
@@ -61,7 +53,7 @@ def distribution(output):
 @pytest.mark.parametrize("command", ["watch", "watch-latency"])
 def test_a_server_that_dies_leaves_a_report_with_the_errors(server, command):
     load = Load(server, command, "--streams", "2", "--put-rate", "100", "--put-total", "240")
-    wait_until(lambda: revision(server) > 20)
+    eventually(lambda: revision(server) > 20)
     server.kill()
     status, output, errors = load.end()
     assert status == 1
@@ -107,7 +99,7 @@ def test_a_lease_that_is_gone_is_an_error(server):
         leases[:] = server.etcdctl("lease", "list")[1].split()[-2:]
         return len(leases) == 2 and all(re.fullmatch("[0-9a-f]{8,}", each) for each in leases)
 
-    wait_until(granted)
+    eventually(granted)
     for lease in leases:
         server.etcdctl("lease", "revoke", lease)
     status, output, _ = load.end()
@@ -152,7 +144,7 @@ def test_the_seconds_of_watch_are_those_of_the_events(server, tmp_path):
 def test_ctrl_c_ends_a_load_of_watchers_with_its_report(server, arguments):
     before = revision(server)
     load = Load(server, *arguments)
-    wait_until(lambda: revision(server) > before)
+    eventually(lambda: revision(server) > before)
     timer = threading.Timer(0.5, load.process.send_signal, [signal.SIGINT])
     timer.start()
     status, output, errors = load.end()
@@ -180,7 +172,7 @@ def test_the_leader_is_found_through_any_member(binary):
         status, output, errors = run(
             "benchmark", "put", "--total", "20", "--target-leader", "--endpoints", follower.endpoint, "--quiet")
         assert (status, errors) == (0, "")
-        wait_until(lambda: answered_puts(leader) == 20)
+        eventually(lambda: answered_puts(leader) == 20)
 
 
 def answered_puts(member):

@@ -177,7 +177,7 @@ def test_a_damaged_snapshot_is_passed_over(server, where):
     else:
         flip(newest, {"head": 9, "middle": size // 2, "foot": size - 5}[where])
     everything_is_there(server)
-    assert newest.name in server.log_text()
+    assert server.logged(newest.name)
 
 
 def test_without_any_sound_snapshot_the_log_alone_serves(server):
@@ -343,12 +343,9 @@ def test_a_full_disk_under_the_database_only_loses_nothing(tmp_path):
             client.close()
             assert 10 < acknowledged < 300
             # The log is on another disk and has it all: writing waits until there is space.
-            assert "no space left for the database" in server.log_text()
+            assert server.logged("no space left for the database")
             subprocess.run(["mount", "-o", "remount,size=900m", str(mount)], check=True)
-            deadline = time.monotonic() + 30
-            while "the database can be written again" not in server.log_text():
-                assert time.monotonic() < deadline
-                time.sleep(0.05)
+            assert server.logged("the database can be written again")
             assert count_keys(server) >= acknowledged
             server.kill()
             server.start()

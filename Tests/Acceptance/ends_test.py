@@ -62,6 +62,6 @@ def test_what_the_cluster_owes_its_clients_is_a_warning():
                 client.kv(method, request)
         told = wait_for(leader, "etcdserver: request timed out", level="warn", reason="timed_out")
         assert told[0]["method"].startswith("/etcdserverpb.KV/")
-        assert find(leader, "waiting for ReadIndex response took too long, retrying")
+        assert wait_for(leader, "waiting for ReadIndex response took too long, retrying")
         time.sleep(0.1)
         assert not find(leader, "ended")  # What clients do is for debugging.

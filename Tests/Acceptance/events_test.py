@@ -11,7 +11,7 @@ from rpc import message
 
 def lines(member):
     """The lines of a member's log; what is no JSON is not its own."""
-    return [json.loads(line) for line in member.log_text().splitlines() if line.startswith("{")]
+    return [json.loads(line) for line in member.log_text().split("\n")[:-1] if line.startswith("{")]
 
 
 def find(member, text, **fields):
@@ -96,6 +96,7 @@ def test_maintenance_alarms_and_users_are_in_the_log():
         ]:
             code, out, err = member.etcdctl(*command.split(), stdin="other\n")
             assert code == 0, command + out + err
+        assert wait_for(member, "disabled authentication")
         assert wait_for(member, "finished scheduled compaction", compact_revision=5)[0]["took"]
         assert find(member, "compact tree index", revision=5)
         assert find(member, "defragmenting")[0]["current-db-size-bytes"] > 0

@@ -51,8 +51,8 @@ def test_every_flag_is_read_by_something_or_says_why_not():
 
 def test_a_flag_without_effect_is_named_at_start():
     with Server(OURS, "--backend-bbolt-freelist-type=array", "--feature-gates=FastLeaseKeepAlive=true") as server:
-        log = [json.loads(line) for line in server.start().log_text().splitlines()]
-    warnings = [line for line in log if line["msg"].endswith("has no effect")]
+        assert server.start().logged("ready to serve client requests")
+        warnings = [json.loads(line) for line in server.logged("has no effect")]
     assert {line.get("flag", line.get("feature")) for line in warnings} == {
         "backend-bbolt-freelist-type", "FastLeaseKeepAlive"}
     assert all(line["reason"] for line in warnings)
@@ -71,8 +71,8 @@ def test_the_version_names_the_commit():
 def test_a_slow_request_is_logged():
     with Server(OURS, "--warning-unary-request-duration=1us") as server:
         server.start().etcdctl("put", "a", "b")
-        lines = [json.loads(line) for line in server.log_text().splitlines() if "request stats" in line]
-    assert any(line["response type"] == "/etcdserverpb.KV/Put" and line["time spent"] for line in lines)
+        lines = [json.loads(line) for line in server.logged('"response type":"/etcdserverpb.KV/Put"')]
+    assert lines[0]["msg"] == "request stats" and lines[0]["time spent"]
 
 
 def test_the_log_file_is_set_aside_when_it_is_full(tmp_path):

@@ -1,13 +1,13 @@
 """Whoever is added to a cluster gets a snapshot that makes it a member; who lost its memory does not vote."""
 
 import shutil
-import time
 
 import pytest
 
 from clusters import Cluster
 from load import Writers
 from rpc import message
+from servers import eventually
 from tools import run
 
 # A log so short that whoever comes later needs a snapshot.
@@ -30,18 +30,11 @@ def restart(cluster):
         each.wait_until_healthy()
 
 
-def wait_for(what, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not what():
-        assert time.monotonic() < deadline
-        time.sleep(0.01)
-
-
 def assert_joined(cluster, member):
     """The cluster takes writes, and the member has them; a learner answers no more than this read."""
     member.wait_until_healthy()
     fill(cluster.members[0], 1)
-    wait_for(lambda: contents(member) == contents(cluster.members[0]))
+    eventually(lambda: contents(member) == contents(cluster.members[0]), seconds=60)
 
 
 def contents(member):
@@ -61,7 +54,7 @@ def test_a_second_member_joins_one_that_was_restarted(learner):
         added = cluster.add("m2", learner=learner)
         added.start(wait=False)
         assert_joined(cluster, added)
-        assert 0 < added.log_text().count('"snapshot received"') < 5
+        assert len(added.logged('"snapshot received"')) < 5
         # One added as a voter is one as soon as it is healthy: another one may be stopped then.
         assert added.status().isLearner == learner
         status, _, errors = added.etcdctl("put", "a", "b")
@@ -75,7 +68,7 @@ def test_a_second_member_joins_one_that_has_long_been_running():
         added = cluster.add("m2")
         added.start(wait=False)
         assert_joined(cluster, added)
-        assert 0 < added.log_text().count('"snapshot received"') < 5
+        assert len(added.logged('"snapshot received"')) < 5
 
 
 def test_a_second_member_joins_one_that_was_restored(tmp_path):
@@ -120,7 +113,7 @@ def test_a_member_that_is_killed_while_it_joins_joins_when_it_is_back():
         # Before it hears of the leader, and somewhere on its way.
         for sign in ["starting local member", "snapshot received"]:
             added.start(wait=False)
-            wait_for(lambda: sign in added.log_text())
+            assert added.logged(sign)
             added.kill()
         added.start(wait=False)
         assert_joined(cluster, added)

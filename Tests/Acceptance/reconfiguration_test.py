@@ -9,15 +9,7 @@ import time
 from clusters import Cluster, Member
 from load import Writers
 from rpc import message
-
-
-def until(condition, seconds=30):
-    """Waits for a condition and returns what it gave."""
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "it never came"
-        time.sleep(0.05)
-    return result
+from servers import eventually
 
 
 def member_list(member):
@@ -66,17 +58,17 @@ def test_a_dead_member_of_three_is_replaced_and_no_write_waits():
         with Writers(left, timeout=5) as writers:
             writers.wait_for_more(700)
             replacement = cluster.add("m4", through=left[0])
-            until(lambda: "becomes a voter by itself" in left[0].log_text())
+            assert left[0].logged("becomes a voter by itself")
             writers.wait_for_more(300)
             replacement.start(wait=False)
-            until(lambda: "m4" in voters(left[0]))
+            eventually(lambda: "m4" in voters(left[0]))
             code, out, err = left[1].etcdctl("member", "remove", identity(left[0], dead.name))
             assert code == 0, out + err
             writers.wait_for_more(300)
             assert not writers.failures and writers.longest_gap < 5
         cluster.members.remove(dead)
         cluster.assert_equal_hashes()
-        told = sum(each.log_text().count("keeps up and is a voter now") for each in cluster.members)
+        told = eventually(lambda: sum(each.log_text().count("keeps up and is a voter now") for each in cluster.members))
         assert told == 1
         dead.remove()
 
@@ -100,12 +92,12 @@ def test_one_member_grows_to_three():
                 first.start()
             cluster.members.append(newcomer)
             newcomer.start(wait=False)
-            until(lambda: name in voters(first))
+            eventually(lambda: name in voters(first))
             newcomer.wait_until_healthy()
         assert voters(cluster.members[2]) == ["m1", "m2", "m3"]
         first.kill()
         # What is handed to the dead leader is lost, as with etcd: its client asks again.
-        until(lambda: cluster.members[1].etcdctl("put", "a", "b", "--command-timeout=1s")[0] == 0)
+        eventually(lambda: cluster.members[1].etcdctl("put", "a", "b", "--command-timeout=1s")[0] == 0)
 
 
 def test_a_learner_stays_one_and_flags_that_differ_part_nobody():
@@ -126,7 +118,7 @@ def test_a_learner_stays_one_and_flags_that_differ_part_nobody():
         learner = cluster.members[3]
         learner.initial = cluster.initial_of(cluster.members)
         learner.start(wait=False)
-        until(lambda: ("m4", True) in member_list(lax).values())
+        eventually(lambda: ("m4", True) in member_list(lax).values())
         # Longer than a learner that is to become a voter waits.
         time.sleep(3)
         assert voters(lax) == ["m1", "m2", "m3"]

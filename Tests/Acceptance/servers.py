@@ -53,6 +53,15 @@ def reserve_port():
         return port
 
 
+def eventually(condition, seconds=30):
+    """Waits until the condition gives something true, and returns that."""
+    deadline = time.monotonic() + seconds
+    while not (result := condition()):
+        assert time.monotonic() < deadline, f"the condition did not hold within {seconds} s"
+        time.sleep(0.01)
+    return result
+
+
 class Server:
     """One member of a cluster of one, in a data folder of its own."""
 
@@ -141,7 +150,16 @@ class Server:
         return status
 
     def log_text(self):
+        """The log so far. A thread of the server writes it, so a line may come after the answer that it is about."""
         return self.log_path.read_text(errors="replace") if self.log_path.exists() else ""
+
+    def logged(self, text, seconds=30):
+        """Waits for a whole line with `text`, and returns all such lines. Earlier lines are in the log by then."""
+        deadline = time.monotonic() + seconds
+        while not (lines := [line for line in self.log_text().split("\n")[:-1] if text in line]):
+            assert time.monotonic() < deadline, f"{self.name} did not log {text!r}:\n{self.log_text()[-3000:]}"
+            time.sleep(0.01)
+        return lines
 
     def cpu_seconds(self):
         fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()

@@ -118,7 +118,7 @@ def test_a_leader_whose_disk_hangs_is_replaced_and_leases_end_or_are_kept(shim):
             assert stream.renew(8) == 5
             wait_until_gone(successor, b"short")
             assert stream.renew(8) == 5
-            assert "disk stalled for" in leader.log_text()
+            assert leader.logged("disk stalled for")
             # It does not try to lead again while its disk hangs, and follows when it does not.
             assert cluster.leader(among=others) is successor
         cluster.release(leader)

@@ -97,7 +97,7 @@ def take_over(server):
     """Starts ours where the server's etcd was killed."""
     server.binary, server.flags = OURS, []
     start(server)
-    assert "took over the database of etcd" in server.log_text()
+    assert server.logged("took over the database of etcd")
 
 
 @pytest.fixture(scope="module")

@@ -8,8 +8,8 @@ import time
 import pytest
 
 from certificates import LOCAL, SecureCluster, SecureServer, flags, make, revoke
-from servers import OURS, Server, free_ports
-from tls_test import eventually, rejections
+from servers import OURS, Server, eventually, free_ports
+from tls_test import rejections
 
 
 @pytest.fixture(scope="module")
@@ -49,7 +49,7 @@ def test_members_must_be_on_the_list_not_revoked_and_call_from_their_address(tmp
         expected = {"client certificate authentication failed",
                     "x509: certificate is valid for 10.9.9.9, not 127.0.0.1"}
         eventually(lambda: expected <= set(rejections(member)))
-        assert any(each.startswith("transport: certificate serial ") for each in rejections(member))
+        eventually(lambda: any(each.startswith("transport: certificate serial ") for each in rejections(member)))
         member.stop()
         member.flags.append("--peer-skip-client-san-verification")
         member.start()
@@ -144,4 +144,4 @@ def test_who_does_not_finish_his_greeting_is_let_go(pki):
             assert each.recv(100) == b""
             each.close()
         assert 9 < time.monotonic() - began < 15
-        assert "i/o timeout" in rejections(server)
+        eventually(lambda: "i/o timeout" in rejections(server))

@@ -10,8 +10,8 @@ import pytest
 
 from certificates import LOCAL, SecureCluster, SecureServer, bundle, flags, make, revoke
 from rpc import Client, message
-from servers import OURS, Server
-from tls_test import eventually, rejections
+from servers import OURS, Server, eventually
+from tls_test import rejections
 
 
 class Load(threading.Thread):
@@ -61,7 +61,7 @@ def test_the_authority_of_a_running_cluster_is_replaced_under_load(tmp_path):
             member.trust(old, new)
         bundle(cluster.trusted, old, new)
         for member in cluster.members:
-            eventually(lambda: "certificates were renewed" in member.log_text())
+            assert member.logged("certificates were renewed")
         for member in cluster.members:
             member.renew(new)
             eventually(lambda: serves(member, new))
@@ -97,18 +97,17 @@ def test_half_written_files_change_nothing_and_revoked_clients_are_shut_out(pki,
         server.start()
         metric = f'etcd_server_certificate_expiry_days{{file="{own[0]}"}} 9.'
         eventually(lambda: metric in server.get("/metrics")[1])
-        assert '"flag":"--cert-file"' in next(
-            line for line in server.log_text().splitlines() if "a certificate expires soon" in line)
+        assert '"flag":"--cert-file"' in server.logged("a certificate expires soon")[0]
         whole = own[1].read_text()
         own[1].write_text(whole[:100])
-        eventually(lambda: "--key-file: tls: " in server.log_text())
+        assert server.logged("--key-file: tls: ")
         assert server.get("/health")[0] == 200
-        assert server.log_text().count("is no good") == 1
+        assert len(server.logged("is no good")) == 1
         own[1].write_text(whole)
-        eventually(lambda: "certificates were renewed" in server.log_text())
+        assert server.logged("certificates were renewed")
         revoke(tmp_path, pki["authority"], pki["client"][0])
         eventually(lambda: server.curl(f"https://{server.endpoint}/health").returncode != 0)
-        assert any("revoked" in each for each in rejections(server))
+        eventually(lambda: any("revoked" in each for each in rejections(server)))
 
 
 def test_the_common_name_of_a_certificate_is_the_user(pki, tmp_path):

@@ -3,22 +3,12 @@
 import json
 import socket
 import subprocess
-import time
 
 import pytest
 
 from certificates import LOCAL, SecureServer, flags, make
 from rpc import Client, message
-from servers import OURS, Server, free_ports
-
-
-def eventually(condition, seconds=30):
-    """Waits until the condition holds; what it came to."""
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "waited in vain"
-        time.sleep(0.05)
-    return result
+from servers import OURS, Server, eventually, free_ports
 
 
 def rejections(server):
