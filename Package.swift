@@ -204,7 +204,7 @@ let package = Package(
         tests("MVCCTests", ["MVCC", "Backend", "Wire"]),
         tests("ReplicationTests", ["Replication", "Raft"]),
         tests(
-            "JournalTests", ["Journal", "Simulation", "Raft", "Wire", "CPlatform"],
+            "JournalTests", ["Journal", "Simulation", "Net", "Raft", "Wire", "CPlatform"],
             resources: [.copy("Fixtures")]),
         tests("StoreTests", ["Store", "MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", protobuf]),
         tests("HPACKTests", ["HPACK", "CNgHTTP2"]),

@@ -37,6 +37,9 @@ package protocol Disk: AnyObject, Sendable {
     func sync(_ file: OpenFile) throws(DiskError)
     /// Starts to write a range to the disk and does not wait. The disk may ignore this.
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64)
+    /// The bytes given to `startWriteback` since any file was last synced. They may lie in the cache of the
+    /// drive, and the next sync of any file waits until the drive has stored them.
+    var backlog: UInt64 { get }
     /// Locks the file exclusively. Returns false if another open file has the lock.
     func lock(_ file: OpenFile) throws(DiskError) -> Bool
     /// Returns the names in a directory in any order, or nil if there is no such directory.
@@ -49,6 +52,14 @@ package protocol Disk: AnyObject, Sendable {
     /// Removes an empty directory.
     func removeDirectory(_ path: String) throws(DiskError)
     func syncDirectory(_ path: String) throws(DiskError)
+}
+
+extension Disk {
+    /// Syncs a file that is written in the background if the backlog is large, so that the next write of the
+    /// log does not have to wait for it. While the log is synced often, this does nothing.
+    func limitBacklog(of file: OpenFile) throws(DiskError) {
+        if backlog > Limits.backlogMax { try sync(file) }
+    }
 }
 
 /// How a file is opened.

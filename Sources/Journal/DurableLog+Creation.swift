@@ -26,7 +26,7 @@ extension DurableLog {
             try disk.createDirectory(temporary)
             // Named like any segment made ahead: it is no log's yet.
             file = try SegmentPreparation.prepare(
-                disk: disk, path: joined(temporary, "0.tmp"), options: options, pause: {})
+                disk: disk, path: joined(temporary, "0.tmp"), options: options)
         } catch {
             try? removeFlatDirectory(temporary, disk: disk)  // the failure to report is the first
             throw .disk(error)

@@ -67,8 +67,7 @@ extension DurableLog {
     private mutating func nextSegment() throws(JournalError) -> OpenFile {
         do throws(DiskError) {
             guard let preparation = preparation.take() else {
-                return try SegmentPreparation.prepare(
-                    disk: disk, path: preparedPath, options: options, pause: {})
+                return try SegmentPreparation.prepare(disk: disk, path: preparedPath, options: options)
             }
             return try preparation.finish()
         } catch {

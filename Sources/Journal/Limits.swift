@@ -9,6 +9,10 @@ enum Limits {
     static let fillChunkSize = 512 << 10
     static let fillPauseNanoseconds = 2_000_000
 
+    /// `Disk.backlog` beyond which a background writer syncs its file. Without it the first Put after a quiet
+    /// moment waited 80 ms for the zeros of the next segment.
+    static let backlogMax: UInt64 = 1 << 20
+
     /// What writes past the page cache are multiples of: no disk in use has larger blocks.
     static let blockSize = 4096
 

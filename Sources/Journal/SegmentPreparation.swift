@@ -48,7 +48,7 @@ final class SegmentPreparation: Sendable {
     func finish() throws(DiskError) -> OpenFile {
         hurries.store(true, ordering: .relaxed)
         if case .success(let file)? = join() { return file }
-        return try Self.prepare(disk: disk, path: path, options: options, pause: {})
+        return try Self.prepare(disk: disk, path: path, options: options)
     }
 
     /// Stops the filler and removes what it made.
@@ -70,11 +70,12 @@ final class SegmentPreparation: Sendable {
         let result: Result<OpenFile, DiskError>
         do throws(DiskError) {
             result = .success(
-                try Self.prepare(disk: disk, path: path, options: options) { () throws(DiskError) in
+                try Self.prepare(disk: disk, path: path, options: options) { file throws(DiskError) in
                     if isCancelled.load(ordering: .relaxed) {
                         throw DiskError(.thread, path: path, errno: ECANCELED)
                     }
                     if hurries.load(ordering: .relaxed) { return }
+                    try disk.limitBacklog(of: file)
                     var pause = timespec(tv_sec: 0, tv_nsec: Limits.fillPauseNanoseconds)
                     unsafe nanosleep(&pause, nil)
                 })
@@ -87,7 +88,8 @@ final class SegmentPreparation: Sendable {
     /// Makes a zeroed, synced and locked file of the nominal size, in whole blocks; `pause` is called between
     /// chunks.
     static func prepare(
-        disk: any Disk, path: String, options: LogOptions, pause: () throws(DiskError) -> Void
+        disk: any Disk, path: String, options: LogOptions,
+        pause: (OpenFile) throws(DiskError) -> Void = { _ in }
     ) throws(DiskError) -> OpenFile {
         let file = try disk.open(path, .create(permissions: 0o600))
         do throws(DiskError) {
@@ -109,7 +111,7 @@ final class SegmentPreparation: Sendable {
     /// Writes zeros over a range.
     static func zero(
         disk: any Disk, file: OpenFile, from start: UInt64, to end: UInt64,
-        pause: () throws(DiskError) -> Void = {}
+        pause: (OpenFile) throws(DiskError) -> Void = { _ in }
     ) throws(DiskError) {
         guard start < end else { return }
         let zeros = BlockMemory(capacity: Int(min(end - start, UInt64(Limits.fillChunkSize))))
@@ -121,7 +123,7 @@ final class SegmentPreparation: Sendable {
             // Has nothing to do where the write went past the page cache.
             disk.startWriteback(file, offset: position, size: count)
             position += count
-            try pause()
+            try pause(file)
         }
     }
 }

@@ -74,6 +74,13 @@ package struct SnapshotWriter: ~Copyable {
         return true
     }
 
+    /// Keeps syncs of the log from waiting for much of this file. A member that serves requests meanwhile
+    /// calls it after each block.
+    package func limitBacklog() throws(JournalError) {
+        guard let file else { return }
+        do throws(DiskError) { try disk.limitBacklog(of: file) } catch { throw .disk(error) }
+    }
+
     /// Completes the file: returns when it is on disk under its own name.
     package consuming func finish() throws(JournalError) -> SnapshotSummary {
         if !block.isEmpty { try writeBlock() }

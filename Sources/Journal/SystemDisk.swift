@@ -1,8 +1,12 @@
 import CPlatform
 import Glibc
+import Synchronization
 
 /// The operating system's files.
 package final class SystemDisk: Disk {
+    /// All instances share it, because they share the drive.
+    private static let backlog = Atomic<UInt64>(0)
+
     package init() {}
 
     package func open(_ path: String, _ access: FileAccess) throws(DiskError) -> OpenFile {
@@ -96,6 +100,7 @@ package final class SystemDisk: Disk {
     }
 
     package func sync(_ file: OpenFile) throws(DiskError) {
+        Self.backlog.store(0, ordering: .relaxed)
         // An interrupted call has not failed: nothing that was to be written is lost.
         while fdatasync(file.descriptor) != 0 {
             guard errno == EINTR else { throw DiskError(.sync, path: file.path, errno: errno) }
@@ -104,7 +109,10 @@ package final class SystemDisk: Disk {
 
     package func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {
         _ = platform_start_writeback(file.descriptor, offset, size)
+        Self.backlog.add(size, ordering: .relaxed)
     }
+
+    package var backlog: UInt64 { Self.backlog.load(ordering: .relaxed) }
 
     package func lock(_ file: OpenFile) throws(DiskError) -> Bool {
         switch platform_lock_exclusively(file.descriptor) {

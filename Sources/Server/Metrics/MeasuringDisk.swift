@@ -104,6 +104,8 @@ final class MeasuringDisk: Disk {
         disk.startWriteback(file, offset: offset, size: size)
     }
 
+    var backlog: UInt64 { disk.backlog }
+
     func lock(_ file: OpenFile) throws(DiskError) -> Bool { try disk.lock(file) }
 
     func list(_ directory: String) throws(DiskError) -> [String]? { try disk.list(directory) }

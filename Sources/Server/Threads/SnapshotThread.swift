@@ -129,6 +129,7 @@ struct SnapshotThread {
             try transaction.forEach(bucket) { key, value in
                 do throws(JournalError) {
                     if try writer.append(bucket: bucket.name, key: key, value: value) {
+                        try writer.limitBacklog()
                         let isUrgent = peers.isAwaited || keyspace.isWaitingForDumps
                         throttle.share = isUrgent ? Self.urgentShare : Self.processorShare
                         rest(throttle.pause())

@@ -36,6 +36,8 @@ package final class SimulatedDisk: Disk {
         var locks: [Int: Int32] = [:]
         /// Descriptors whose writes go past the page cache.
         var bypassing: Set<Int32> = []
+        var backlog: UInt64 = 0
+        var syncedBacklogs: [UInt64] = []
         var steps = 0
         var fault = Fault.none
     }
@@ -189,9 +191,20 @@ package final class SimulatedDisk: Disk {
     package func sync(_ file: OpenFile) throws(DiskError) {
         try step(.sync, file.path)
         with(file) { $0.sync() }
+        state.withLock { state in
+            if state.backlog > 0 { state.syncedBacklogs.append(state.backlog) }
+            state.backlog = 0
+        }
     }
 
-    package func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {}
+    package func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {
+        state.withLock { $0.backlog += size }
+    }
+
+    package var backlog: UInt64 { state.withLock { $0.backlog } }
+
+    /// The backlog of each sync that had to wait for one.
+    package var syncedBacklogs: [UInt64] { state.withLock { $0.syncedBacklogs } }
 
     package func lock(_ file: OpenFile) -> Bool {
         state.withLock { state in

@@ -1,0 +1,42 @@
+import Net
+import Raft
+import Simulation
+import TestSupport
+import Testing
+
+@testable import Journal
+
+/// What is written in the background must not pile up in the drive while the log is not synced.
+@Suite struct BacklogTests {
+    private let disk = SimulatedDisk()
+
+    @Test func `the zeros of the next segment are synced in small portions`() throws {
+        let size: UInt64 = 8 << 20
+        let options = LogOptions(segmentSize: size)
+        let preparation = SegmentPreparation(disk: disk, path: "/0.tmp", options: options)
+        #expect(try EventLoop(doorbell: try Doorbell()).run { disk.syncedBacklogs.reduce(0, +) == size })
+        disk.close(try preparation.finish())
+        #expect(disk.syncedBacklogs.allSatisfy { $0 < 2 << 20 })
+    }
+
+    @Test(arguments: [false, true])
+    func `a snapshot is synced in small portions unless the log is`(isLogSynced: Bool) throws {
+        let log = try disk.open("/log", .create(permissions: 0o600))
+        try disk.createDirectory("/snap")
+        let metadata = SnapshotMetadata(id: entryID(1, 1), configuration: ConfigurationState(voters: []))
+        var writer = try SnapshotWriter(in: SnapshotDirectory("/snap", disk: disk), metadata: metadata)
+        var chance = Seeded(seed: 1)
+        let value = (0..<256 << 10).map { _ in UInt8(truncatingIfNeeded: chance.next()) }
+        var syncs = 0
+        for _ in 0..<24 {
+            try unsafe writer.append(
+                bucket: "key", key: value.span.bytes.extracting(first: 8), value: value.span.bytes)
+            let steps = disk.steps
+            try writer.limitBacklog()
+            syncs += disk.steps - steps
+            #expect(disk.backlog <= 1 << 20)
+            if isLogSynced { try disk.sync(log) }
+        }
+        #expect(syncs == (isLogSynced ? 0 : 6))
+    }
+}
