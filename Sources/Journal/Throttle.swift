@@ -12,6 +12,9 @@ package struct Throttle: Sendable {
 
     /// Idle time counts for at most this, so that a long wait does not excuse a long burst.
     private static let creditMax: Double = 10_000_000
+    /// Shorter pauses are added up. Thousands of them a second keep an idle virtual processor polling, and a
+    /// host that limits the processor time of its guests then delays their disk as well.
+    private static let pauseMin: Double = 1_000_000
 
     package init(share: Double) {
         precondition(share > 0 && share < 1, "The share of a core must lie between 0 and 1, but is \(share).")
@@ -34,7 +37,7 @@ package struct Throttle: Sendable {
             debt = max(debt, -Self.creditMax)
         }
         last = (processor, wall)
-        return .nanoseconds(Int64(max(debt, 0)))
+        return debt < Self.pauseMin ? .zero : .nanoseconds(Int64(debt))
     }
 
     private static func now(_ clock: clockid_t) -> Int64 {

@@ -244,6 +244,12 @@ private let metadata = SnapshotMetadata(
         #expect(throttle.pause(processor: 6_000_500, wall: 51_000_000) == .milliseconds(9))
     }
 
+    @Test func `short pauses are added up`() {
+        var throttle = Throttle(share: 0.5)
+        let pauses = (0...4).map { throttle.pause(processor: $0 * 250_000, wall: $0 * 250_000) }
+        #expect(pauses == [.zero, .zero, .zero, .zero, .milliseconds(1)])
+    }
+
     @Test func `a long wait excuses only a short burst`() {
         var throttle = Throttle(share: 0.5)
         _ = throttle.pause(processor: 0, wall: 0)
@@ -252,7 +258,7 @@ private let metadata = SnapshotMetadata(
     }
 
     @Test func `the clocks it reads move`() {
-        var throttle = Throttle(share: 0.001)
+        var throttle = Throttle(share: 0.00001)
         _ = throttle.pause()
         var sum: UInt64 = 0
         for number: UInt64 in 0..<200_000 { sum &+= number }
