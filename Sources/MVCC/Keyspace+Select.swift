@@ -22,9 +22,7 @@ extension Keyspace {
             step(&started, range)
             // Within a write the apply thread asks. It gets one of the views that are kept for threads which
             // must go on.
-            let view = try View(
-                self, isStored: !options.isCountOnly && options.wantsRecords,
-                visible == nil ? .ordinary : .vital)
+            let view = try View(self, isStored: needsDatabase(started), visible == nil ? .ordinary : .vital)
             if !started.isDone {
                 walks.withLock { $0.begin(started.revision) }
                 walked = index
@@ -45,6 +43,16 @@ extension Keyspace {
             }
         }
         return Selection(walk, currentRevision: top, view: view, of: self)
+    }
+
+    /// Whether the caller may ask for a record that only the database has. A key that is missing or was
+    /// written recently is read without a transaction. Called under the lock.
+    private func needsDatabase(_ walk: borrowing RangeWalk) -> Bool {
+        if walk.options.isCountOnly || !walk.options.wantsRecords { return false }
+        guard walk.isDone, walk.matches.count <= 1 else { return true }
+        if walk.matches.isEmpty { return false }
+        guard let first = tail.first else { return true }
+        return walk.matches[0].revision < first
     }
 
     /// Whether any key of `index` lives at `revision`. Millions of deleted or newer keys may come before the

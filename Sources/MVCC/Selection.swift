@@ -77,7 +77,7 @@ package final class Selection {
     /// Compaction leaves the records to it for 30 s (`Limits.parkedTime`); later a read may throw
     /// `compacted`.
     package func park() {
-        guard transaction != nil else { return }
+        guard transaction != nil || !tail.chunks.isEmpty else { return }
         letGo()
         isParked = true
         if ticket == nil { ticket = keyspace.parked.withLock { $0.add(revision: revision) } }

@@ -178,6 +178,12 @@ import Testing
         _ = try machine.flusher.flush()
     }
 
+    /// Begins a new chunk of the tail and flushes, so that the earlier records are no longer in memory.
+    private func leaveOnlyInDatabase(_ machine: Machine) throws {
+        try machine.put("z", String(repeating: "z", count: 300_000))
+        try machine.flush()
+    }
+
     /// The next `count` bytes.
     private func pull(_ count: Int, from body: RangeBody) throws -> [UInt8] {
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: count, alignment: 1)
@@ -207,9 +213,30 @@ import Testing
         #expect(deleted == 3)
     }
 
+    @Test func `a missing or recent key is read without a reader slot, whatever happens meanwhile`() throws {
+        let machine = try Machine()
+        try fill(machine, "x")
+        func select(_ key: String) throws -> RangeAnswer {
+            try RangeAnswer.select(RangeQuery(key: bytes(key)), from: machine.reader)
+        }
+        let (missing, recent, parked) = (try select("d"), try select("a"), try select("b"))
+        #expect(machine.environment.openReads == 0 && missing.length == 0)
+        parked.park()
+        try leaveOnlyInDatabase(machine)
+        let stored = try select("c")
+        #expect(machine.environment.openReads == 1)
+        for answer in [recent, parked, stored] {
+            var encoded: [UInt8] = []
+            try answer.append(to: &encoded)
+            answer.release()
+            #expect(try RangeResponse(serializedBytes: encoded).kvs.map(\.value.count) == [20_000])
+        }
+    }
+
     @Test func `when others have all reader slots, entries are applied and flushed all the same`() throws {
         let machine = try Machine()
         try fill(machine, "x")
+        try leaveOnlyInDatabase(machine)
         var selections: [Selection] = []
         while let selection = try? machine.reader.select(.all) { selections.append(selection) }
         #expect(selections.count > 900 && selections.count < 1024)
