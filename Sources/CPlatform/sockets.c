@@ -312,12 +312,13 @@ int platform_connect_loopback(uint16_t port) {
 }
 
 // The two that every message takes, without what glibc does around them for threads that are cancelled
-// (two locked instructions a call); no thread of ours ever is.
+// (two locked instructions a call); no thread of ours ever is. Both are the calls for sockets, which skip the
+// checks that the kernel makes for files.
 
 int64_t platform_read(int descriptor, void *bytes, size_t count) {
     ssize_t result;
     do {
-        result = syscall(SYS_read, descriptor, bytes, count);
+        result = syscall(SYS_recvfrom, descriptor, bytes, count, 0, NULL, NULL);
     } while (result < 0 && errno == EINTR);
     return result < 0 ? -errno : result;
 }

@@ -25,12 +25,15 @@ extension [UInt8] {
     package mutating func appendResponseHeader(
         number: Int = 1, identity: [UInt8], revision: Int64, raftTerm: UInt64
     ) {
-        appendBytesTag(number)
-        appendVarint(
-            UInt64(identity.count + fieldSize(UInt64(bitPattern: revision)) + fieldSize(raftTerm)))
-        self += identity
-        appendField(3, revision)
-        appendField(4, raftTerm)
+        let (tag, revision) = (UInt64(number) << 3 | 2, UInt64(bitPattern: revision))
+        let size = identity.count + fieldSize(revision) + fieldSize(raftTerm)
+        append(addingCapacity: varintSize(tag) + varintSize(UInt64(size)) + size) { bytes in
+            bytes.appendVarint(tag)
+            bytes.appendVarint(UInt64(size))
+            for byte in identity { bytes.append(byte) }
+            bytes.appendField(3, revision)
+            bytes.appendField(4, raftTerm)
+        }
     }
 
     /// A whole InternalRaftRequest: `request` (an encoded message of the type `kind` names) as the

@@ -15,14 +15,14 @@ package struct Descriptor: ~Copyable, Sendable {
 
     deinit { platform_close(number) }
 
-    /// Reads the available bytes. Returns nil if there are none (EAGAIN), and 0 at the end of the stream.
+    /// Reads the available bytes of a socket. Returns nil if there are none (EAGAIN), and 0 at the end of the
+    /// stream.
     func read(into buffer: UnsafeMutableRawBufferPointer) throws(NetError) -> Int? {
         let count = unsafe platform_read(number, buffer.baseAddress, buffer.count)
         return try outcome("read", count)
     }
 
     /// Writes as many bytes as the kernel accepts. Returns nil if it accepts none now (EAGAIN).
-    ///
     func write(_ bytes: UnsafeRawBufferPointer) throws(NetError) -> Int? {
         let count = unsafe platform_write(number, bytes.baseAddress, bytes.count)
         return try outcome("write", count)

@@ -5,14 +5,7 @@
 extension [UInt8] {
     package mutating func appendVarint(_ value: UInt64) {
         if value < 0x80 { return append(UInt8(truncatingIfNeeded: value)) }
-        append(addingCapacity: varintSize(value)) { bytes in
-            var rest = value
-            while rest >= 0x80 {
-                bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-                rest >>= 7
-            }
-            bytes.append(UInt8(truncatingIfNeeded: rest))
-        }
+        append(addingCapacity: varintSize(value)) { $0.appendVarint(value) }
     }
 
     /// The key of a length-delimited field (wire type 2).
@@ -63,9 +56,29 @@ extension [UInt8] {
     }
 }
 
+/// The same for room that is reserved already, where several fields cost one check of the array.
+extension OutputSpan<UInt8> {
+    @inlinable package mutating func appendVarint(_ value: UInt64) {
+        var rest = value
+        while rest >= 0x80 {
+            append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            rest >>= 7
+        }
+        append(UInt8(truncatingIfNeeded: rest))
+    }
+
+    /// A varint field, left out when zero (proto3).
+    @inlinable package mutating func appendField(_ number: Int, _ value: UInt64) {
+        if value == 0 { return }
+        appendVarint(UInt64(number) << 3)
+        appendVarint(value)
+    }
+}
+
 /// How many bytes the value takes as a varint: 1 to 10.
 @inlinable package func varintSize(_ value: UInt64) -> Int {
-    (64 - (value | 1).leadingZeroBitCount + 6) / 7
+    // For 1 to 64 bits this is bits / 7, rounded up, without a division and without a possible overflow.
+    ((64 &- (value | 1).leadingZeroBitCount) &* 9 &+ 64) &>> 6
 }
 
 extension RawSpan {

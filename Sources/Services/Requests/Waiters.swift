@@ -6,7 +6,15 @@ import Net
 /// due only when the earliest deadline of the last scan has come, so about once per timeout. Bound: the
 /// number of calls open at once, plus the expiry driver's batch.
 struct Waiters<Waiter> {
-    private var waiting: [UInt64: (waiter: Waiter, deadline: MonotonicTime)] = [:]
+    /// Clients do not choose the ids, so one multiplication spreads them well enough. `Dictionary` calls
+    /// `_rawHashValue` instead of SipHash, which took 280 instructions for each Put.
+    private struct Key: Hashable {
+        let id: UInt64
+
+        func _rawHashValue(seed: Int) -> Int { Int(truncatingIfNeeded: (id &* 0x9e37_79b9_7f4a_7c15) >> 32) }
+    }
+
+    private var waiting: [Key: (waiter: Waiter, deadline: MonotonicTime)] = [:]
     /// No deadline lies before it; nil when nothing waits that was not answered since.
     private var earliest: MonotonicTime?
 
@@ -14,18 +22,18 @@ struct Waiters<Waiter> {
 
     /// `deadline` must not lie before that of an earlier insertion.
     mutating func insert(_ waiter: Waiter, id: UInt64, deadline: MonotonicTime) {
-        waiting[id] = (waiter, deadline)
+        waiting[Key(id: id)] = (waiter, deadline)
         if earliest == nil { earliest = deadline }
     }
 
     /// Takes the waiter out; nil when the answer is late, unknown or of an earlier boot.
-    mutating func remove(_ id: UInt64) -> Waiter? { waiting.removeValue(forKey: id)?.waiter }
+    mutating func remove(_ id: UInt64) -> Waiter? { waiting.removeValue(forKey: Key(id: id))?.waiter }
 
     /// Takes out those whose deadline is at or before `now`, in no order.
     mutating func removeExpired(now: MonotonicTime) -> [Waiter] {
         guard let due = earliest, due <= now else { return [] }
         let expired = waiting.filter { $0.value.deadline <= now }
-        for id in expired.keys { waiting[id] = nil }
+        for key in expired.keys { waiting[key] = nil }
         earliest = waiting.values.lazy.map(\.deadline).min()
         return expired.values.map(\.waiter)
     }
