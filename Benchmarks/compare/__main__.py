@@ -1,13 +1,14 @@
 """Our etcd beside Debian's in one run, with ratios, and Benchmarks/RESULTS.md made of them.
 
     tools/compare-with-etcd [--only GROUP,…] [--list] [--ours PATH] [--etcd PATH] [--rounds 3] [--scale 1]
-                            [--data FOLDER] [--render] [--baseline PATH [--passes 6]]
+                            [--data FOLDER] [--render] [--baseline PATH [--passes 6] [--together]]
 
 Each group keeps its rows in .build/compare/GROUP.json; the page shows the newest of each. A group that fails, and a
 target that is missed, end nothing; the exit status is 1 if a group failed.
 """
 
 import argparse
+import dataclasses
 import pathlib
 import shutil
 import signal
@@ -33,7 +34,7 @@ def main():
     if arguments.render:
         render()
         return 0
-    options = Options(**{name: getattr(arguments, name) for name in ("ours", "etcd", "rounds", "scale")})
+    options = Options(**{field.name: getattr(arguments, field.name) for field in dataclasses.fields(Options)})
     # Ctrl-C and SIGTERM take the servers and their folders with them.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     arguments.data.mkdir(parents=True, exist_ok=True)
@@ -70,7 +71,11 @@ def parse():
     parser.add_argument("--baseline", metavar="PATH",
                         help="compares with an earlier build of ours instead, keeps no rows, and fails if one is worse")
     parser.add_argument("--passes", type=int, default=6, help="how often each group runs beside the baseline")
+    parser.add_argument("--together", action="store_true",
+                        help="loads this build and the baseline at the same time: less noise in processor time")
     arguments = parser.parse_args()
+    if arguments.together and not arguments.baseline:
+        parser.error("--together halves the rates, so it is only for a comparison with --baseline")
     if arguments.passes < 2:
         parser.error("--passes must be at least 2, so that each build is measured first once")
     return arguments

@@ -6,7 +6,7 @@ from keyspace import PUT, SERIALIZABLE, compact, fill, transactions
 from loads import add_waits, beside_a_writer, h2load, h2load_text
 from rows import at_most
 from rpc import Client
-from run import interleaved, single_members
+from run import single_members
 
 
 def tail(options, sheet):
@@ -15,7 +15,7 @@ def tail(options, sheet):
         for server in servers.values():
             fill(server, transactions(range(options.count(50_000))))
         amount = {"requests": options.count(100_000, least=1000)}
-        samples = interleaved(servers, options.rounds, lambda server: compacted(server, amount))
+        samples = options.samples(servers, lambda server: compacted(server, amount))
     title = "Put, 100 x 1, under snapshots, compactions and flushes"
     command = h2load_text(PUT, 100, 1, **amount) + "; --snapshot-count=20000; a compaction every 0.5 s"
     sheet.add(f"{title}: p50", "us", samples, "p50", command)

@@ -3,7 +3,7 @@
 from keyspace import GET, PUT, first_put
 from loads import h2load, h2load_text, measure
 from rows import at_least, at_most
-from run import ON_LOAD_CORE, Clustered, interleaved, three_members
+from run import ON_LOAD_CORE, Clustered, three_members
 
 CPU = "CPU of all members"
 
@@ -30,7 +30,7 @@ def throughput(options, sheet):
             first_put(cluster.leader())
         for title, choose, call, connections, streams, bounds in loads:
             amount = (connections, streams, options.seconds(2))
-            samples = interleaved(clusters, options.rounds, lambda cluster: h2load(choose(cluster), call, *amount))
+            samples = options.samples(clusters, lambda cluster: h2load(choose(cluster), call, *amount))
             command = h2load_text(call, *amount)
             measure(sheet, samples, f"{title}, {connections} x {streams}", command, **bounds, whose=CPU)
 
@@ -40,7 +40,7 @@ def catching_up(options, sheet):
     with three_members(options) as clusters:
         for cluster in clusters.values():
             first_put(cluster.leader())
-        samples = interleaved(clusters, min(options.rounds, 2), lambda each: catch_up(each, entries, measured))
+        samples = options.samples(clusters, lambda each: catch_up(each, entries, measured), rounds_max=2)
     command = h2load_text(PUT, 100, 10, requests=measured)
     sheet.add("Put beside a member that is down, 100 x 10", "requests/s", samples, lambda s: s[0].rate, command)
     sheet.add(f"Put while that member makes up for {entries:,} entries, 100 x 10", "requests/s", samples,

@@ -8,7 +8,7 @@ import time
 from keyspace import PUT
 from loads import Call, Sample, children_seconds, h2load, h2load_text, measure
 from rows import at_most
-from run import ETCDCTL, ON_LOAD_CORE, interleaved, single_members
+from run import ETCDCTL, ON_LOAD_CORE, single_members
 
 CLIENTS = 100
 RUNS = 20
@@ -33,10 +33,10 @@ def gateway(options, sheet):
     put = JSONCall("v3/kv/put", fields, "{key, value of 256 bytes}")
     amount = {"seconds": options.seconds(2)}
     with single_members(options) as servers:
-        samples = interleaved(
-            servers, options.rounds, lambda server: h2load(server, put, CLIENTS, 1, more=["--h1"], **amount))
-        samples["gRPC"] = interleaved(
-            {"ours": servers["ours"]}, options.rounds, lambda server: h2load(server, PUT, CLIENTS, 1, **amount))["ours"]
+        samples = options.samples(
+            servers, lambda server: h2load(server, put, CLIENTS, 1, more=["--h1"], **amount))
+        samples["gRPC"] = options.samples(
+            {"ours": servers["ours"]}, lambda server: h2load(server, PUT, CLIENTS, 1, **amount))["ours"]
         title, command = f"Put over JSON, {CLIENTS} x 1", h2load_text(put, CLIENTS, 1, more=["--h1"], **amount)
         measure(sheet, samples, title, command)
         sheet.add(f"{title}: server CPU beside gRPC", "us/request", samples, "cpu", command, at_most(3), beside="gRPC")
@@ -46,9 +46,9 @@ def etcdctl(options, sheet):
     """Each kind's own program on its own server, from the start of the process to its end."""
     with single_members(options) as servers:
         for arguments in (["version"], ["put", "bench", "x"], ["get", "bench"]):
-            samples = interleaved(
+            samples = options.samples(
                 {name: [program, "--endpoints", servers[name].endpoint, *arguments]
-                 for name, program in ETCDCTL.items()}, options.rounds, run_often)
+                 for name, program in ETCDCTL.items()}, run_often)
             title, command = f"etcdctl {' '.join(arguments)}", f"{RUNS} times, one after the other"
             sheet.add(title, "ms", samples, "p50", command, at_most(1))
             sheet.add(f"{title}: its own CPU", "ms", samples, "own", command)

@@ -6,7 +6,7 @@ import time
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, measure, started
 from rows import at_least, at_most
 from rpc import Client, message
-from run import interleaved, single_members
+from run import single_members
 
 LEASES = 5000
 TIME_TO_LIVE = 5
@@ -23,20 +23,20 @@ def rates(options, sheet):
             client.close()
         alive = Call("etcdserverpb.Lease/LeaseKeepAlive", message("LeaseKeepAliveRequest")(ID=7), "LeaseKeepAlive")
         amount = (100, 10, options.seconds(2))
-        samples = interleaved(servers, options.rounds, lambda server: h2load(server, alive, *amount))
+        samples = options.samples(servers, lambda server: h2load(server, alive, *amount))
         measure(sheet, samples, "lease keep-alive, a stream for each, 100 x 10", h2load_text(alive, *amount),
                 at_least(4), at_most(0.25))
         kept_alive(options, sheet, servers)
         grant = Call("etcdserverpb.Lease/LeaseGrant", message("LeaseGrantRequest")(TTL=3600), "LeaseGrant of an hour")
         requests = {"requests": options.count(LEASES)}
-        samples = interleaved(servers, options.rounds, lambda server: h2load(server, grant, 100, 1, **requests))
+        samples = options.samples(servers, lambda server: h2load(server, grant, 100, 1, **requests))
         measure(sheet, samples, "lease grant, 5,000 by 100 x 1", h2load_text(grant, 100, 1, **requests))
 
 
 def kept_alive(options, sheet, servers):
     flags = ["lease-keepalive", "--conns", 100, "--clients", options.count(LEASES), "--total",
              options.count(40_000, least=5000)]
-    samples = interleaved(servers, options.rounds, lambda server: benchmark(server, *flags))
+    samples = options.samples(servers, lambda server: benchmark(server, *flags))
     title, command = "keep-alive of 5,000 leases by 5,000 clients on 100 connections", benchmark_text(*flags)
     sheet.add(title, "requests/s", samples, lambda r: r.json["requestsPerSecond"], command, at_least(4))
     sheet.add(f"{title}: server CPU", "us/request", samples,
@@ -47,7 +47,7 @@ def kept_alive(options, sheet, servers):
 def expiry(options, sheet):
     count = options.count(LEASES)
     with single_members(options) as servers:
-        samples = interleaved(servers, 1, lambda server: expire(server, count))
+        samples = options.samples(servers, lambda server: expire(server, count), rounds_max=1)
     title = f"{count:,} leases with a key each, renewed together, run out"
     command = f"LeaseGrant, Put and LeaseKeepAlive of {count:,} leases of {TIME_TO_LIVE} s, a watch of their keys"
     sheet.add(f"{title}: the first key is deleted after its time", "s", samples, lambda s: s[0][0], command)

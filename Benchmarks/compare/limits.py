@@ -15,7 +15,7 @@ from keyspace import GET, PUT, VALUE, fill, first_put, key, transactions
 from loads import Call, h2load, h2load_text
 from rows import at_least, at_most
 from rpc import Client, message
-from run import ON_SERVER_CORE, interleaved, metric, single_members
+from run import ON_SERVER_CORE, metric, single_members
 from servers import free_ports
 
 # What two C programs take of a core for what a store does to each Put, added up: an answer of nghttpd (of a file of one
@@ -173,7 +173,7 @@ def beside_files(options, sheet, targets, call, size):
              for name, target in targets.items()}
     for connections in (1, 10):
         amount = dict(connections=connections, streams=1, requests=20)
-        samples = interleaved(targets, options.rounds, lambda target: h2load(target, paths[target], **amount))
+        samples = options.samples(targets, lambda target: h2load(target, paths[target], **amount))
         add_bytes(sheet, samples, f"{call.text}, {connections} x 1", size / 1e6,
                   f"{h2load_text(call, **amount)}; the same of http://NGHTTPD/file, {size:,} bytes")
 

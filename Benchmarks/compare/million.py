@@ -9,7 +9,7 @@ from keyspace import END, compact, fill, key, transactions
 from loads import Call, add_waits, beside_a_writer, h2load, h2load_text, measure
 from rows import at_least, at_most
 from rpc import message
-from run import interleaved, single_members, start
+from run import single_members, start
 
 KEYS = 1_000_000
 
@@ -56,7 +56,7 @@ def reads(options, sheet, servers, what, count):
     for call, title, amount, bounds in (
             (whole, "Range of 1000", {"seconds": options.seconds(3)}, {"rate": at_least(5), "cpu": at_most(0.25)}),
             (page, f"page of 500 of a list of {count // 2:,}", {"requests": 20}, {})):
-        samples = interleaved(servers, min(options.rounds, 2), lambda server: h2load(server, call, 10, 1, **amount))
+        samples = options.samples(servers, lambda server: h2load(server, call, 10, 1, **amount), rounds_max=2)
         measure(sheet, samples, f"{title}, {what}, 10 x 1", h2load_text(call, 10, 1, **amount), **bounds)
 
 

@@ -6,7 +6,7 @@ from keyspace import GET, PUT, SERIALIZABLE, VALUE, fill, first_put, key, transa
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, measure
 from rows import Target, at_least, at_most
 from rpc import Client, message
-from run import BOTH_CORES, interleaved, single_members
+from run import BOTH_CORES, single_members
 
 QUARTER = at_most(0.25)
 
@@ -26,7 +26,7 @@ class Load:
 def run_loads(options, sheet, servers, loads):
     for load in loads:
         amount = (load.connections, load.streams, options.seconds(load.seconds))
-        samples = interleaved(servers, options.rounds, lambda server: h2load(server, load.call, *amount))
+        samples = options.samples(servers, lambda server: h2load(server, load.call, *amount))
         title = f"{load.title}, {load.connections} x {load.streams}"
         measure(sheet, samples, title, h2load_text(load.call, *amount), load.rate, load.cpu, load.p99)
 
@@ -61,7 +61,7 @@ def keys(options, sheet, servers):
     """Puts of many keys instead of one, by our own generator: the cross-check of h2load's rows."""
     flags = ["put", "--conns", 100, "--clients", 1000, "--key-size", 35, "--val-size", 256, "--key-space-size", 100_000,
              "--duration", f"{options.seconds(2)}s"]
-    samples = interleaved(servers, options.rounds, lambda server: benchmark(server, *flags))
+    samples = options.samples(servers, lambda server: benchmark(server, *flags))
     title, command = "Put of 100,000 different keys, 1000 clients on 100 connections", benchmark_text(*flags)
     sheet.add(title, "requests/s", samples, lambda r: r.json["requestsPerSecond"], command, at_least(4))
     sheet.add(f"{title}: server CPU", "us/request", samples,

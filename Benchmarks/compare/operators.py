@@ -12,7 +12,7 @@ import time
 from keyspace import VALUE, compact, fill, transactions
 from loads import add_waits, beside_a_writer
 from rows import at_most, ours_at_least, ours_at_most
-from run import BOTH_CORES, ETCDCTL, interleaved, single_members
+from run import BOTH_CORES, ETCDCTL, single_members
 
 OVERWRITTEN = 300_000
 # etcd takes longer for more keys than for everything that is measured then. It gets a snapshot of ours.
@@ -68,20 +68,25 @@ def waits(options, sheet, keys, start_seconds):
         for server in servers.values():
             fill(server, transactions(overwritten, VALUE[:100]))
         add_costs(sheet, compactions(servers), title, "Compact (physical)", seconds=at_most(0.25), cpu=at_most(0.5))
-        compact_beside_a_writer(sheet, servers, overwritten, f"the next {title}")
+        compact_beside_a_writer(options, sheet, servers, lambda: overwritten, f"the next {title}")
         # Those before were written one after the other, so their records lay side by side in the database.
-        scattered = random.Random(2).sample(order, len(overwritten))
-        compact_beside_a_writer(sheet, servers, scattered, f"scattered {title}")
+        chance = random.Random(2)
+        compact_beside_a_writer(options, sheet, servers, lambda: chance.sample(order, len(overwritten)),
+                                f"scattered {title}")
         pause = options.seconds(4)
-        samples = {name: [beside_a_writer(server, lambda: time.sleep(pause))] for name, server in servers.items()}
+        samples = options.samples(servers, lambda server: beside_a_writer(server, lambda: time.sleep(pause)))
         add_waits(sheet, samples, f"no compaction, {what}", f"sleep {pause}")
 
 
-def compact_beside_a_writer(sheet, servers, overwritten, title):
-    for server in servers.values():
-        fill(server, transactions(overwritten, VALUE[:100]))
-    samples = {name: [beside_a_writer(server, lambda: compact(server))] for name, server in servers.items()}
-    add_waits(sheet, samples, title, "Compact (physical)", longest=ours_at_most(5000))
+def compact_beside_a_writer(options, sheet, servers, overwritten, title):
+    """`overwritten` gives the keys of a round. A compaction of etcd takes minutes, so it is measured once."""
+    def sample(server):
+        fill(server, transactions(overwritten(), VALUE[:100]))
+        return beside_a_writer(server, lambda: compact(server))
+
+    samples = {"ours": [sample(servers["ours"]) for _ in range(options.rounds)],
+               "etcd": [sample(servers["etcd"])] * options.rounds}
+    add_waits(sheet, samples, title, "Compact (physical), etcd once", longest=ours_at_most(5000))
 
 
 def copy(servers):
@@ -149,7 +154,7 @@ def backup(options, sheet, servers, what):
             size = path.stat().st_size / 1e6
         return Cost(spent.seconds / size, spent.cpu / size)
 
-    samples = interleaved({name: name for name in servers}, options.rounds, per_megabyte)
+    samples = options.samples({name: name for name in servers}, per_megabyte)
     command = "etcdctl snapshot save FILE"
     sheet.add(f"backup, {what}", "MB/s", samples, lambda each: 1 / each.seconds, command, ours_at_least(200))
     sheet.add(f"backup, {what}: server CPU", "ms/MB", samples, lambda each: 1000 * each.cpu, command)

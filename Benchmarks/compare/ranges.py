@@ -6,7 +6,7 @@ from keyspace import fill, first_put, key, transactions
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, started
 from rows import at_most, ours_at_most
 from rpc import message
-from run import PeakMemory, interleaved, single_members
+from run import PeakMemory, single_members
 
 WHOLE = 100_000
 WRITER = ["put", "--conns", 10, "--clients", 100, "--rate", 5000, "--key-size", 35, "--val-size", 256,
@@ -25,7 +25,7 @@ def whole(options, sheet):
         # h2load takes everything at once by default; with windows of 64 KiB the server has to wait for it.
         for title, windows in (("windows of 1 GiB", ()), ("windows of 64 KiB", ("-w16", "-W16"))):
             amount = dict(connections=10, streams=1, requests=20, more=windows)
-            samples = interleaved(servers, min(options.rounds, 2), lambda server: read(server, call, amount))
+            samples = options.samples(servers, lambda server: read(server, call, amount), rounds_max=2)
             command = h2load_text(call, **amount)
             title = f"Range of {count:,} keys, 10 x 1, {title}"
             sheet.add(title, "s/range", samples, lambda s: s[0].p50 / 1e6, command)
@@ -56,7 +56,7 @@ def beside_writes(options, sheet):
         for server in servers.values():
             first_put(server)
         for title, writer in (("5,000 Puts/s", WRITER), ("Puts of 100 clients as fast as they go", STORM)):
-            samples = interleaved(servers, options.rounds, lambda server: reads_beside(server, writer, flags))
+            samples = options.samples(servers, lambda server: reads_beside(server, writer, flags))
             command = f"{benchmark_text(*flags)}; beside it {benchmark_text(*writer)}"
             title = f"1,000 linearizable Ranges/s of one key beside {title}"
             sheet.add(f"{title}: p50", "us", samples, "p50", command)
@@ -81,7 +81,7 @@ def scan(options, sheet, servers):
         fill(server, transactions(range(count)))
     amount = dict(connections=2, streams=1, requests=10)
     for name, small in (("Put", ["put", *flags]), ("Range of one key", ["range", "bench", *flags[:4], *flags[-2:]])):
-        samples = interleaved(servers, min(options.rounds, 2), lambda each: small_beside(each, small, large, amount))
+        samples = options.samples(servers, lambda each: small_beside(each, small, large, amount), rounds_max=2)
         command = f"{benchmark_text(*small)}; beside it {h2load_text(large, **amount)}"
         sheet.add(f"{name} of one client beside Ranges of {count:,} keys, 2 x 1: p99", "us", samples,
                   lambda r: r.microseconds("99"), command)

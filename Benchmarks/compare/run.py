@@ -4,6 +4,7 @@ Server and load have a core each, so that what is compared is work and not luck 
 turns are compared, because machines are noisy.
 """
 
+import concurrent.futures
 import contextlib
 import dataclasses
 import pathlib
@@ -35,6 +36,8 @@ class Options:
     rounds: int = 3
     # Of every amount and duration, to try the program itself.
     scale: float = 1.0
+    # Both servers get their load at the same time, so that the host's changes of speed reach both alike.
+    together: bool = False
 
     def count(self, number, least=100):
         return max(min(number, least), int(number * self.scale))
@@ -45,14 +48,17 @@ class Options:
     def binaries(self):
         return {"ours": self.ours, "etcd": self.etcd}
 
-
-def interleaved(targets, rounds, sample):
-    """A sample of each target per round; who is first changes."""
-    samples = {name: [] for name in targets}
-    for turn in range(rounds):
-        for name in list(targets)[::-1 if turn % 2 else 1]:
-            samples[name].append(sample(targets[name]))
-    return samples
+    def samples(self, targets, sample, rounds_max=None):
+        """A sample of each target per round; which one is first changes. A floor is always measured alone."""
+        samples = {name: [] for name in targets}
+        for turn in range(min(self.rounds, rounds_max or self.rounds)):
+            names = list(targets)[::-1 if turn % 2 else 1]
+            shared = [name for name in names if self.together and name in self.binaries()]
+            with concurrent.futures.ThreadPoolExecutor() as threads:
+                found = dict(zip(shared, threads.map(sample, (targets[name] for name in shared))))
+            for name in names:
+                samples[name].append(found[name] if name in shared else sample(targets[name]))
+        return samples
 
 
 @contextlib.contextmanager

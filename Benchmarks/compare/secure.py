@@ -11,7 +11,7 @@ from certificates import LOCAL, SecureServer, make
 from keyspace import GET, PUT, SERIALIZABLE
 from loads import HEADERS, benchmark, benchmark_text, h2load, h2load_arguments, h2load_text
 from rows import at_least, at_most
-from run import FLAGS, ON_LOAD_CORE, Server, interleaved, start
+from run import FLAGS, ON_LOAD_CORE, Server, start
 
 LOADS = [("Put", PUT), ("linearizable Range of one key", GET), ("serializable Range of one key", SERIALIZABLE)]
 
@@ -39,7 +39,7 @@ def price(options, sheet):
     with secure_members(options) as servers:
         for title, call in LOADS:
             amount = (100, 10, options.seconds(2))
-            samples = interleaved(servers, options.rounds, lambda server: h2load(server, call, *amount))
+            samples = options.samples(servers, lambda server: h2load(server, call, *amount))
             title = f"{title} over TLS 1.3, 100 x 10"
             command = h2load_text(call, *amount).replace("http:", "https:")
             sheet.add(title, "requests/s", samples, "rate", command, at_least(5))
@@ -66,8 +66,8 @@ def reconnects(options, sheet):
             with comers(server):
                 return calm(server)
 
-        samples = interleaved(servers, options.rounds, stormy)
-        samples["calm"] = interleaved({"ours": servers["ours"]}, options.rounds, calm)["ours"]
+        samples = options.samples(servers, stormy)
+        samples["calm"] = options.samples({"ours": servers["ours"]}, calm)["ours"]
         comers_text = h2load_text(SERIALIZABLE, COMERS, 1, requests=COMERS).replace("http:", "https:")
         command = f"{benchmark_text(*flags)}; beside it, again and again: {comers_text}"
         title = f"2,000 puts/s of 100 clients while {COMERS:,} others connect"

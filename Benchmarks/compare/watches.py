@@ -3,7 +3,7 @@
 import floors
 from loads import benchmark, benchmark_text
 from rows import at_most
-from run import interleaved, single_members
+from run import single_members
 
 # Connections, streams, watchers of each, keys, puts per second.
 ALONE = (100, 100, 1, 1, 200)
@@ -44,7 +44,7 @@ def latency(options, sheet, servers, title, amount, cpu=None, p99=None, memory=F
         bare = floors.fan_out(servers["ours"].data, connections, size, rounds, rate)
         return bare.cpu * connections / watchers_of_a_key
 
-    samples = interleaved({**servers, "bare": None} if cpu else servers, options.rounds, sample)
+    samples = options.samples({**servers, "bare": None} if cpu else servers, sample)
     bare = samples.pop("bare", None)
     command = benchmark_text(*flags)
     title = f"{title}, {rate} puts/s"
@@ -79,7 +79,7 @@ def full_speed(options, sheet, servers, title, connections):
         rate = benchmark(server, *flags).section("Watch events received summary")[0]
         return rate, (server.cpu_seconds() - before) * 1e6 / (puts * 100)
 
-    samples = interleaved(servers, options.rounds, watch)
+    samples = options.samples(servers, watch)
     command = benchmark_text(*flags)
     title = f"{title}, puts of 10 clients as fast as they go"
     sheet.add(title, "events/s", samples, lambda s: s[0], command)

@@ -1,7 +1,7 @@
 """The verdicts of `tools/compare-with-etcd --baseline`."""
 
-import dataclasses
 import sys
+import threading
 
 import pytest
 
@@ -10,6 +10,7 @@ from servers import REPOSITORY
 sys.path.append(str(REPOSITORY / "Benchmarks/compare"))
 
 from baseline import Change, changes  # noqa: E402
+from run import Options  # noqa: E402
 
 
 @pytest.mark.parametrize("unit, now, verdict", [
@@ -32,5 +33,18 @@ def test_the_advantage_of_being_measured_first_cancels_out():
         sheet.add_values("Put", "us", {"ours": cost[options.ours], "etcd": 2 * cost[options.etcd]}, "")
         sheet.add_values("log", "us", {"ours": cost[options.ours], "dd": 7}, "", beside="dd")
 
-    options = dataclasses.make_dataclass("Options", ["ours", "etcd"])("new", "etcd")
-    assert [change.interval()[1] for change in changes(group, options, "old", 4)] == pytest.approx([1.5, 1.5])
+    assert [change.interval()[1] for change in changes(group, Options("new"), "old", 4)] == pytest.approx([1.5, 1.5])
+
+
+def test_together_both_builds_are_loaded_at_once_and_a_floor_afterwards():
+    both, ended = threading.Barrier(2, timeout=30), []
+
+    def sample(target):
+        if target != "floor":
+            both.wait()
+        ended.append(target)
+        return len(target)
+
+    samples = Options(rounds=2, together=True).samples({"ours": "a", "etcd": "bb", "bare": "floor"}, sample)
+    assert samples == {"ours": [1, 1], "etcd": [2, 2], "bare": [5, 5]}
+    assert ended[2::3] == ["floor", "floor"]

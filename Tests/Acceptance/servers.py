@@ -162,8 +162,8 @@ class Server:
         return lines
 
     def cpu_seconds(self):
-        fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        """Reads the process's clock, as clock_getcpuclockid(3) names it on Linux: /proc counts in steps of 10 ms."""
+        return time.clock_gettime(~self.process.pid << 3 | 2)
 
     def memory(self):
         """Anonymous and file-mapped resident bytes."""
