@@ -16,6 +16,7 @@ import pytest
 
 from clusters import Cluster, NamespaceCluster, in_own_network
 from load import Watcher, Writers, assert_nothing_lost
+from servers import eventually
 
 ROUNDS = int(os.environ.get("FAILOVER_ROUNDS", "30"))
 OUTAGE_MAX = 2.5
@@ -164,11 +165,9 @@ def test_a_member_with_a_slow_disk_slows_nobody_but_itself(victim_leads):
         victim = cluster.members[0]
         victim.environment = {"LD_PRELOAD": str(library)}
         with cluster:
-            other = cluster.leader()
-            if victim_leads != (other is victim):
-                target = victim if victim_leads else cluster.members[1]
-                code, out, err = other.etcdctl("move-leader", cluster.ids()[target.name])
-                assert code == 0, out + err
+            target = cluster.ids()[(victim if victim_leads else cluster.members[1]).name]
+            # The slow member needs a sync to vote for itself, so it may lose that election on a busy machine.
+            eventually(lambda: cluster.leader().etcdctl("move-leader", target)[0] == 0, seconds=60)
             with Writers(cluster.members[1:]) as writers:
                 writers.wait_for_more(300)
             # A leader's own vote for an entry is one of three; the followers' disks are a quorum.
