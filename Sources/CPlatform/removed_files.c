@@ -13,19 +13,22 @@
 
 enum {
   step_bytes = 1 << 20,
-  pause_microseconds = 2000,
-  // With more files than these in the queue they are freed at once, so that their space cannot add up.
-  waiting_max = 16,
+  // The pause after a step. It is shorter if that much time would not do for all the steps that wait.
+  pause_microseconds_max = 10000,
+  catching_up_microseconds = 10000000,
+  // With more files than these in the queue they are freed at once: each has a thread and a descriptor.
+  waiting_max = 64,
 };
 
 typedef struct {
   int descriptor;
-  off_t size;
+  long steps;
   char path[];
 } removed_file;
 
 static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER;
 static atomic_int waiting;
+static atomic_long waiting_steps;
 
 // The kernel grants a write lease only to the sole user of a file. Should another one come while the lease
 // lasts, it sends a signal: SIGURG is ignored, whereas the usual SIGIO would end the process.
@@ -44,15 +47,22 @@ static bool make_removal_durable(char *path) {
   return is_synced;
 }
 
+static long pause_microseconds(long steps) {
+  long pause = catching_up_microseconds / steps;
+  return pause < pause_microseconds_max ? pause : pause_microseconds_max;
+}
+
 static void free_in_steps(void *context) {
   removed_file *file = context;
   waiting++;
+  waiting_steps += file->steps;
   pthread_mutex_lock(&one_at_a_time);
   waiting--;
+  waiting_steps -= file->steps;
   if (make_removal_durable(file->path) && is_sole_user(file->descriptor)) {
-    for (off_t steps = file->size / step_bytes; steps > 0 && waiting <= waiting_max; steps--) {
+    for (long steps = file->steps; steps > 0 && waiting <= waiting_max; steps--) {
       if (ftruncate(file->descriptor, steps * step_bytes) != 0) break;
-      usleep(pause_microseconds);
+      usleep(pause_microseconds(steps + waiting_steps));
     }
   }
   close(file->descriptor);
@@ -64,7 +74,7 @@ static bool start_freeing(int descriptor, off_t size, const char *path) {
   removed_file *file = malloc(sizeof *file + strlen(path) + 1);
   if (!file) return false;
   file->descriptor = descriptor;
-  file->size = size;
+  file->steps = size / step_bytes;
   strcpy(file->path, path);
   uint64_t thread;
   if (platform_thread_start("free-file", free_in_steps, file, &thread) != 0) {

@@ -16,30 +16,35 @@ import Testing
         return path.starts(with: file.path.utf8CString.dropLast())
     }
 
-    /// Removes a file as a purge does, and waits until it is closed.
-    private func purge(_ file: OpenFile) throws {
-        try disk.remove(file.path)
-        #expect(isOpen(file))
-        disk.close(file)
+    /// Removes files as a purge does, and waits until they are closed.
+    private func purge(_ files: [OpenFile]) throws {
+        for file in files { try disk.remove(file.path) }
+        #expect(files.allSatisfy(isOpen))
+        for file in files { disk.close(file) }
         let deadline = ContinuousClock.now + .seconds(60)
-        while isOpen(file), ContinuousClock.now < deadline { sched_yield() }
-        #expect(!isOpen(file))
+        while files.contains(where: isOpen), ContinuousClock.now < deadline { sched_yield() }
+        #expect(!files.contains(where: isOpen))
     }
 
-    @Test func `a large removed file is shortened before it is closed`() throws {
-        let file = try disk.open(directory.file("segment", content), .readWrite)
+    /// One snapshot of ten million keys makes some twenty segments superfluous.
+    @Test(arguments: [1, 24]) func `large removed files are shortened before they are closed`(count: Int)
+        throws
+    {
+        let files = try (0..<count).map {
+            try disk.open(directory.file("segment-\($0)", content), .readWrite)
+        }
         // A duplicate does not count as another user.
-        let witness = OpenFile(descriptor: dup(file.descriptor), path: file.path)
-        defer { disk.close(witness) }
-        try purge(file)
-        #expect(try disk.size(witness) == 1 << 20)
+        let witnesses = files.map { OpenFile(descriptor: dup($0.descriptor), path: $0.path) }
+        defer { for witness in witnesses { disk.close(witness) } }
+        try purge(files)
+        for witness in witnesses { #expect(try disk.size(witness) == 1 << 20) }
     }
 
     @Test func `a removed file stays whole for a program that is copying it`() throws {
         let path = directory.file("segment", content)
         let reader = try disk.open(path, .read)
         defer { disk.close(reader) }
-        try purge(disk.open(path, .readWrite))
+        try purge([disk.open(path, .readWrite)])
         #expect(try disk.size(reader) == content.count)
     }
 
@@ -47,7 +52,7 @@ import Testing
         let (path, other) = (directory.file("segment", content), directory.path + "/backup")
         let result = unsafe link(path, other)
         try #require(result == 0)
-        try purge(disk.open(path, .readWrite))
+        try purge([disk.open(path, .readWrite)])
         #expect(readFile(other).count == content.count)
     }
 }

@@ -24,7 +24,8 @@ int platform_lock_exclusively(int descriptor);
 void platform_unlock(int descriptor);
 
 /// close(2), but a large file that has no name any more is given to a thread that frees it a MiB at a time.
-/// To free 64 MB at once takes 10 ms, and on a disk mounted with `discard` every sync waits 50 ms for it.
+/// To free 64 MB at once takes 10 ms, and on a disk mounted with `discard` every sync waits 50 ms for it. The
+/// thread frees 100 MB a second, and more while more than a GB waits.
 ///
 /// `path` is the name that the file has or had; empty if it never had one. The file stays whole for anyone
 /// else who has opened it, but `descriptor` must have no duplicate.
