@@ -10,8 +10,8 @@ enum Limits {
     /// Found records from which a compaction waits for a flush: those of one --backend-batch-interval at the
     /// pace of etcd, 1000 in 10 ms.
     static let compactionDoomedMax = 10_000
-    /// Pages with found records from which a compaction waits for a flush (`PageBudget`): 256 KiB.
-    static let compactionPagesMax = 64
+    /// Pages with found records from which a compaction waits for a flush (`PageBudget`): 128 KiB.
+    static let compactionPagesMax = 32
     /// Keys the index prunes under one hold of the write lock: some 100 us.
     static let pruneKeysMax = 128
     /// Records after which the flush thread lets others run: some 100 us.

@@ -89,7 +89,7 @@ import Testing
         #expect(try stored(keyspace).count == 511)
     }
 
-    @Test(arguments: [(0, 64), (200, 200)])
+    @Test(arguments: [(0, 32), (200, 200)])
     func `scattered records are deleted from few pages at a time, or as fast as others are written`(
         written: Int, deleted: Int
     ) throws {
