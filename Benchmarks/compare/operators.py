@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import time
 
+import floors
 from keyspace import VALUE, compact, fill, transactions
 from loads import add_waits, beside_a_writer
 from rows import at_most, ours_at_least, ours_at_most
@@ -87,6 +88,11 @@ def compact_beside_a_writer(options, sheet, servers, overwritten, title):
     samples = {"ours": [sample(servers["ours"]) for _ in range(options.rounds)],
                "etcd": [sample(servers["etcd"])] * options.rounds}
     add_waits(sheet, samples, title, "Compact (physical), etcd once", longest=ours_at_most(5000))
+    longest = {"ours": [each.slowest for each in samples["ours"]],
+               "the disk alone": [floors.longest_sync(servers["ours"].data, each.seconds).value
+                                  for each in samples["ours"]]}
+    sheet.add(f"{title}: the longest Put, beside the longest sync in as long a time", "us", longest, float,
+              "floors longest FOLDER SECONDS", beside="the disk alone")
 
 
 def copy(servers):
