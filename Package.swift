@@ -95,7 +95,7 @@ let package = Package(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", "COpenSSL", protobuf, logging,
+                "Telemetry", protobuf, logging,
             ]),
         module(
             "Peers",

@@ -1,5 +1,11 @@
 import Glibc
 
+/// The two meta pages with which a file begins, and its size in bytes.
+package struct BoltHead: Equatable, Sendable {
+    package let pages: [UInt8]
+    package let fileSize: UInt64
+}
+
 /// Writes a new bbolt file from sorted records, bucket by bucket, in one pass and constant memory.
 ///
 /// Trees grow from their leaves: each page is written when it is full and leaves its first key and its number
@@ -8,8 +14,18 @@ import Glibc
 /// (transactions 2 and 1: the next writer overwrites the older), every bucket with a page of its own.
 /// Verified against etcd 3.4 and 3.5 (Tests/Acceptance/snapshot_test.py).
 package struct BoltWriter: ~Copyable {
+    package enum Destination {
+        /// The descriptor of an empty file, which stays the caller's.
+        case file(Int32)
+        /// Takes the pages behind the head, in order.
+        case stream(([UInt8]) throws(BoltError) -> Void)
+        /// The pages are only counted, which gives the head that a stream of the same records needs first.
+        /// The order of the keys is not checked.
+        case nowhere
+    }
+
     private let path: String
-    private let descriptor: Int32
+    private let destination: Destination
     private let pageSize: Int
     /// The number of the next page.
     private var next: UInt64 = 2
@@ -23,15 +39,16 @@ package struct BoltWriter: ~Copyable {
 
     private static let outputSize = 256 << 10
 
-    /// Writes to `descriptor`, an empty file that stays the caller's; `path` is for errors.
-    package init(descriptor: Int32, path: String, pageSize: Int = 4096) {
+    /// `path` is for errors.
+    package init(to destination: Destination, path: String, pageSize: Int = 4096) {
         precondition(
             BoltFormat.isPageSize(UInt32(pageSize)), "The page size \(pageSize) is not one that bbolt uses.")
-        self.descriptor = descriptor
+        self.destination = destination
         self.path = path
         self.pageSize = pageSize
         outputOffset = UInt64(2 * pageSize)
-        tree = TreeBuilder(pageSize: pageSize)
+        let isCounting = if case .nowhere = destination { true } else { false }
+        tree = TreeBuilder(pageSize: pageSize, isCounting: isCounting)
     }
 
     /// Bytes of the pages so far.
@@ -53,6 +70,12 @@ package struct BoltWriter: ~Copyable {
         guard key.byteCount <= BoltFormat.keySizeMax, value.byteCount <= BoltFormat.valueSizeMax else {
             throw .tooLarge(path: path, keySize: key.byteCount, valueSize: value.byteCount)
         }
+        if !tree.isCounting { try checkOrder(of: key) }
+        tree.append(key: key, value: value, flags: 0, &next, &output)
+        if output.count >= Self.outputSize { try writeOutput() }
+    }
+
+    private mutating func checkOrder(of key: borrowing RawSpan) throws(BoltError) {
         // The buffers do not leave the closures, which copy them.
         let isAbove = unsafe key.withUnsafeBytes { key in
             let isAbove = unsafe lastKey.withUnsafeBytes { unsafe precedes($0, key) }
@@ -64,12 +87,10 @@ package struct BoltWriter: ~Copyable {
             return isAbove
         }
         guard isAbove else { throw .unordered(path: path, key: lastKey) }
-        tree.append(key: key, value: value, flags: 0, &next, &output)
-        if output.count >= Self.outputSize { try writeOutput() }
     }
 
-    /// Completes the file and answers its size. Nothing is synced.
-    package consuming func finish() throws(BoltError) -> UInt64 {
+    /// Completes the file. Nothing is synced.
+    package consuming func finish() throws(BoltError) -> BoltHead {
         try endBucket()
         for (name, root) in roots {
             var value: [UInt8] = []
@@ -85,8 +106,8 @@ package struct BoltWriter: ~Copyable {
                 pageSize: UInt32(pageSize), root: root, highWater: next, transaction: 2 - number)
             output += meta.page(number: number)
         }
-        try writeOutput()
-        return next * UInt64(pageSize)
+        if case .file(let descriptor) = destination { try writeOutput(to: descriptor) }
+        return BoltHead(pages: output, fileSize: size)
     }
 
     private mutating func endBucket() throws(BoltError) {
@@ -96,6 +117,16 @@ package struct BoltWriter: ~Copyable {
     }
 
     private mutating func writeOutput() throws(BoltError) {
+        switch destination {
+        case .file(let descriptor): try writeOutput(to: descriptor)
+        case .stream(let take): try take(output)
+        case .nowhere: break
+        }
+        outputOffset += UInt64(output.count)
+        output.removeAll(keepingCapacity: true)
+    }
+
+    private func writeOutput(to descriptor: Int32) throws(BoltError) {
         var done = 0
         var failure: Int32 = 0
         // done never passes the count of the buffer.
@@ -113,8 +144,6 @@ package struct BoltWriter: ~Copyable {
             }
         }
         guard failure == 0 else { throw .system(call: "pwrite", path: path, errno: failure) }
-        outputOffset += UInt64(done)
-        output.removeAll(keepingCapacity: true)
     }
 }
 
@@ -129,15 +158,15 @@ private func precedes(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPo
 
 /// The tree of one bucket, built from its leaves: the unfinished page of each level.
 private struct TreeBuilder {
-    private let pageSize: Int
     private var leaf: PageBuilder
     /// Branches, the lowest first.
     private var branches: [PageBuilder] = []
 
-    init(pageSize: Int) {
-        self.pageSize = pageSize
-        leaf = PageBuilder(isBranch: false, pageSize: pageSize)
+    init(pageSize: Int, isCounting: Bool) {
+        leaf = PageBuilder(isBranch: false, pageSize: pageSize, isCounting: isCounting)
     }
+
+    var isCounting: Bool { leaf.isCounting }
 
     mutating func append(
         key: borrowing RawSpan, value: borrowing RawSpan, flags: UInt64, _ next: inout UInt64,
@@ -171,7 +200,9 @@ private struct TreeBuilder {
     private mutating func add(
         _ page: (firstKey: [UInt8], number: UInt64), level: Int, _ next: inout UInt64, _ output: inout [UInt8]
     ) {
-        if level == branches.count { branches.append(PageBuilder(isBranch: true, pageSize: pageSize)) }
+        if level == branches.count {
+            branches.append(PageBuilder(isBranch: true, pageSize: leaf.pageSize, isCounting: isCounting))
+        }
         if !branches[level].hasRoom(for: page.firstKey.count) {
             let full = Self.write(&branches[level], &next, &output)
             add(full, level: level + 1, &next, &output)

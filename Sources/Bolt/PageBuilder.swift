@@ -5,15 +5,18 @@
 struct PageBuilder {
     let isBranch: Bool
     let pageSize: Int
+    /// The page is not written, so of all bytes only the first key is kept, for the branch above.
+    let isCounting: Bool
     /// Of each element: key size, value size (leaf) and what it carries besides: flags or a child's number.
     private var elements: [(keySize: Int, valueSize: Int, payload: UInt64)] = []
     /// The first `used` bytes are keys and values. The others are left from earlier pages.
     private var data: [UInt8]
     private var used = 0
 
-    init(isBranch: Bool, pageSize: Int) {
+    init(isBranch: Bool, pageSize: Int, isCounting: Bool) {
         self.isBranch = isBranch
         self.pageSize = pageSize
+        self.isCounting = isCounting
         data = Array(repeating: 0, count: pageSize)
     }
 
@@ -34,8 +37,8 @@ struct PageBuilder {
 
     mutating func append(key: borrowing RawSpan, value: borrowing RawSpan, payload: UInt64) {
         elements.append((key.byteCount, value.byteCount, payload))
-        copy(key)
-        copy(value)
+        if isCounting, elements.count > 1 { used += key.byteCount } else { copy(key) }
+        if isCounting { used += value.byteCount } else { copy(value) }
     }
 
     private mutating func copy(_ bytes: borrowing RawSpan) {
@@ -52,10 +55,18 @@ struct PageBuilder {
 
     /// Appends the page, as `number`, to `output`, and begins an empty one. Answers how many pages it took.
     mutating func write(as number: UInt64, to output: inout [UInt8]) -> UInt64 {
+        let pages = (size(elements: elements.count, data: used) + pageSize - 1) / pageSize
+        if !isCounting { append(pages: pages, as: number, to: &output) }
+        elements.removeAll(keepingCapacity: true)
+        used = 0
+        if data.count > 16 * pageSize { data = Array(repeating: 0, count: pageSize) }
+        return UInt64(pages)
+    }
+
+    private func append(pages: Int, as number: UInt64, to output: inout [UInt8]) {
         let (dataStart, end) = (
             size(elements: elements.count, data: 0), size(elements: elements.count, data: used)
         )
-        let pages = (end + pageSize - 1) / pageSize
         let flags = isBranch ? BoltFormat.Flags.branch : BoltFormat.Flags.leaf
         let header = PageHeader(id: number, flags: flags, count: elements.count, overflow: UInt32(pages - 1))
         output.append(addingCapacity: pages * pageSize) { span in
@@ -72,10 +83,6 @@ struct PageBuilder {
                 count = pages * pageSize
             }
         }
-        elements.removeAll(keepingCapacity: true)
-        used = 0
-        if data.count > 16 * pageSize { data = Array(repeating: 0, count: pageSize) }
-        return UInt64(pages)
     }
 
     /// `bytes` has room for just these elements.

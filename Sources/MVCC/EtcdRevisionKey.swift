@@ -28,8 +28,9 @@ package struct EtcdRevisionKey {
     package var isTombstone: Bool { key.isTombstone }
     package var etcdBytes: [UInt8] { key.etcdBytes }
 
-    /// Calls `body` with etcd's form, which is valid during the call.
-    package func withEtcdBytes<R>(_ body: (UnsafeRawBufferPointer) -> R) -> R {
+    /// Calls `body` with etcd's form, which is valid during the call, and returns its answer. This is not
+    /// generic, because other modules would get slow, unspecialised code for each record of a backup.
+    package func withEtcdBytes(_ body: (UnsafeRawBufferPointer) -> Bool) -> Bool {
         unsafe key.withEtcdBytes(body)
     }
 

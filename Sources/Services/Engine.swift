@@ -79,6 +79,8 @@ package enum EngineAnswer: Sendable {
     case readsDropped([UInt64])
     /// To `Engine.perform`.
     case performed(UInt64, MaintenanceResult)
+    /// The `SnapshotCopy` of that operation has more for its reader.
+    case copied(UInt64)
     /// To `Engine.askLeader`.
     case leaderAnswered(UInt64, LeaderAnswer)
     /// To `Engine.work`.
@@ -171,7 +173,7 @@ package enum MaintenanceOperation: Equatable, Sendable {
     case hashKV(revision: Int64)
     /// The database file was rewritten without its free pages.
     case defragment
-    /// A consistent copy of the database in an unlinked temporary file, positioned anywhere.
+    /// A consistent copy of the database.
     case snapshot
 }
 
@@ -180,7 +182,8 @@ package enum MaintenanceResult: Sendable {
     case hash(UInt32)
     case hashKV(hash: UInt32, compactRevision: Int64, hashRevision: Int64)
     case defragmented
-    case snapshot(SnapshotCopy)
+    /// The copy is still being written. It will have `size` bytes, and their SHA-256 behind them.
+    case snapshot(SnapshotCopy, size: UInt64)
     /// `hashKV` only: the revision is below the compacted one.
     case compacted
     /// `hashKV` only: the revision is above the current one.

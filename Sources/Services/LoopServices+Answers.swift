@@ -12,6 +12,7 @@ extension LoopServices {
         case .dropped(let ids, let reason): dropped(ids, reason)
         case .readsDropped(let tokens): readsDropped(tokens)
         case .performed(let id, let result): maintenance.performed(id, result)
+        case .copied(let id): maintenance.copied(id)
         case .leaderAnswered(let id, let answer): leaderAnswered(id, answer)
         case .worked(let id, let result): auth.worked(id, result)
         case .compacted(let revision): kv.compacted(through: revision)

@@ -39,7 +39,7 @@ package enum SnapshotExport {
     private static func write(
         _ source: StateSource, to file: OpenFile, _ progress: (UInt64) -> Void
     ) throws(TransferError) -> UInt64 {
-        var export = BoltExport(descriptor: file.descriptor, path: file.path)
+        var export = BoltExport(to: .file(file.descriptor), path: file.path)
         var failure: BoltError?
         try source.forEach { bucket, key, value in
             do throws(BoltError) { try export.add(bucket, key: key, value: value) } catch { failure = error }
@@ -47,7 +47,7 @@ package enum SnapshotExport {
             return failure == nil
         }
         if let failure { throw .bolt(failure) }
-        do throws(BoltError) { return try export.finish() } catch { throw .bolt(error) }
+        do throws(BoltError) { return try export.finish().fileSize } catch { throw .bolt(error) }
     }
 }
 

@@ -48,9 +48,9 @@ final class SnapshotFile: Sendable {
         let end = size.wrappingAdd(UInt64(bytes.count), ordering: .relaxed).newValue
         let due = end / Self.writebackSize * Self.writebackSize
         if due > end - UInt64(bytes.count) {
-            // For dirty pages this advice begins the writing.
-            let start = off_t(due - Self.writebackSize)
-            _ = posix_fadvise(descriptor, start, off_t(Self.writebackSize), POSIX_FADV_DONTNEED)
+            // This advice begins the writing of dirty pages and frees those that are written. So a backup
+            // reuses its memory, and does not push a member's database out of the page cache.
+            _ = posix_fadvise(descriptor, 0, off_t(due), POSIX_FADV_DONTNEED)
         }
         return nil
     }

@@ -29,6 +29,29 @@ import Testing
         #expect(file.meta.freeList == nil && file.meta.transaction == 2)
     }
 
+    @Test(arguments: 0 as UInt64..<20) func `the head of counted pages and a stream are the file`(
+        seed: UInt64
+    ) throws {
+        var random = Seeded(seed: seed)
+        let pairs = (0..<Int.random(in: 0...1500, using: &random)).map { number in
+            let sizeMax = number % 50 == 7 ? 3000 : 100
+            let (tail, size) = (
+                Int.random(in: 0...sizeMax, using: &random), Int.random(in: 0...sizeMax, using: &random)
+            )
+            return Pair(
+                key: Array(String(1_000_000 + number).utf8) + Array(repeating: 1, count: tail),
+                value: Array(repeating: 2, count: size))
+        }
+        let buckets = [("a", []), ("key", pairs), ("z", Array(pairs.prefix(3)))]
+        let scratch = Scratch()
+        let path = scratch.file("db")
+        let size = try write(buckets, to: path, pageSize: 512)
+        let head = try write(buckets, to: .nowhere, pageSize: 512)
+        var streamed = head.pages
+        #expect(try write(buckets, to: .stream { streamed += $0 }, pageSize: 512) == head)
+        #expect(head.fileSize == size && streamed == readFile(path))
+    }
+
     @Test func `keys and buckets that do not ascend are refused`() throws {
         let scratch = Scratch()
         let path = scratch.file("db")

@@ -12,7 +12,14 @@ func write(_ buckets: [(name: String, pairs: [Pair])], to path: String, pageSize
     let descriptor = unsafe open(path, O_RDWR)
     precondition(descriptor >= 0)
     defer { close(descriptor) }
-    var writer = BoltWriter(descriptor: descriptor, path: path, pageSize: pageSize)
+    return try write(buckets, to: .file(descriptor), path: path, pageSize: pageSize).fileSize
+}
+
+func write(
+    _ buckets: [(name: String, pairs: [Pair])], to destination: BoltWriter.Destination, path: String = "",
+    pageSize: Int
+) throws -> BoltHead {
+    var writer = BoltWriter(to: destination, path: path, pageSize: pageSize)
     for bucket in buckets {
         try writer.begin(bucket: Array(bucket.name.utf8))
         for pair in bucket.pairs {

@@ -74,25 +74,47 @@ import Testing
         #expect(member.client.messages(stream) == [[]])
     }
 
-    @Test func `a snapshot is blobs of 32 KiB and a digest, also for a slow reader`() throws {
-        let member = try TestMember(window: 50_000)
-        let (copy, bytes) = patternCopy(size: 1_000_000)
+    /// Calls Snapshot and answers it with a copy that is still empty.
+    private func beginSnapshot(of size: UInt64, on member: TestMember) throws -> (
+        UInt32, SnapshotCopy, UInt64
+    ) {
+        let copy = try SnapshotCopy(wakeReader: {}, close: { _ in })
         let stream = member.open(.snapshot)
         try member.send(stream, SnapshotRequest(), end: true)
-        member.perform { _ in .snapshot(copy) }
+        let id = try #require(member.engine.take(\.operations).first?.0)
+        member.services.take(.performed(id, .snapshot(copy, size: size)))
+        member.run()
+        return (stream, copy, id)
+    }
+
+    @Test func `a snapshot is the blobs of its copy, also for a slow writer and a slow reader`() throws {
+        let member = try TestMember(window: 50_000)
+        let blobs = (0..<30).map { [UInt8](repeating: $0, count: 32_768) } + [[1, 2, 3], Array(0..<32)]
+        let (stream, copy, id) = try beginSnapshot(of: 30 * 32_768 + 3, on: member)
+        for blob in blobs {
+            #expect(copy.offer(blob))
+            member.services.take(.copied(id))
+            member.run()
+        }
+        copy.end()
         #expect(member.status(stream) == nil)
         for _ in 0..<40 { member.allow(stream, 50_000) }
         #expect(member.status(stream)?.code == 0)
         let parts = try member.responses(stream, SnapshotResponse.self)
-        #expect(parts.dropLast().map { Array($0.blob) }.flatMap { $0 } == bytes)
-        #expect(parts.dropLast(2).allSatisfy { $0.blob.count == 32_768 })
-        #expect(parts[0].remainingBytes == 1_000_000 - 32_768)
+        #expect(parts.map { Array($0.blob) } == blobs)
+        #expect(parts[0].remainingBytes == 29 * 32_768 + 3)
         #expect(parts[0].version == "3.6.0")
         #expect(!parts[0].hasHeader)
-        let digest = SHA256Digest()
-        digest.update(bytes)
-        #expect(parts.last.map { Array($0.blob) } == digest.finish())
-        #expect(parts.last?.remainingBytes == 0)
+        #expect(parts.suffix(2).map(\.remainingBytes) == [0, 0])
+    }
+
+    @Test func `a copy that fails half way ends the snapshot with its text`() throws {
+        let member = try TestMember()
+        let (stream, copy, id) = try beginSnapshot(of: 1 << 20, on: member)
+        copy.end(failure: "snapshot: no space left on device")
+        member.services.take(.copied(id))
+        member.run()
+        #expect(member.status(stream) == Failure(code: 2, text: "snapshot: no space left on device"))
     }
 
     @Test func `leadership moves to a voter that is known, and at once to the leader itself`() throws {

@@ -1,18 +1,21 @@
-import CPlatform
-import Glibc
 import MVCC
 import Net
 import Services
 import Telemetry
-import Transfer
 
-/// The thread for calls that read the whole database: hashes and the snapshot stream's copy.
+/// The thread for calls that read the whole database: it computes hashes, and starts one backup at a time.
 struct MaintenanceThread {
     private let keyspace: Keyspace
     private let directory: DataDirectory
     private let switchboard: Switchboard
     private let metrics: ServerMetrics
+    private var backup: Backup?
+    /// The calls whose backups have not begun.
+    private var waitingBackups: [UInt64] = []
     private var isStopping = false
+
+    /// Further backups are refused.
+    private static let waitingBackupsMax = 1024
 
     init(
         keyspace: Keyspace, directory: DataDirectory, switchboard: Switchboard, metrics: ServerMetrics
@@ -36,13 +39,18 @@ struct MaintenanceThread {
                 case .perform(let id, .snapshot):
                     // The flush comes first, so that the copy contains every acknowledged write.
                     switchboard.deliver(.forCopy(id: id), to: switchboard.flush)
-                case .flushed(let id): perform(.snapshot, for: id)
+                case .flushed(let id) where waitingBackups.count >= Self.waitingBackupsMax:
+                    switchboard.tell(waiterOf: id, .performed(id, .failed("etcdserver: too many requests")))
+                case .flushed(let id): waitingBackups.append(id)
                 case .perform(let id, let operation): perform(operation, for: id)
                 case .stop: isStopping = true
                 }
             }
             batch.removeAll(keepingCapacity: true)
+            if !isStopping { advanceBackups() }
         }
+        backup?.cancel()
+        backup?.join()
     }
 
     private func perform(_ operation: MaintenanceOperation, for id: UInt64) {
@@ -56,7 +64,6 @@ struct MaintenanceThread {
         switch result {
         case .hash: metrics.keyspace.hashDuration.observe(time)
         case .hashKV: metrics.keyspace.hashRevisionDuration.observe(time)
-        case .snapshot: metrics.disk.snapshotDuration.observe(time)
         default: break
         }
     }
@@ -70,10 +77,9 @@ struct MaintenanceThread {
                 return .hashKV(
                     hash: answer.hash, compactRevision: answer.compactRevision,
                     hashRevision: answer.hashRevision)
-            case .snapshot: return copy()
-            case .defragment:
+            case .snapshot, .defragment:
                 preconditionFailure(
-                    "The maintenance thread was asked to defragment, which only the flush thread can do.")
+                    "The maintenance thread was asked for \(operation), which other threads do.")
             }
         } catch .compacted {
             return .compacted
@@ -84,26 +90,18 @@ struct MaintenanceThread {
         }
     }
 
-    /// Writes the state of one revision as a bbolt file, which etcd's tools read. The file has no name, so
-    /// that a crash leaves no copy behind.
-    private func copy() -> MaintenanceResult {
-        let descriptor = unsafe platform_open_unnamed(directory.snapshots)
-        guard descriptor >= 0 else { return .failed("snapshot: \(text(of: -descriptor))") }
-        keyspace.beginDump()
-        defer { keyspace.endDump() }
-        let (environment, path) = (keyspace.environment, directory.snapshots)
-        // Only a new thread can have a lower priority, because it cannot be raised again.
-        let writing = Meanwhile("backup") { () throws(TransferError) in
-            platform_thread_stand_back()
-            return try BoltExport.write(environment, to: descriptor, path: path)
-        }
-        do throws(TransferError) {
-            let size = try writing.value()
-            return .snapshot(
-                SnapshotCopy(descriptor: descriptor, size: size) { unsafe platform_close_file($0, "") })
-        } catch {
-            close(descriptor)
-            return .failed("snapshot: \(error)")
+    /// Forgets the backup that is written, and begins the next.
+    private mutating func advanceBackups() {
+        if backup?.isWritten == true { backup.take()?.join() }
+        while backup == nil, !waitingBackups.isEmpty {
+            let id = waitingBackups.removeFirst()
+            do throws(NetError) {
+                backup = try Backup(
+                    for: id, keyspace: keyspace, directory: directory.snapshots, switchboard: switchboard,
+                    metrics: metrics)
+            } catch {
+                switchboard.tell(waiterOf: id, .performed(id, .failed("snapshot: \(error)")))
+            }
         }
     }
 }

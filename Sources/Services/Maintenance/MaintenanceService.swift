@@ -14,6 +14,8 @@ final class MaintenanceService {
     /// Calls that wait for the maintenance thread. They have no timeout, because a defragmentation may take
     /// minutes.
     private var operations: [UInt64: (call: GRPCCall, method: Method)] = [:]
+    /// Snapshot streams that have sent all that was written so far.
+    private var starving: [UInt64: SnapshotStream] = [:]
     private var moves: [LeadershipMove] = []
 
     init(_ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests) {
@@ -47,12 +49,20 @@ final class MaintenanceService {
 
     /// Answers the call that waits for a maintenance operation.
     func performed(_ id: UInt64, _ result: MaintenanceResult) {
-        guard let (call, method) = operations.removeValue(forKey: id), call.isOpen else { return }
+        guard let (call, method) = operations.removeValue(forKey: id), call.isOpen else {
+            if case .snapshot(let copy, _) = result { copy.cancel() }
+            return
+        }
         responder.refreshTerm()
-        finishMaintenance(call, method, result)
+        finishMaintenance(id, call, method, result)
     }
 
-    private func finishMaintenance(_ call: GRPCCall, _ method: Method, _ result: MaintenanceResult) {
+    /// Lets a snapshot stream go on.
+    func copied(_ id: UInt64) { starving.removeValue(forKey: id)?.fill() }
+
+    private func finishMaintenance(
+        _ id: UInt64, _ call: GRPCCall, _ method: Method, _ result: MaintenanceResult
+    ) {
         let revision = context.keyspace.currentRevision
         switch result {
         case .hash(let hash):
@@ -67,8 +77,11 @@ final class MaintenanceService {
             responder.respond(call, method, message)
         // This answer has no header, as in etcd.
         case .defragmented: responder.respond(call, method, [])
-        case .snapshot(let copy):
-            SnapshotStream(responder, call, copy, version: context.storage).start()
+        case .snapshot(let copy, let size):
+            let stream = SnapshotStream(responder, call, copy, size: size, version: context.storage) {
+                [weak self] in self?.starving[id] = $0
+            }
+            stream.start()
         case .compacted: responder.finish(call, method, GRPCStatus(.compacted))
         case .futureRevision: responder.finish(call, method, GRPCStatus(.futureRevision))
         case .failed(let text): responder.finish(call, method, GRPCStatus(.unknown, text))

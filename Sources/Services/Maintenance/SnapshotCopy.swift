@@ -1,41 +1,138 @@
 import Glibc
+import Net
+import Synchronization
 
-/// Owner of a finished copy of the database, read in pieces by the snapshot stream.
+/// Passes a copy of the database from the thread that writes it to the event loop that sends it.
 ///
-/// The file is complete before it is sent and nobody writes it afterwards; it is unlinked, so the
-/// space goes when this object does. Reads are of a file just written: they come from the page cache.
+/// A few blobs wait in memory. A writer that does not want to wait for the reader any longer puts all
+/// further bytes into a file, which is read after those blobs.
 package final class SnapshotCopy: Sendable {
-    /// An open descriptor; this object closes it.
-    private let descriptor: Int32
-    /// Length of the file in bytes.
-    package let size: UInt64
+    package static let blobBytes = 32_768
+    private static let blobsMax = 32
+    /// A side that waits is woken when it can go on for as many blobs.
+    private static let blobsPerWakeUp = 8
+
+    /// What the reader finds.
+    enum Next {
+        case blob([UInt8])
+        /// `wakeReader` is called when there is more.
+        case notYet
+        case failed(String)
+    }
+
+    private struct State {
+        var blobs: [[UInt8]] = []
+        var file: (descriptor: Int32, unread: Range<Int>)?
+        var failure: String?
+        var isEnded = false
+        var isCancelled = false
+        var isReaderWaiting = false
+
+        /// Whether the reader has to be woken now; true once for each wait.
+        mutating func endsWait() -> Bool {
+            guard isReaderWaiting, isEnded || file != nil || blobs.count >= blobsPerWakeUp else {
+                return false
+            }
+            isReaderWaiting = false
+            return true
+        }
+    }
+
+    private let state = Mutex(State())
+    private let room: Doorbell
+    private let wakeReader: @Sendable () -> Void
     private let close: @Sendable (Int32) -> Void
 
-    /// Takes over `descriptor`. An event loop calls `close` with it, which must not wait until a large file
-    /// is freed.
-    package init(descriptor: Int32, size: UInt64, close: @escaping @Sendable (Int32) -> Void) {
-        self.descriptor = descriptor
-        self.size = size
+    /// The writer calls `wakeReader`. Either side calls `close` with the descriptor of the file, so it must
+    /// not wait until a large file is freed.
+    package init(
+        wakeReader: @escaping @Sendable () -> Void, close: @escaping @Sendable (Int32) -> Void
+    ) throws(NetError) {
+        room = try Doorbell()
+        self.wakeReader = wakeReader
         self.close = close
     }
 
-    deinit { close(descriptor) }
+    deinit { if let file = state.withLock({ $0.file }) { close(file.descriptor) } }
 
-    /// Up to `count` bytes at `offset`; shorter only at the end of the file, nil when the disk fails.
-    func read(at offset: UInt64, count: Int) -> [UInt8]? {
-        let wanted = Int(min(UInt64(count), size - min(offset, size)))
-        var failed = false
-        // Unsafe: the pointer stays inside the buffer, because `initialized < wanted`, its capacity.
-        let bytes = unsafe [UInt8](unsafeUninitializedCapacity: wanted) { buffer, initialized in
-            while initialized < wanted {
+    /// Tells the writer that nobody reads any more. Any thread.
+    package func cancel() {
+        state.withLock { $0.isCancelled = true }
+        room.ring()
+    }
+
+    // The writer's side.
+
+    package var isCancelled: Bool { state.withLock { $0.isCancelled } }
+
+    /// Appends a blob; false if there is no room for it.
+    package func offer(_ blob: [UInt8]) -> Bool {
+        change { state in
+            precondition(state.file == nil, "A blob would overtake the bytes that wait in the file.")
+            guard state.blobs.count < Self.blobsMax else { return false }
+            state.blobs.append(blob)
+            return true
+        }
+    }
+
+    /// Sleeps after a refused blob until there may be room, or until the copy is cancelled.
+    package func waitForRoom(timeout: Duration) { room.wait(timeout: timeout) }
+
+    /// Takes over an empty file, in which all further bytes will be.
+    package func goOn(inFile descriptor: Int32) { change { $0.file = (descriptor, 0..<0) } }
+
+    /// Says how many bytes the file has. They end with a whole blob.
+    package func fileGrew(to size: Int) {
+        change { state in
+            if let file = state.file { state.file = (file.descriptor, file.unread.lowerBound..<size) }
+        }
+    }
+
+    /// Nothing more is written. `failure` is the text for the client if the copy is not whole.
+    package func end(failure: String? = nil) { change { ($0.isEnded, $0.failure) = (true, failure) } }
+
+    private func change<Result: Sendable>(_ body: (inout State) -> Result) -> Result {
+        let (result, mustWake) = state.withLock { (body(&$0), $0.endsWait()) }
+        if mustWake { wakeReader() }
+        return result
+    }
+
+    // The reader's side.
+
+    /// The next blob, which was written with `count` bytes.
+    func next(count: Int) -> Next {
+        var place: (descriptor: Int32, offset: Int)?
+        let (next, hasRoom): (Next, Bool) = state.withLock { state in
+            if let failure = state.failure { return (.failed(failure), false) }
+            if !state.blobs.isEmpty {
+                let blob = state.blobs.removeFirst()
+                return (.blob(blob), state.blobs.count == Self.blobsMax - Self.blobsPerWakeUp)
+            }
+            if let file = state.file, !file.unread.isEmpty {
+                place = (file.descriptor, file.unread.lowerBound)
+                state.file = (file.descriptor, file.unread.dropFirst(count))
+            } else {
+                precondition(!state.isEnded, "A copy of the database is shorter than its writer has said.")
+                state.isReaderWaiting = true
+            }
+            return (.notYet, false)
+        }
+        if hasRoom { room.ring() }
+        return place.map { Self.read(count, from: $0.descriptor, at: $0.offset) } ?? next
+    }
+
+    private static func read(_ count: Int, from descriptor: Int32, at offset: Int) -> Next {
+        // The pointer stays inside the buffer, because `initialized < count`, its capacity.
+        let bytes = unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
+            while initialized < count {
                 let result = unsafe pread(
-                    descriptor, buffer.baseAddress.map { unsafe $0 + initialized }, wanted - initialized,
-                    off_t(offset) + off_t(initialized))
+                    descriptor, buffer.baseAddress.map { unsafe $0 + initialized }, count - initialized,
+                    off_t(offset + initialized))
                 if result < 0, errno == EINTR { continue }
-                guard result > 0 else { failed = true; return }
+                guard result > 0 else { return }
                 initialized += result
             }
         }
-        return failed ? nil : bytes
+        return bytes.count == count ? .blob(bytes) : .failed("reading the snapshot failed")
     }
 }

@@ -1,4 +1,3 @@
-import COpenSSL
 import EtcdAPI
 import HTTP
 import Wire
@@ -6,25 +5,32 @@ import Wire
 /// Sends a copy of the database in blobs of 32 KiB, then one message whose blob is the SHA-256 of all
 /// of them.
 ///
-/// At most a few blobs are queued: more are read when the connection has room, so a slow client costs
-/// one descriptor and no memory.
+/// At most a few blobs are queued: more are taken when the connection has room.
 final class SnapshotStream: GRPCHandler {
-    static let blobBytes = 32_768
-    private static let queuedBytesMax = 8 * blobBytes
+    private static let queuedBytesMax = 8 * SnapshotCopy.blobBytes
+    private static let digestBytes = 32
 
     private let responder: Responder
     private let call: GRPCCall
     private let copy: SnapshotCopy
     private let version: [UInt8]
-    private var digest = SHA256Digest()
-    private var offset: UInt64 = 0
+    private let waitForWriter: (SnapshotStream) -> Void
+    /// Bytes of the database that were not sent yet.
+    private var remaining: UInt64
     private var isOver = false
 
-    init(_ responder: Responder, _ call: GRPCCall, _ copy: SnapshotCopy, version: String) {
+    /// `size` does not count the SHA-256. Whoever is told `waitForWriter` calls `fill` when the copy wakes
+    /// its reader.
+    init(
+        _ responder: Responder, _ call: GRPCCall, _ copy: SnapshotCopy, size: UInt64, version: String,
+        waitForWriter: @escaping (SnapshotStream) -> Void
+    ) {
         self.responder = responder
         self.call = call
         self.copy = copy
         self.version = Array(version.utf8)
+        self.waitForWriter = waitForWriter
+        remaining = size
     }
 
     /// The call owns the stream from here on.
@@ -39,67 +45,36 @@ final class SnapshotStream: GRPCHandler {
 
     func cancelled(_ call: GRPCCall) {
         isOver = true
+        copy.cancel()
         responder.cancelled(call, .snapshot)
     }
 
-    private func fill() {
+    func fill() {
         while !isOver, call.isOpen, call.queuedBytes < Self.queuedBytesMax {
-            guard offset < copy.size else { return sendDigest() }
-            guard let blob = copy.read(at: offset, count: Self.blobBytes) else {
-                isOver = true
-                return responder.finish(
-                    call, .snapshot, GRPCStatus(.unknown, "reading the snapshot failed"))
+            let count = min(UInt64(SnapshotCopy.blobBytes), remaining)
+            switch copy.next(count: count > 0 ? Int(count) : Self.digestBytes) {
+            case .blob(let blob):
+                remaining -= count
+                send(blob)
+                if count == 0 { finish(.ok) }
+            case .notYet: return waitForWriter(self)
+            case .failed(let text): finish(GRPCStatus(.unknown, text))
             }
-            offset += UInt64(blob.count)
-            digest.update(blob)
-            send(blob)
         }
     }
 
     private func send(_ blob: [UInt8]) {
         var message: [UInt8] = []
         message.reserveCapacity(blob.count + 32)
-        message.appendField(2, copy.size - offset)
+        message.appendField(2, remaining)
         message.appendField(3, blob)
         message.appendField(4, version)
         responder.send(call, .snapshot, message)
     }
 
-    private func sendDigest() {
+    private func finish(_ status: GRPCStatus) {
         isOver = true
-        send(digest.finish())
-        responder.finish(call, .snapshot, .ok)
-    }
-}
-
-/// SHA-256 over bytes that come in pieces.
-///
-/// Safe to use: the context is its own from init to deinit, and OpenSSL is given whole arrays.
-@safe struct SHA256Digest: ~Copyable {
-    private let context: OpaquePointer
-
-    init() {
-        // OpenSSL fails here only without memory; then the process cannot go on anyway.
-        guard let context = unsafe EVP_MD_CTX_new(),
-            unsafe EVP_DigestInit_ex(context, EVP_sha256(), nil) == 1
-        else { preconditionFailure("OpenSSL has no SHA-256") }
-        unsafe self.context = context
-    }
-
-    deinit { unsafe EVP_MD_CTX_free(context) }
-
-    func update(_ bytes: [UInt8]) {
-        // OpenSSL reads exactly bytes.count bytes during the call.
-        let result = unsafe EVP_DigestUpdate(context, bytes, bytes.count)
-        precondition(result == 1)
-    }
-
-    /// The 32 bytes; call once.
-    func finish() -> [UInt8] {
-        var digest = [UInt8](repeating: 0, count: 32)
-        // A SHA-256 is 32 bytes, what the array holds.
-        let result = unsafe EVP_DigestFinal_ex(context, &digest, nil)
-        precondition(result == 1)
-        return digest
+        copy.cancel()
+        responder.finish(call, .snapshot, status)
     }
 }

@@ -1,4 +1,3 @@
-import Glibc
 import MVCC
 import Net
 import Raft
@@ -71,13 +70,4 @@ final class LocalEngine: Engine {
             return all
         }
     }
-}
-
-/// A copy of a database of `size` bytes, made of a repeating pattern.
-func patternCopy(size: Int) -> (copy: SnapshotCopy, bytes: [UInt8]) {
-    let bytes = (0..<size).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) }
-    let scratch = Scratch()
-    let descriptor = unsafe open(scratch.file("copy", bytes), O_RDONLY)
-    precondition(descriptor >= 0, "A test cannot open the copy it made.")
-    return (SnapshotCopy(descriptor: descriptor, size: UInt64(size)) { close($0) }, bytes)
 }
