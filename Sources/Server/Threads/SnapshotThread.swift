@@ -34,8 +34,7 @@ struct SnapshotThread {
     /// The largest share of one processor core that a snapshot may use.
     private static let processorShare = 0.1
     /// The same while another member waits for the file, because the cluster may need that member for its
-    /// majority, or while a compaction waits. Its priority is lowered then, so that it takes no more than a
-    /// quarter from a busy thread.
+    /// majority, or while a compaction waits. Beside busy threads its low priority leaves it less.
     private static let urgentShare = 0.5
 
     /// `newest` is the newest file the log has recorded. `answerPeer` is called on this thread.
@@ -57,6 +56,7 @@ struct SnapshotThread {
 
     /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
     mutating func run() {
+        platform_thread_stand_back()
         while !isStopping {
             switchboard.snapshotBell.wait()
             takeInputs()
@@ -69,7 +69,7 @@ struct SnapshotThread {
         for input in batch {
             switch input {
             case .wanted: switchboard.deliver(.forSnapshot, to: switchboard.flush)
-            case .flushed: writeOnOwnThread()
+            case .flushed: write()
             case .recorded(let metadata):
                 // This is sent first, because it ends all earlier demands.
                 switchboard.deliver(.event(.snapshotted(metadata.id)), to: switchboard.replica)
@@ -80,17 +80,6 @@ struct SnapshotThread {
             case .stop: isStopping = true
             }
         }
-    }
-
-    /// Each file has a thread of its own, because a priority that was lowered cannot be raised again. That
-    /// thread takes the inputs meanwhile.
-    private mutating func writeOnOwnThread() {
-        let writing = Meanwhile("snapshot-file") { [self] in
-            var state = self
-            state.write()
-            return state
-        }
-        self = writing.value()
     }
 
     private mutating func write() {
@@ -136,17 +125,12 @@ struct SnapshotThread {
         var throttle = Throttle(share: Self.processorShare)
         _ = throttle.pause()
         var failure: JournalError?
-        var isStandingBack = false
         for bucket in Bucket.allCases where !isStopping && failure == nil {
             try transaction.forEach(bucket) { key, value in
                 do throws(JournalError) {
                     if try writer.append(bucket: bucket.name, key: key, value: value) {
                         try writer.limitBacklog()
                         let isUrgent = peers.isAwaited || keyspace.isWaitingForDumps
-                        if isUrgent, !isStandingBack {
-                            platform_thread_stand_back()
-                            isStandingBack = true
-                        }
                         throttle.share = isUrgent ? Self.urgentShare : Self.processorShare
                         rest(throttle.pause())
                     }
