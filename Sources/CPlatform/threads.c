@@ -57,7 +57,7 @@ void platform_futex_wait(const void *word, uint32_t expected, int64_t timeout_ns
 
 void platform_futex_wake(const void *word) { syscall(SYS_futex, word, FUTEX_WAKE_PRIVATE, 1); }
 
-void platform_thread_stand_back(void) {
-    // Five steps of niceness leave a third of the scheduler's weight. On Linux 0 is the calling thread.
-    setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
+void platform_thread_stand_back(int steps) {
+    // On Linux 0 is the calling thread.
+    setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + steps);
 }

@@ -14,7 +14,7 @@ private func niceness() -> Int32 { getpriority(Int32(PRIO_PROCESS.rawValue), 0) 
         let inside = Mutex<[Int32]>([])
         let thread = try Thread(name: "polite") {
             let first = niceness()
-            platform_thread_stand_back()
+            platform_thread_stand_back(5)
             inside.withLock { $0 = [first, niceness()] }
         }
         thread.join()
@@ -27,7 +27,7 @@ private func niceness() -> Int32 { getpriority(Int32(PRIO_PROCESS.rawValue), 0) 
         let inside = Mutex<Int32>(0)
         let thread = try Thread(name: "polite") {
             setpriority(Int32(PRIO_PROCESS.rawValue), 0, given)
-            platform_thread_stand_back()
+            platform_thread_stand_back(5)
             inside.withLock { $0 = niceness() }
         }
         thread.join()

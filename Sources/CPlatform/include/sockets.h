@@ -98,9 +98,9 @@ const char *platform_resolution_text(int error);
 /// Starts a joinable thread of 8 MiB stack; answers 0 and its handle.
 int platform_thread_start(const char *name, void (*body)(void *), void *context, uint64_t *handle);
 void platform_thread_join(uint64_t handle);
-/// Has the calling thread stand back from now on: beside one that is always busy it gets a quarter of a
-/// processor, alone all of it.
-void platform_thread_stand_back(void);
+/// Makes the calling thread nicer by `steps`. Beside a thread that is always busy, five steps leave it a
+/// quarter of a processor and seven steps a sixth. Alone it still gets all of it.
+void platform_thread_stand_back(int steps);
 /// Lets threads run that wait for this processor. On a kernel without preemption they would wait up to 4 ms.
 void platform_thread_yield(void);
 /// Sleeps if the 32 bits at `word` are `expected`, until a wake, a signal or timeout_ns (-1: for ever).

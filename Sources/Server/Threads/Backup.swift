@@ -10,6 +10,10 @@ import Transfer
 /// The answer to one call of Maintenance.Snapshot: the state of one revision as a bbolt file, which etcd's
 /// tools read. A thread of low priority makes it while it is sent.
 final class Backup: Sendable {
+    /// A backup may take a quarter of a busy processor. That includes the sending, which an event loop does
+    /// at the usual priority and which costs a third as much as the writing.
+    private static let niceness: Int32 = 7
+
     private let id: UInt64
     private let keyspace: Keyspace
     private let directory: String
@@ -47,7 +51,7 @@ final class Backup: Sendable {
     func join() { thread.withLock { $0.take() }?.join() }
 
     private func run() {
-        platform_thread_stand_back()
+        platform_thread_stand_back(Self.niceness)
         let began = MonotonicTime.now()
         keyspace.beginDump()
         do throws(TransferError) {

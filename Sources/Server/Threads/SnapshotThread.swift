@@ -36,6 +36,8 @@ struct SnapshotThread {
     /// The same while another member waits for the file, because the cluster may need that member for its
     /// majority, or while a compaction waits. Beside busy threads its low priority leaves it less.
     private static let urgentShare = 0.5
+    /// The steps by which the priority of the thread is lower than that of the others.
+    private static let niceness: Int32 = 5
 
     /// `newest` is the newest file the log has recorded. `answerPeer` is called on this thread.
     init(
@@ -56,7 +58,7 @@ struct SnapshotThread {
 
     /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
     mutating func run() {
-        platform_thread_stand_back()
+        platform_thread_stand_back(Self.niceness)
         while !isStopping {
             switchboard.snapshotBell.wait()
             takeInputs()
