@@ -3,7 +3,7 @@
 from keyspace import GET, PUT, first_put
 from loads import h2load, h2load_text, measure
 from rows import at_least, at_most
-from run import ON_LOAD_CORE, Clustered, three_members
+from run import ON_LOAD_CORE, Clustered, three_members, wait_until_idle
 
 CPU = "CPU of all members"
 
@@ -29,6 +29,7 @@ def throughput(options, sheet):
         for cluster in clusters.values():
             first_put(cluster.leader())
         for title, choose, call, connections, streams, bounds in loads:
+            wait_until_idle([leader(cluster) for cluster in clusters.values()])
             amount = (connections, streams, options.seconds(2))
             samples = options.samples(clusters, lambda cluster: h2load(choose(cluster), call, *amount))
             command = h2load_text(call, *amount)

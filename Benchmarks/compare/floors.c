@@ -1,8 +1,6 @@
 // What no server can do without, done by a program that does nothing else:
 //
 //     floors sync FOLDER COUNT           pwrite of 384 bytes and fdatasync
-//     floors longest FOLDER SECONDS      writes and syncs blocks past the page cache for so long; prints the
-//                                        longest turn instead of the median
 //     floors echo BYTES                  sends back what one connection sends, BYTES at a time
 //     floors ask PORT BYTES COUNT        asks such an echo
 //     floors fan FOLDER CONNECTIONS BYTES ROUNDS   takes a Put's bytes from its last connection, writes and
@@ -139,20 +137,6 @@ static void sync_each(const char *folder, long count) {
     }
     double used = processor() - before;
     printf("%.1f %.1f\n", median(times, count), used / count);
-}
-
-static void longest_sync(const char *folder, double seconds) {
-    int file = zeroed(folder, BUFFER, O_DIRECT);
-    double longest = 0, before = processor(), end = now() + seconds * 1e6;
-    long turns = 0;
-    do {
-        double began = now();
-        must(pwrite(file, buffer, BLOCK, turns++ * PUT % BUFFER / BLOCK * BLOCK), "pwrite");
-        must(fdatasync(file), "fdatasync");
-        double took = now() - began;
-        if (took > longest) longest = took;
-    } while (now() < end);
-    printf("%.1f %.1f\n", longest, (processor() - before) / turns);
 }
 
 /// As an event loop does it: waits, reads, answers.
@@ -302,7 +286,6 @@ int main(int count, char **words) {
     alarm(60);
     const char *what = count > 1 ? words[1] : "";
     if (!strcmp(what, "sync") && count == 4) sync_each(words[2], atol(words[3]));
-    else if (!strcmp(what, "longest") && count == 4) longest_sync(words[2], atof(words[3]));
     else if (!strcmp(what, "echo") && count == 3) echo(atol(words[2]));
     else if (!strcmp(what, "ask") && count == 5) ask(words[2], atol(words[3]), atol(words[4]));
     else if (!strcmp(what, "fan") && count == 6)

@@ -55,11 +55,6 @@ def disk_sync(folder, count=2000):
     return alone("sync", folder, count)
 
 
-def longest_sync(folder, seconds):
-    """The longest write and fdatasync of a block in so many seconds, but at most 50: the program ends after 60."""
-    return alone("longest", folder, min(seconds, 50))
-
-
 def round_trip(size=300, count=5000):
     """A Put's bytes to the servers' core and back: how long the client waits, what the server takes."""
     server, client = beside(("echo", size), ("ask", size, count))

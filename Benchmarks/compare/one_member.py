@@ -6,7 +6,7 @@ from keyspace import GET, PUT, SERIALIZABLE, VALUE, fill, first_put, key, transa
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, measure
 from rows import Target, at_least, at_most
 from rpc import Client, message
-from run import BOTH_CORES, single_members
+from run import BOTH_CORES, single_members, wait_until_idle
 
 QUARTER = at_most(0.25)
 
@@ -25,6 +25,7 @@ class Load:
 
 def run_loads(options, sheet, servers, loads):
     for load in loads:
+        wait_until_idle(servers.values())
         amount = (load.connections, load.streams, options.seconds(load.seconds))
         samples = options.samples(servers, lambda server: h2load(server, load.call, *amount))
         title = f"{load.title}, {load.connections} x {load.streams}"

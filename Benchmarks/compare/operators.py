@@ -5,19 +5,20 @@ import os
 import pathlib
 import random
 import shutil
+import statistics
 import subprocess
 import tempfile
 import time
 
-import floors
 from keyspace import VALUE, compact, fill, transactions
-from loads import add_waits, beside_a_writer
+from loads import add_waits, benchmark_text, beside_a_writer, started
 from rows import at_most, ours_at_least, ours_at_most
-from run import BOTH_CORES, ETCDCTL, single_members
+from run import BOTH_CORES, ETCDCTL, SERVER_CORE, PeakMemory, move, single_members
 
 OVERWRITTEN = 300_000
 # etcd takes longer for more keys than for everything that is measured then. It gets a snapshot of ours.
 FILLED = 1_000_000
+FULL_LOAD = ["range", "bench", "--conns", 100, "--clients", 1000, "--duration", "600s"]
 
 
 def a_million(options, sheet):
@@ -56,11 +57,8 @@ def waits(options, sheet, keys, start_seconds):
         add_memory(sheet, servers, f"{what}, before a restart", None)
         add_costs(sheet, compactions(servers), f"compaction of nothing, {what}",
                   "Compact (physical) with nothing superseded", seconds=ours_at_most(0.1))
-        backup(options, sheet, servers, what)
-        # A start of etcd with ten million keys takes minutes, so it is measured once.
-        starts = {"ours": [start_again(servers["ours"]) for _ in range(options.rounds)],
-                  "etcd": [start_again(servers["etcd"])] * options.rounds}
-        add_costs(sheet, starts, f"start after kill -9, {what}",
+        backups(options, sheet, servers, what)
+        add_costs(sheet, etcd_once(options, servers, start_again), f"start after kill -9, {what}",
                   "from the start to the first /health 200, on both cores, nothing in the page cache; etcd once",
                   seconds=ours_at_most(start_seconds))
         time.sleep(3)
@@ -72,27 +70,28 @@ def waits(options, sheet, keys, start_seconds):
         compact_beside_a_writer(options, sheet, servers, lambda: overwritten, f"the next {title}")
         # Those before were written one after the other, so their records lay side by side in the database.
         chance = random.Random(2)
-        compact_beside_a_writer(options, sheet, servers, lambda: chance.sample(order, len(overwritten)),
-                                f"scattered {title}")
-        pause = options.seconds(4)
-        samples = options.samples(servers, lambda server: beside_a_writer(server, lambda: time.sleep(pause)))
-        add_waits(sheet, samples, f"no compaction, {what}", f"sleep {pause}")
+        seconds = compact_beside_a_writer(options, sheet, servers, lambda: chance.sample(order, len(overwritten)),
+                                          f"scattered {title}")
+        # The longest of many Puts grows with their number, so this takes as long as the compaction did.
+        samples = etcd_once(options, servers, lambda server: beside_a_writer(server, lambda: time.sleep(seconds)))
+        add_waits(sheet, samples, f"no compaction for as long, {what}", "sleep, etcd once")
+
+
+def etcd_once(options, servers, sample):
+    """Samples of something that takes etcd minutes: ours in every round, and etcd's one for all rounds."""
+    return {"ours": [sample(servers["ours"]) for _ in range(options.rounds)],
+            "etcd": [sample(servers["etcd"])] * options.rounds}
 
 
 def compact_beside_a_writer(options, sheet, servers, overwritten, title):
-    """`overwritten` gives the keys of a round. A compaction of etcd takes minutes, so it is measured once."""
+    """`overwritten` gives the keys of a round. Returns the seconds that a compaction of ours takes."""
     def sample(server):
         fill(server, transactions(overwritten(), VALUE[:100]))
         return beside_a_writer(server, lambda: compact(server))
 
-    samples = {"ours": [sample(servers["ours"]) for _ in range(options.rounds)],
-               "etcd": [sample(servers["etcd"])] * options.rounds}
+    samples = etcd_once(options, servers, sample)
     add_waits(sheet, samples, title, "Compact (physical), etcd once", longest=ours_at_most(5000))
-    longest = {"ours": [each.slowest for each in samples["ours"]],
-               "the disk alone": [floors.longest_sync(servers["ours"].data, each.seconds).value
-                                  for each in samples["ours"]]}
-    sheet.add(f"{title}: the longest Put, beside the longest sync in as long a time", "us", longest, float,
-              "floors longest FOLDER SECONDS", beside="the disk alone")
+    return statistics.median(each.seconds for each in samples["ours"])
 
 
 def copy(servers):
@@ -151,16 +150,37 @@ def add_memory(sheet, servers, what, target):
                      {name: server.memory()[0] / 2**20 for name, server in servers.items()}, "/proc/PID/status", target)
 
 
-def backup(options, sheet, servers, what):
-    """`etcdctl snapshot save` of each kind: the whole way, from the call to the file."""
-    def per_megabyte(name):
-        with tempfile.TemporaryDirectory() as folder:
-            path = pathlib.Path(folder) / "snapshot"
-            spent = cost(servers[name], lambda: save(name, servers[name], str(path)))
-            size = path.stat().st_size / 1e6
-        return Cost(spent.seconds / size, spent.cpu / size)
+def backup_cost(name, server):
+    """What a megabyte of `etcdctl snapshot save` costs: the whole way, from the call to the file."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = pathlib.Path(folder) / "snapshot"
+        spent = cost(server, lambda: save(name, server, str(path)))
+        size = path.stat().st_size / 1e6
+    return Cost(spent.seconds / size, spent.cpu / size)
 
-    samples = options.samples({name: name for name in servers}, per_megabyte)
+
+def backups(options, sheet, servers, what):
+    alone = options.samples({name: name for name in servers}, lambda name: backup_cost(name, servers[name]))
     command = "etcdctl snapshot save FILE"
-    sheet.add(f"backup, {what}", "MB/s", samples, lambda each: 1 / each.seconds, command, ours_at_least(200))
-    sheet.add(f"backup, {what}: server CPU", "ms/MB", samples, lambda each: 1000 * each.cpu, command)
+    sheet.add(f"backup, {what}", "MB/s", alone, lambda each: 1 / each.seconds, command, ours_at_least(200))
+    sheet.add(f"backup, {what}: server CPU", "ms/MB", alone, lambda each: 1000 * each.cpu, command)
+
+    seconds, growth = {}, {}
+    for name, server in servers.items():
+        seconds[name], growth[name] = backup_beside_full_load(name, server)
+    share = {name: statistics.median(each.cpu for each in alone[name]) / seconds[name] for name in servers}
+    title, command = f"backup beside full load, {what}", f"{command}; beside it {benchmark_text(*FULL_LOAD)}"
+    sheet.add_values(f"{title}: share of the server's one core", "cores", share,
+                     f"{command}; CPU of a backup alone ÷ time of this one", ours_at_most(0.25))
+    sheet.add_values(f"{title}: anonymous memory more than before", "MiB", growth, command, ours_at_most(8))
+
+
+def backup_beside_full_load(name, server):
+    """Seconds per megabyte, and the MiB by which the server grows, while Ranges keep its one core busy."""
+    move(server, SERVER_CORE)
+    with started(server, *FULL_LOAD):
+        time.sleep(2)
+        with PeakMemory(server) as memory:
+            spent = backup_cost(name, server)
+    move(server, BOTH_CORES)
+    return spent.seconds, memory.growth / 2**20

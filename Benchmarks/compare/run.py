@@ -9,8 +9,10 @@ import contextlib
 import dataclasses
 import pathlib
 import re
+import subprocess
 import sys
 import threading
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Acceptance"))
 
@@ -79,6 +81,11 @@ def start(server, cores=SERVER_CORE):
     server.start(prefix=["taskset", "-c", cores])
 
 
+def move(server, cores):
+    """Binds all threads of a running server to these cores."""
+    subprocess.run(["taskset", "--all-tasks", "-cp", cores, str(server.process.pid)], check=True, capture_output=True)
+
+
 class Clustered:
     """One member to talk to, with the processor time of its whole cluster."""
 
@@ -105,6 +112,19 @@ def three_members(options):
         yield clusters
         for cluster in clusters.values():
             check_calls(cluster.leader())
+
+
+def wait_until_idle(targets, seconds_max=60):
+    """Returns when no target uses processor time, so that a snapshot that one row began is not charged to the next.
+
+    A member that writes a snapshot uses a tenth of a core.
+    """
+    step, idle_share = 0.3, 0.05
+    for _ in range(round(seconds_max / step)):
+        before = [target.cpu_seconds() for target in targets]
+        time.sleep(step)
+        if all(target.cpu_seconds() - used < step * idle_share for target, used in zip(targets, before)):
+            return
 
 
 class PeakMemory:
