@@ -58,6 +58,7 @@ let package = Package(
         .systemLibrary(name: "CCrypt", providers: [.apt(["libcrypt-dev"])]),
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
         .target(name: "CPlatform", linkerSettings: [.linkedLibrary("resolv")]),
+        .target(name: "CAllocator", linkerSettings: [.linkedLibrary("jemalloc")]),
 
         // Ground.
         module("Wire", []),
@@ -116,7 +117,7 @@ let package = Package(
             "GRPCProxy",
             ["EtcdClient", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry", logging]),
         .executableTarget(
-            name: "etcd", dependencies: ["Server", "GRPCProxy"], swiftSettings: strict,
+            name: "etcd", dependencies: ["Server", "GRPCProxy", "CAllocator"], swiftSettings: strict,
             plugins: ["CommitPlugin"]
         ),
         // For `etcd --version`.

@@ -2,7 +2,6 @@
 #include "process.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -63,9 +62,4 @@ int platform_send_as_file(int socket, const void *bytes, size_t count) {
   }
   close(file);
   return result;
-}
-
-void platform_merge_freed_memory_at_once(bool is_on) {
-  const int glibc_default = 16 * sizeof(size_t);
-  mallopt(M_MXFAST, is_on ? 0 : glibc_default);
 }

@@ -15,8 +15,3 @@ int platform_open_unnamed(const char *directory);
 /// Sends a datagram that holds no bytes but a sealed file in memory with these: what systemd's journal takes
 /// for entries above the limit of a datagram. 0, or an errno.
 int platform_send_as_file(int socket, const void *bytes, size_t count);
-
-/// Has malloc merge each small block with its neighbours when it is freed. Otherwise it collects them without
-/// limit, and some later call merges them all: that takes 25 ms after a compaction of 300,000 records.
-/// While it is on, the smallest requests cost some 3 % more.
-void platform_merge_freed_memory_at_once(bool is_on);

@@ -1,5 +1,4 @@
 import Backend
-import CPlatform
 import Glibc
 import Logging
 import MVCC
@@ -26,10 +25,7 @@ struct FlushThread: ~Copyable {
     private var waitingCopies: [UInt64] = []
     private var waitingDefragmentations: [UInt64] = []
     private var isStopping = false
-    /// A compaction is under way. It frees a small block of memory for each key.
-    private var isCompacting = false {
-        didSet { if isCompacting != oldValue { platform_merge_freed_memory_at_once(isCompacting) } }
-    }
+    private var isCompacting = false
     /// When the next slice of a compaction may begin.
     private var sliceDue = MonotonicTime.now()
     private var readersCheckDue = MonotonicTime.now()
