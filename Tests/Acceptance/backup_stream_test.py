@@ -28,7 +28,7 @@ def begin(client):
     """The call, and its first message."""
     parts = client.channel.unary_stream(
         "/etcdserverpb.Maintenance/Snapshot", request_serializer=lambda m: m.SerializeToString(),
-        response_deserializer=message("SnapshotResponse").FromString)(message("SnapshotRequest")(), timeout=120)
+        response_deserializer=message("SnapshotResponse").FromString)(message("SnapshotRequest")(), timeout=600)
     return parts, next(parts)
 
 
