@@ -12,7 +12,7 @@ import Transfer
 final class Backup: Sendable {
     /// A backup may take a quarter of a busy processor. That includes the sending, which an event loop does
     /// at the usual priority and which costs a third as much as the writing.
-    private static let niceness: Int32 = 7
+    private static let niceness: Int32 = 9
 
     private let id: UInt64
     private let keyspace: Keyspace
