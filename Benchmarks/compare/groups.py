@@ -31,7 +31,7 @@ GROUPS = {
     "in-order": ("A store of a million keys, written in order.", million.in_order),
     "random-order": ("A store of a million keys, written in random order.", million.at_random),
     "a-million": ("What operators wait for with a million keys.", operators.a_million),
-    "ten-million": ("The same with ten million keys; takes some forty minutes.", operators.ten_million),
+    "ten-million": ("The same with ten million keys; takes longest by far.", operators.ten_million),
     "ranges": ("Ranges of 100,000 keys.", ranges.whole),
     "beside-writes": ("Reads while others write, and both while others read much.", ranges.beside_writes),
     "lone": ("One client beside what it has to wait for.", limits.lone),

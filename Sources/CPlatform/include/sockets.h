@@ -99,7 +99,7 @@ const char *platform_resolution_text(int error);
 int platform_thread_start(const char *name, void (*body)(void *), void *context, uint64_t *handle);
 void platform_thread_join(uint64_t handle);
 /// Makes the calling thread nicer by `steps`. Beside a thread that is always busy, five steps leave it a
-/// quarter of a processor and seven steps a sixth. Alone it still gets all of it.
+/// quarter of a processor. Alone it still gets all of it.
 void platform_thread_stand_back(int steps);
 /// Lets threads run that wait for this processor. On a kernel without preemption they would wait up to 4 ms.
 void platform_thread_yield(void);
