@@ -59,7 +59,7 @@ struct CompactionScan {
     /// Has to be called when a flush has deleted what was found.
     mutating func flushed() {
         doomed.removeAll(keepingCapacity: true)
-        pages = PageBudget()
+        pages = pages.next
     }
 
     /// Deletes what was found; the last time it also notes that the compaction is finished.

@@ -79,9 +79,12 @@ import Testing
         try keyspace.compact(at: 25_000)
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
-        // These writes allow it more pages than it needs.
-        for _ in 0..<500 { keyspace.put("other", "1") }
+        // The writes of two transactions allow the second more pages than it needs.
+        for _ in 0..<250 { keyspace.put("other", "1") }
         keyspace.enqueueFlush([], position: 2)
+        _ = try flusher.flush()
+        for _ in 0..<250 { keyspace.put("other", "1") }
+        keyspace.enqueueFlush([], position: 3)
         for _ in 0..<30 { _ = try flusher.compact() }
         let report = try flusher.flush()
         #expect(report.deleted == 10_000 && report.hasMore && report.endedCompaction == nil)
@@ -89,9 +92,12 @@ import Testing
         #expect(try stored(keyspace).count == 511)
     }
 
-    @Test(arguments: [(0, 32), (200, 200)])
-    func `scattered records are deleted from few pages at a time, or as fast as others are written`(
-        written: Int, deleted: Int
+    @Test(arguments: [
+        ([0, 0], [32, 32]), ([150, 150], [32, 150]), ([200, 0], [32, 32]), ([5, 200], [32, 32]),
+        ([40, 200], [32, 80]),
+    ])
+    func `scattered records are deleted from few pages at a time, or as fast as others keep being written`(
+        written: [Int], deleted: [Int]
     ) throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
@@ -105,13 +111,15 @@ import Testing
         try keyspace.compact(at: revision)
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
-        for number in 0..<written { keyspace.put("other\(number)", "1") }
-        keyspace.enqueueFlush([], position: 2)
-        let slice = try flusher.compact()
-        #expect(slice.isFlushDue && slice.sliceShare == Double(deleted) / 1000)
-        #expect(try flusher.flush().deleted == deleted)
+        for (turn, (written, deleted)) in zip(written, deleted).enumerated() {
+            for number in 0..<written { keyspace.put("other\(number)", "1") }
+            keyspace.enqueueFlush([], position: UInt64(2 + turn))
+            let slice = try flusher.compact()
+            #expect(slice.isFlushDue && slice.sliceShare == Double(deleted) / 1000)
+            #expect(try flusher.flush().deleted == deleted)
+        }
         try drain(keyspace, &flusher)
-        #expect(try stored(keyspace).count == 1600 + written)
+        #expect(try stored(keyspace).count == 1600 + written.reduce(0, +))
         #expect(keyspace.hashes.withLock { $0.traces(from: revision)?.first?.deleted.count } == 400)
         keyspace.checkInvariants()
     }
