@@ -1,6 +1,8 @@
 """What operators wait for, as the store grows: start after a kill, backup, compaction, and the memory for it."""
 
+import contextlib
 import dataclasses
+import functools
 import os
 import pathlib
 import random
@@ -18,6 +20,8 @@ from run import BOTH_CORES, ETCDCTL, SERVER_CORE, PeakMemory, move, single_membe
 OVERWRITTEN = 300_000
 # etcd takes longer for more keys than for everything that is measured then. It gets a snapshot of ours.
 FILLED = 1_000_000
+# Beside full load etcd needs eight minutes for the backup of ten million keys, so it is ended after this time.
+BACKUP_SECONDS_MAX = 90
 FULL_LOAD = ["range", "bench", "--conns", 100, "--clients", 1000, "--duration", "600s"]
 
 
@@ -64,14 +68,13 @@ def waits(options, sheet, keys, start_seconds):
         time.sleep(3)
         add_memory(sheet, servers, f"{what}, after it", at_most(0.33))
         title = f"compaction after {len(overwritten):,} overwrites, {what}"
-        for server in servers.values():
-            fill(server, transactions(overwritten, VALUE[:100]))
-        add_costs(sheet, compactions(servers), title, "Compact (physical)", seconds=at_most(0.25), cpu=at_most(0.5))
+        compact_alone(sheet, servers, overwritten, title)
         compact_beside_a_writer(options, sheet, servers, lambda: overwritten, f"the next {title}")
         # Those before were written one after the other, so their records lay side by side in the database.
         chance = random.Random(2)
-        seconds = compact_beside_a_writer(options, sheet, servers, lambda: chance.sample(order, len(overwritten)),
-                                          f"scattered {title}")
+        scattered = functools.partial(chance.sample, order, len(overwritten))
+        compact_alone(sheet, servers, scattered(), f"scattered {title}")
+        seconds = compact_beside_a_writer(options, sheet, servers, scattered, f"the next scattered {title}")
         # The longest of many Puts grows with their number, so this takes as long as the compaction did.
         samples = etcd_once(options, servers, lambda server: beside_a_writer(server, lambda: time.sleep(seconds)))
         add_waits(sheet, samples, f"no compaction for as long, {what}", "sleep, etcd once")
@@ -81,6 +84,12 @@ def etcd_once(options, servers, sample):
     """Samples of something that takes etcd minutes: ours in every round, and etcd's one for all rounds."""
     return {"ours": [sample(servers["ours"]) for _ in range(options.rounds)],
             "etcd": [sample(servers["etcd"])] * options.rounds}
+
+
+def compact_alone(sheet, servers, overwritten, title):
+    for server in servers.values():
+        fill(server, transactions(overwritten, VALUE[:100]))
+    add_costs(sheet, compactions(servers), title, "Compact (physical)", seconds=at_most(0.25), cpu=at_most(0.5))
 
 
 def compact_beside_a_writer(options, sheet, servers, overwritten, title):
@@ -128,12 +137,13 @@ def start_slowly(server):
     server.wait_until_healthy(seconds=600)
 
 
-def run_etcdctl(name, *arguments):
-    subprocess.run([ETCDCTL[name], *arguments], check=True, capture_output=True, env={"ETCDCTL_API": "3"})
+def run_etcdctl(name, *arguments, timeout=None):
+    subprocess.run([ETCDCTL[name], *arguments], check=True, capture_output=True, env={"ETCDCTL_API": "3"},
+                   timeout=timeout)
 
 
-def save(name, server, path):
-    run_etcdctl(name, "--endpoints", server.endpoint, "snapshot", "save", path)
+def save(name, server, path, timeout=None):
+    run_etcdctl(name, "--endpoints", server.endpoint, "snapshot", "save", path, timeout=timeout)
 
 
 def compactions(servers):
@@ -152,10 +162,14 @@ def add_memory(sheet, servers, what, target):
 
 def backup_cost(name, server):
     """What a megabyte of `etcdctl snapshot save` costs: the whole way, from the call to the file."""
+    def save_for_a_while():
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            save(name, server, f"{folder}/snapshot", timeout=BACKUP_SECONDS_MAX)
+
     with tempfile.TemporaryDirectory() as folder:
-        path = pathlib.Path(folder) / "snapshot"
-        spent = cost(server, lambda: save(name, server, str(path)))
-        size = path.stat().st_size / 1e6
+        spent = cost(server, save_for_a_while)
+        # A backup that was ended has left the part that it had received.
+        size = sum(each.stat().st_size for each in pathlib.Path(folder).iterdir()) / 1e6
     return Cost(spent.seconds / size, spent.cpu / size)
 
 
@@ -169,7 +183,8 @@ def backups(options, sheet, servers, what):
     for name, server in servers.items():
         seconds[name], growth[name] = backup_beside_full_load(name, server)
     share = {name: statistics.median(each.cpu for each in alone[name]) / seconds[name] for name in servers}
-    title, command = f"backup beside full load, {what}", f"{command}; beside it {benchmark_text(*FULL_LOAD)}"
+    title = f"backup beside full load, {what}"
+    command = f"{command}, for at most {BACKUP_SECONDS_MAX} s; beside it {benchmark_text(*FULL_LOAD)}"
     sheet.add_values(f"{title}: share of the server's one core", "cores", share,
                      f"{command}; CPU of a backup alone ÷ time of this one", ours_at_most(0.25))
     sheet.add_values(f"{title}: anonymous memory more than before", "MiB", growth, command, ours_at_most(8))
