@@ -20,7 +20,7 @@ from run import BOTH_CORES, ETCDCTL, SERVER_CORE, PeakMemory, move, single_membe
 OVERWRITTEN = 300_000
 # etcd takes longer for more keys than for everything that is measured then. It gets a snapshot of ours.
 FILLED = 1_000_000
-# Beside full load etcd needs eight minutes for the backup of ten million keys, so it is ended after this time.
+# Beside full load etcd needs minutes for the backup of ten million keys, so it is ended after this time.
 BACKUP_SECONDS_MAX = 90
 FULL_LOAD = ["range", "bench", "--conns", 100, "--clients", 1000, "--duration", "600s"]
 
