@@ -18,9 +18,12 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
-/// A module of the house; `dependencies` is its row of the import table in tools/tidy.
+/// A module of the house; `dependencies` is its row of the import table in tools/tidy. Every one may check
+/// its invariants.
 func module(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .target(name: name, dependencies: dependencies, exclude: ["README.md"], swiftSettings: strict)
+    .target(
+        name: name, dependencies: ["Invariants"] + dependencies, exclude: ["README.md"], swiftSettings: strict
+    )
 }
 
 /// Every test target has the helpers of Tests/TestSupport.
@@ -61,6 +64,7 @@ let package = Package(
         .target(name: "CAllocator", linkerSettings: [.linkedLibrary("jemalloc")]),
 
         // Ground.
+        .target(name: "Invariants", exclude: ["README.md"], swiftSettings: strict),
         module("Wire", []),
         // Generated code reads its `nonisolated(unsafe)` default instances without the word `unsafe`.
         .target(

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 
 /// Fills a fresh database file record by record (restore from a snapshot), then puts it in place.
 ///
@@ -59,7 +60,7 @@ package struct BulkLoad: ~Copyable {
 
     /// Makes the new file durable and opens it, to take the place of the one `environment` has open.
     package consuming func finish(beside environment: Environment) throws(BackendError) -> Successor {
-        precondition(environment.path == path)
+        invariant(environment.path == path, "A bulk load was finished for another file than its own.")
         try complete()
         unsafe unlink(temporary + ".lock")
         isHandedOver = true

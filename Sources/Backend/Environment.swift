@@ -1,5 +1,6 @@
 import CLMDB
 import Glibc
+import Invariants
 import Synchronization
 
 /// The member's database file, an LMDB environment with etcd's ten buckets.
@@ -115,7 +116,7 @@ package final class Environment: Sendable {
 
     /// Begins the write transaction; there must be none (own bug otherwise).
     package func write() throws(BackendError) -> WriteTransaction {
-        precondition(lock != nil, "an environment opened for reading")
+        invariant(lock != nil, "an environment opened for reading")
         return try WriteTransaction(self, current.withLock { $0 })
     }
 
@@ -135,7 +136,7 @@ package final class Environment: Sendable {
 
     func beginWriting() {
         let wasWriting = isWriting.exchange(true, ordering: .acquiring)
-        precondition(!wasWriting, "one write transaction at a time")
+        invariant(!wasWriting, "one write transaction at a time")
     }
 
     func endWriting() { isWriting.store(false, ordering: .releasing) }

@@ -1,3 +1,5 @@
+import Invariants
+
 /// The bytes of a bbolt file; numbers little-endian.
 ///
 ///     file      page n at n * pageSize; pages 0 and 1 are metas, the newer valid one counts
@@ -132,7 +134,7 @@ struct PageHeader: Equatable {
 
 extension [UInt8] {
     func u32(_ offset: Int) -> UInt32 {
-        precondition(
+        invariant(
             offset >= 0 && offset + 4 <= count, "A number of four bytes is read beyond the end of the page.")
         // The four bytes lie inside the array, as just checked.
         return UInt32(
@@ -140,7 +142,7 @@ extension [UInt8] {
     }
 
     func u64(_ offset: Int) -> UInt64 {
-        precondition(
+        invariant(
             offset >= 0 && offset + 8 <= count, "A number of eight bytes is read beyond the end of the page.")
         // The eight bytes lie inside the array, as just checked.
         return UInt64(

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 
 /// The two meta pages with which a file begins, and its size in bytes.
 package struct BoltHead: Equatable, Sendable {
@@ -41,7 +42,7 @@ package struct BoltWriter: ~Copyable {
 
     /// `path` is for errors.
     package init(to destination: Destination, path: String, pageSize: Int = 4096) {
-        precondition(
+        invariant(
             BoltFormat.isPageSize(UInt32(pageSize)), "The page size \(pageSize) is not one that bbolt uses.")
         self.destination = destination
         self.path = path
@@ -66,7 +67,7 @@ package struct BoltWriter: ~Copyable {
 
     /// Adds a record to the bucket; keys ascend and are not empty.
     package mutating func append(key: borrowing RawSpan, value: borrowing RawSpan) throws(BoltError) {
-        precondition(name != nil, "A record is written before a bucket was begun.")
+        invariant(name != nil, "A record is written before a bucket was begun.")
         guard key.byteCount <= BoltFormat.keySizeMax, value.byteCount <= BoltFormat.valueSizeMax else {
             throw .tooLarge(path: path, keySize: key.byteCount, valueSize: value.byteCount)
         }

@@ -1,3 +1,4 @@
+import Invariants
 import Wire
 
 /// Why a request's JSON is refused, in the words of Go's libraries, which clients of etcd know.
@@ -116,7 +117,7 @@ struct JSONScanner {
         case (.array, UInt8(ascii: ",")): state = .value
         case (.array, _): throw refusal(byte, "after array element")
         case (nil, _):
-            preconditionFailure("The scanner is behind a value, but no object or array is open around it.")
+            fatalError("The scanner is behind a value, but no object or array is open around it.")
         }
     }
 
@@ -196,7 +197,7 @@ struct JSONScanner {
 extension StaticString {
     /// One byte of a literal of ASCII.
     fileprivate func byte(_ place: Int) -> UInt8 {
-        precondition(place < utf8CodeUnitCount, "A literal is read beyond its last byte.")
+        invariant(place < utf8CodeUnitCount, "A literal is read beyond its last byte.")
         return unsafe utf8Start[place]
     }
 }

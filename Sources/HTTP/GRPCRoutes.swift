@@ -1,3 +1,4 @@
+import Invariants
 import Wire
 
 /// The method paths an application serves, each known on the call by its place in the list.
@@ -13,7 +14,7 @@ package final class GRPCRoutes: Sendable {
     private let buckets: [UInt16]
 
     package init(_ paths: [String]) {
-        precondition(
+        invariant(
             paths.count < 1 << 14,
             "There are \(paths.count) methods, but the table of routes has room for 16383.")
         self.paths = paths

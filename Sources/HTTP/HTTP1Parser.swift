@@ -78,7 +78,7 @@ struct HTTP1Parser {
     /// Hands the body out in pieces; between `head` and the next step.
     mutating func streamBody() {
         guard case .bodyAnnounced = state else {
-            preconditionFailure("A body is streamed, but no request with a body has been read.")
+            fatalError("A body is streamed, but no request with a body has been read.")
         }
         isBodyStreamed = true
     }

@@ -1,4 +1,5 @@
 import CPlatform
+import Invariants
 import Net
 
 /// The server side of one HTTP/1.1 connection. It turns received bytes into requests and writes the answers,
@@ -289,7 +290,7 @@ final class HTTP1Session: WebCarrier {
         output.append(contentsOf: "00000000\r\n".utf8)
         source.produce(into: &output, limit: room)
         let size = output.count - start - Self.chunkHeadBytes
-        precondition(size >= 0, "The source of a body removed bytes of the output that were not its own.")
+        invariant(size >= 0, "The source of a body removed bytes of the output that were not its own.")
         if size == 0 { return output.removeLast(Self.chunkHeadBytes) }
         for digit in 0..<8 {
             let nibble = UInt8(truncatingIfNeeded: size >> (4 * (7 - digit))) & 15

@@ -1,4 +1,5 @@
 import HPACK
+import Invariants
 import Net
 
 /// The write buffer of the present flush, and how much of it is filled.
@@ -15,13 +16,13 @@ import Net
     mutating func append(_ bytes: UnsafeRawBufferPointer) { unsafe next(bytes.count).copyMemory(from: bytes) }
 
     mutating func rewind(to start: Int) {
-        precondition(start <= count, "The output was rewound to a place behind its end.")
+        invariant(start <= count, "The output was rewound to a place behind its end.")
         count = start
     }
 
     /// Returns the next `size` bytes of the buffer, which the caller must fill.
     mutating func next(_ size: Int) -> UnsafeMutableRawBufferPointer {
-        precondition(size <= room, "\(size) bytes were to be written, but the buffer has room for \(room).")
+        invariant(size <= room, "\(size) bytes were to be written, but the buffer has room for \(room).")
         defer { count += size }
         return unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[count..<count + size])
     }

@@ -1,3 +1,5 @@
+import Invariants
+
 /// What all connections of a server have in common, on every loop.
 package final class HTTPConfiguration: Sendable {
     package let limits: HTTPLimits
@@ -7,16 +9,16 @@ package final class HTTPConfiguration: Sendable {
     package let metadataKeys: [StaticString]
 
     package init(limits: HTTPLimits = HTTPLimits(), routes: GRPCRoutes, metadataKeys: [StaticString] = []) {
-        precondition(
+        invariant(
             metadataKeys.count < 256,
             "There are \(metadataKeys.count) metadata keys, but a key's place has one byte.")
-        precondition(
+        invariant(
             limits.partialBytesMax >= limits.messageBytesMax,
             "The limit for unfinished messages is below the size of one message.")
-        precondition(
+        invariant(
             limits.windowBytes >= 65_535,
             "The window is below 65535 bytes, which clients may use before they read the settings.")
-        precondition(
+        invariant(
             limits.headerListBytesMax <= 65_535,
             "The header list may have more than 65535 bytes, but a value's length has two bytes.")
         self.limits = limits

@@ -1,3 +1,4 @@
+import Invariants
 import Net
 
 /// Serves gRPC and HTTP/1.1 on one event loop. It accepts connections, detects their protocol and owns them.
@@ -51,7 +52,7 @@ package final class HTTPServer {
     /// Connections that are still open after `grace` are closed. `done` is called once on the loop, when no
     /// connection is left.
     package func drain(grace: Duration, _ done: @escaping () -> Void) {
-        precondition(
+        invariant(
             whenDrained == nil,
             "The server was asked to drain a second time, and would report its end only once.")
         stopListening()

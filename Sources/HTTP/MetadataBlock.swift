@@ -1,3 +1,5 @@
+import Invariants
+
 /// The metadata of a call that the application wants to see, as pieces of one byte array:
 ///
 ///     offset  size  field
@@ -33,7 +35,7 @@ struct MetadataBlock {
 
     /// Adds a value under the key at `place` of the list; values over 64 KiB cannot come this far.
     mutating func append(_ place: Int, _ value: UnsafeRawBufferPointer) {
-        precondition(
+        invariant(
             value.count <= UInt16.max,
             "A metadata value has \(value.count) bytes, more than the limit of the header list.")
         bytes.append(UInt8(place))

@@ -1,3 +1,5 @@
+import Invariants
+
 /// The queued messages of one call. Each is written after gRPC's prefix:
 ///
 ///     offset  size  field
@@ -50,7 +52,7 @@ struct OutboundMessages {
     var count: Int { isEmpty ? 0 : 1 + rest.count - restStart }
 
     mutating func append(_ message: consuming [UInt8]) {
-        precondition(
+        invariant(
             message.count <= UInt32.max,
             "A message has \(message.count) bytes, but its length has only 32 bits on the wire.")
         heldBytes += message.count
@@ -59,7 +61,7 @@ struct OutboundMessages {
 
     /// Queues the only message of a stream, without gRPC's prefix.
     mutating func append(unframed bytes: consuming [UInt8]) {
-        precondition(
+        invariant(
             isEmpty && !bytes.isEmpty,
             "A page without gRPC's prefix must be the only message of its stream, and not be empty.")
         append(bytes)
@@ -69,7 +71,7 @@ struct OutboundMessages {
 
     mutating func append(_ source: any MessageSource) {
         let sized = Sized(source)
-        precondition(
+        invariant(
             sized.size <= UInt32.max,
             "A message has \(sized.size) bytes, but its length has only 32 bits on the wire.")
         sourceCount += 1
@@ -83,7 +85,7 @@ struct OutboundMessages {
 
     /// Removes and returns the first message. No part of it may have been copied.
     mutating func popFirst() -> GRPCReply? {
-        precondition(
+        invariant(
             position == 0, "A whole message was taken from a queue of which a part was copied already.")
         guard let item = first.take() else { return nil }
         byteCount -= item.size + Self.prefixBytes
@@ -101,7 +103,7 @@ struct OutboundMessages {
     /// Copies the next `destination.count` bytes, of which there must be as many. Returns false if a source
     /// has failed.
     mutating func copy(into destination: UnsafeMutableRawBufferPointer) -> Bool {
-        precondition(
+        invariant(
             destination.count <= byteCount,
             "\(destination.count) bytes were asked for, but the queue has only \(byteCount).")
         var written = 0
@@ -150,7 +152,7 @@ struct OutboundMessages {
             return part.count
         case .source(let sized):
             let count = unsafe sized.source.fill(part)
-            precondition(
+            invariant(
                 count >= 0 && count <= part.count,
                 "A source says that it wrote \(count) bytes into a buffer of \(part.count).")
             return count == 0 ? nil : count

@@ -1,3 +1,5 @@
+import Invariants
+
 /// Writes the answer to one request, to a connection of HTTP/1.1 or a stream of HTTP/2.
 ///
 /// Its methods do nothing after the client has disconnected.
@@ -49,7 +51,7 @@ package final class WebResponder {
     /// Answers with a body that `source` produces piece by piece, until it is complete or the client has
     /// disconnected. If the client has disconnected already, `source` is closed during this call.
     package func stream(_ head: WebResponse, _ source: any WebStreamSource) -> WebStream {
-        precondition(
+        invariant(
             head.body.isEmpty, "A streamed answer was given a body, but its source provides the body.")
         let carrier = take()
         carrier.stream(addingHeaders(head), source)
@@ -80,7 +82,7 @@ package final class WebResponder {
     package func resumeBody() { carrier?.resumeBody() }
 
     private func take() -> any WebCarrier {
-        guard let carrier = carrier.take() else { preconditionFailure("A request was answered twice.") }
+        guard let carrier = carrier.take() else { fatalError("A request was answered twice.") }
         carrier.observer = nil
         return carrier
     }

@@ -52,7 +52,7 @@ package struct ProtoSchema: Sendable {
                 continue
             }
             guard let number = Int(words[0]), let kind = kinds[String(words[2])] else {
-                preconditionFailure("RequestSchema has a field of a message type that it does not declare.")
+                fatalError("RequestSchema has a field of a message type that it does not declare.")
             }
             messages[current][number] = Field(
                 name: String(words[1]), kind: kind, order: messages[current].count)
@@ -62,7 +62,7 @@ package struct ProtoSchema: Sendable {
     /// The number of a message.
     func message(_ name: String) -> Int {
         guard let number = numbers[name] else {
-            preconditionFailure("RequestSchema does not declare the message \(name).")
+            fatalError("RequestSchema does not declare the message \(name).")
         }
         return number
     }

@@ -1,4 +1,5 @@
 import CZlib
+import Invariants
 
 /// One zlib compressor at level 1, used for many independent streams.
 ///
@@ -11,7 +12,7 @@ import CZlib
         unsafe stream = .allocate(capacity: 1)
         unsafe stream.initialize(to: z_stream())
         let result = unsafe deflateInit_(stream, 1, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
-        precondition(
+        invariant(
             result == Z_OK,
             "zlib cannot start to compress: there is no memory, or the library has another version.")
     }
@@ -23,7 +24,7 @@ import CZlib
 
     /// Appends the stream of `bytes` to `output` if it takes at most `limit` bytes; says whether it did.
     func compress(_ bytes: borrowing RawSpan, limit: Int, into output: inout [UInt8]) -> Bool {
-        precondition(
+        invariant(
             bytes.byteCount > 0 && bytes.byteCount < Int(UInt32.max),
             "Between 1 byte and 4 GiB can be compressed at once, but \(bytes.byteCount) were given.")
         guard limit > 0 else { return false }
@@ -57,7 +58,7 @@ import CZlib
         unsafe stream = .allocate(capacity: 1)
         unsafe stream.initialize(to: z_stream())
         let result = unsafe inflateInit_(stream, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
-        precondition(
+        invariant(
             result == Z_OK,
             "zlib cannot start to expand: there is no memory, or the library has another version.")
     }

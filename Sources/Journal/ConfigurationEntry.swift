@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 import Wire
 
@@ -22,17 +23,17 @@ package struct ConfigurationEntry: Equatable, Sendable {
 
     /// Reads the data of an entry of either kind; `kind` is not `.normal`.
     package init(decoding bytes: borrowing RawSpan, kind: Entry.Kind) throws(MessageError) {
-        precondition(kind != .normal, "A normal entry was read as a change of the configuration.")
+        invariant(kind != .normal, "A normal entry was read as a change of the configuration.")
         self.init(id: 0, change: .leaveJoint)
         if kind == .configurationChange { try readV1(bytes) } else { try readV2(bytes) }
     }
 
     /// The data of an entry of `kind`: V1 takes exactly one step and no transition.
     package func data(kind: Entry.Kind) -> [UInt8] {
-        precondition(
+        invariant(
             kind == .configurationChangeV2 || (change.steps.count == 1 && change.transition == .auto),
             "A change with several steps was to be written as ConfChange, which holds one.")
-        precondition(kind != .normal, "A change of the configuration was to be written as a normal entry.")
+        invariant(kind != .normal, "A change of the configuration was to be written as a normal entry.")
         var bytes: [UInt8] = []
         if kind == .configurationChange {
             bytes.appendField(1, always: id)

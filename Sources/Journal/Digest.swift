@@ -1,4 +1,5 @@
 import COpenSSL
+import Invariants
 
 /// A running SHA-256.
 ///
@@ -11,7 +12,7 @@ import COpenSSL
         // Fails only without memory, or in a libcrypto built without SHA-256.
         guard let context = unsafe EVP_MD_CTX_new(), unsafe EVP_DigestInit_ex(context, EVP_sha256(), nil) == 1
         else {
-            preconditionFailure(
+            fatalError(
                 "OpenSSL's libcrypto has no SHA-256, without which snapshots cannot be checked.")
         }
         unsafe self.context = unsafe context
@@ -24,7 +25,7 @@ import COpenSSL
         let result = unsafe bytes.withUnsafeBytes {
             unsafe EVP_DigestUpdate(context, $0.baseAddress, $0.count)
         }
-        precondition(result == 1, "OpenSSL could not add bytes to a SHA-256 digest.")
+        invariant(result == 1, "OpenSSL could not add bytes to a SHA-256 digest.")
     }
 
     /// The 32 bytes; the digest starts anew.
@@ -33,8 +34,8 @@ import COpenSSL
         let result = unsafe bytes.withUnsafeMutableBufferPointer { buffer in
             unsafe EVP_DigestFinal_ex(context, buffer.baseAddress, nil)
         }
-        precondition(result == 1, "OpenSSL could not finish a SHA-256 digest.")
-        precondition(
+        invariant(result == 1, "OpenSSL could not finish a SHA-256 digest.")
+        invariant(
             unsafe EVP_DigestInit_ex(context, EVP_sha256(), nil) == 1,
             "OpenSSL could not begin another SHA-256 digest.")
         return bytes

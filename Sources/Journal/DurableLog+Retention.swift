@@ -1,10 +1,11 @@
+import Invariants
 import Raft
 
 extension DurableLog {
     /// Unlocks the segments that recovery from a snapshot at `index` does not need: those before the one that
     /// holds `index`. Only a position that `saveSnapshot` (or recovery) has made durable may be given.
     package mutating func release(upTo index: LogIndex) {
-        precondition(
+        invariant(
             index <= snapshotted,
             "Segments were released up to index \(index.rawValue), but the last snapshot is at "
                 + "\(snapshotted.rawValue).")

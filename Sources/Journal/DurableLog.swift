@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 
 /// The write-ahead log of one member. A member acknowledges nothing that is not in it.
@@ -47,7 +48,7 @@ package struct DurableLog: ~Copyable, Sendable {
         segments: [HeldSegment], buffer: consuming RecordBuffer, hardState: HardState, lastIndex: LogIndex,
         snapshotted: LogIndex
     ) {
-        precondition(!segments.isEmpty, "A log was opened without a segment to write to.")
+        invariant(!segments.isEmpty, "A log was opened without a segment to write to.")
         self.directory = directory
         self.metadata = metadata
         self.disk = disk
@@ -76,12 +77,12 @@ package struct DurableLog: ~Copyable, Sendable {
     ) throws(JournalError) {
         if let failure { throw .stopped(first: failure) }
         guard !entries.isEmpty || hardState != nil else { return }
-        precondition(
+        invariant(
             mustSync || (entries.isEmpty && !changesVote(hardState)),
             "Entries, a term or a vote were to be saved without a sync, but must survive a crash.")
         for entry in entries {
             // Recovery would refuse a log with such entries (`Replay`).
-            precondition(
+            invariant(
                 entry.index <= lastIndex + 1 && entry.index > self.hardState.commit,
                 "Entry \(entry.index.rawValue) leaves a gap in the log or replaces a committed entry.")
             buffer.append(entry)
@@ -90,7 +91,7 @@ package struct DurableLog: ~Copyable, Sendable {
         if var hardState, hardState != HardState() {
             // A snapshot that was recorded meanwhile may have a higher commit index than this save.
             hardState.commit = max(hardState.commit, self.hardState.commit)
-            precondition(
+            invariant(
                 hardState.mayFollow(self.hardState),
                 "The new term, vote or commit index would go back behind what the log already has.")
             buffer.append(hardState)
@@ -109,7 +110,7 @@ package struct DurableLog: ~Copyable, Sendable {
     /// 3. The power fails. Recovery ignores a snapshot above the commit index, and everything older is gone.
     package mutating func saveSnapshot(_ snapshot: SnapshotMetadata) throws(JournalError) {
         if let failure { throw .stopped(first: failure) }
-        precondition(
+        invariant(
             snapshot.id.index >= snapshotted,
             "A snapshot was recorded that is older than the one the log has.")
         var data: [UInt8] = []

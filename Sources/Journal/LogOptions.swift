@@ -1,3 +1,5 @@
+import Invariants
+
 /// How a log treats its disk.
 package struct LogOptions: Sendable {
     /// When the next segment is made.
@@ -25,7 +27,7 @@ package struct LogOptions: Sendable {
         segmentSize: UInt64 = 64_000_000, preparation: PreparationStyle = .background,
         unsafeNoFsync: Bool = false
     ) {
-        precondition(
+        invariant(
             segmentSize >= 512, "A segment has at least 512 bytes, but \(segmentSize) were asked for.")
         self.segmentSize = segmentSize
         self.preparation = preparation

@@ -81,7 +81,7 @@ package struct LogReader: ~Copyable {
     /// The data of the record returned last.
     package func withData<R, E: Error>(_ body: (borrowing RawSpan) throws(E) -> R) throws(E) -> R {
         guard let reader, let record else {
-            preconditionFailure("Data was asked for before next() returned a record.")
+            fatalError("Data was asked for before next() returned a record.")
         }
         return try reader.withData(of: record, body)
     }

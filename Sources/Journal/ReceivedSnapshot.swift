@@ -30,7 +30,7 @@ package struct ReceivedSnapshot: ~Copyable {
 
     package mutating func append(_ bytes: [UInt8]) throws(JournalError) {
         guard let file else {
-            preconditionFailure("Bytes were added to a received snapshot that is already finished.")
+            fatalError("Bytes were added to a received snapshot that is already finished.")
         }
         // Safe: the span ends with the call.
         do throws(DiskError) {
@@ -48,7 +48,7 @@ package struct ReceivedSnapshot: ~Copyable {
     /// Completes the file: returns when it is verified by its digest and on disk under its own name. Throws
     /// `.snapshotCorrupt` where it is damaged or not of `position`.
     package consuming func finish(position: EntryID) throws(JournalError) -> SnapshotSummary {
-        guard let file else { preconditionFailure("A received snapshot was finished twice.") }
+        guard let file else { fatalError("A received snapshot was finished twice.") }
         let disk = directory.disk
         var reader = try SnapshotReader(path: file.path, disk: disk)
         try reader.verify()

@@ -1,4 +1,5 @@
 import CPlatform
+import Invariants
 import Raft
 import Wire
 
@@ -39,10 +40,10 @@ struct RecordBuffer: ~Copyable, Sendable {
     /// Continues a segment whose last, unfinished block begins at `base` and contains `tail`. Without these
     /// arguments it begins a new segment.
     init(checksum: UInt32, base: UInt64 = 0, tail: [UInt8] = []) {
-        precondition(
+        invariant(
             base.isMultiple(of: UInt64(Limits.blockSize)) && tail.count < Limits.blockSize,
             "A segment must be continued at the start of a block, with less than a block of bytes.")
-        precondition(
+        invariant(
             tail.count.isMultiple(of: 8), "The last block of a segment does not end at the end of a record.")
         self.checksum = checksum
         self.base = base

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 import Raft
 
 /// Reads the records of one segment in order, checks each, and distinguishes the traces of a crash from
@@ -244,13 +245,13 @@ extension RawSpan {
     }
 
     func littleEndianWord(at position: Int) -> UInt64 {
-        precondition(
+        invariant(
             position + 8 <= byteCount, "A number of eight bytes is read beyond the end of the segment.")
         return UInt64(littleEndian: unsafe unsafeLoadUnaligned(fromByteOffset: position, as: UInt64.self))
     }
 
     func littleEndianHalf(at position: Int) -> UInt32 {
-        precondition(
+        invariant(
             position + 4 <= byteCount, "A number of four bytes is read beyond the end of the segment.")
         return UInt32(littleEndian: unsafe unsafeLoadUnaligned(fromByteOffset: position, as: UInt32.self))
     }

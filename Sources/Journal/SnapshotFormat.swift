@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 import Wire
 
@@ -74,7 +75,7 @@ struct SnapshotFooter: Equatable {
     var digest: [UInt8] = []
 
     var bytes: [UInt8] {
-        precondition(
+        invariant(
             digest.count == SnapshotFormat.digestSize,
             "A SHA-256 digest has 32 bytes, but \(digest.count) were given.")
         var bytes: [UInt8] = []
@@ -88,7 +89,7 @@ struct SnapshotFooter: Equatable {
 
     /// Reads the 76 bytes of a footer.
     init(decoding bytes: [UInt8]) throws(SnapshotFault) {
-        precondition(
+        invariant(
             bytes.count == SnapshotFormat.footerSize,
             "The footer of a snapshot has \(SnapshotFormat.footerSize) bytes, but \(bytes.count) were "
                 + "given.")

@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 import Wire
 
@@ -55,7 +56,7 @@ package struct SnapshotWriter: ~Copyable {
     package mutating func append(
         bucket: String, key: borrowing RawSpan, value: borrowing RawSpan
     ) throws(JournalError) -> Bool {
-        precondition(file != nil, "A record was added to a snapshot that is already finished.")
+        invariant(file != nil, "A record was added to a snapshot that is already finished.")
         if self.bucket != bucket {
             let name = Array(bucket.utf8)
             block.append(SnapshotFormat.Item.bucket)
@@ -88,7 +89,7 @@ package struct SnapshotWriter: ~Copyable {
         footer.fileSize = written + UInt64(SnapshotFormat.footerSize)
         output = footer.bytes
         try writeOutput()
-        guard let file else { preconditionFailure("A snapshot was finished twice.") }
+        guard let file else { fatalError("A snapshot was finished twice.") }
         do throws(DiskError) {
             try disk.sync(file)
             try disk.rename(file.path, to: path)
@@ -135,7 +136,7 @@ package struct SnapshotWriter: ~Copyable {
 
     private mutating func writeOutput() throws(JournalError) {
         guard let file else {
-            preconditionFailure("Bytes were written to a snapshot that is already finished.")
+            fatalError("Bytes were written to a snapshot that is already finished.")
         }
         do throws(DiskError) {
             try unsafe disk.write(file, at: written, output.span.bytes)

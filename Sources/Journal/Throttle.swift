@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 
 /// Keeps a thread's work below a share of one core: it computes pauses, its owner makes them.
 ///
@@ -17,7 +18,7 @@ package struct Throttle: Sendable {
     private static let pauseMin: Double = 1_000_000
 
     package init(share: Double) {
-        precondition(share > 0 && share < 1, "The share of a core must lie between 0 and 1, but is \(share).")
+        invariant(share > 0 && share < 1, "The share of a core must lie between 0 and 1, but is \(share).")
         self.share = share
     }
 
@@ -30,7 +31,7 @@ package struct Throttle: Sendable {
     /// first call sets the start.
     mutating func pause(processor: Int64, wall: Int64) -> Duration {
         if let last {
-            precondition(
+            invariant(
                 processor >= last.processor && wall >= last.wall,
                 "The system's clock of elapsed or processor time went backwards.")
             debt += Double(processor - last.processor) / share - Double(wall - last.wall)

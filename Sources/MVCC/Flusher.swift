@@ -1,5 +1,6 @@
 import Backend
 import CPlatform
+import Invariants
 import Synchronization
 
 /// What one flush did.
@@ -43,7 +44,7 @@ package struct Flusher: ~Copyable {
     /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
     /// records that a slice may find.
     package init(_ keyspace: Keyspace, compactionBatch: Int = 1000) {
-        precondition(compactionBatch > 0, "a compaction moves on")
+        invariant(compactionBatch > 0, "a compaction moves on")
         self.keyspace = keyspace
         self.compactionBatch = compactionBatch
         flushedThrough = keyspace.currentRevision

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 
 /// The apply thread waits here for the flush thread. It is a mutex with a condition variable.
 @safe final class Gate: @unchecked Sendable {
@@ -10,7 +11,7 @@ import Glibc
         unsafe mutex = .allocate(capacity: 1)
         unsafe condition = .allocate(capacity: 1)
         let codes = unsafe (pthread_mutex_init(mutex, nil), pthread_cond_init(condition, nil))
-        precondition(codes == (0, 0), "The system could not make a mutex or a condition variable.")
+        invariant(codes == (0, 0), "The system could not make a mutex or a condition variable.")
     }
 
     deinit {

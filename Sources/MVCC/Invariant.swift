@@ -3,7 +3,7 @@
 ///
 /// A release build drops the text of a `precondition`, but keeps this one. It costs one branch.
 @inline(__always)
-package func invariant(_ holds: Bool, _ message: @autoclosure () -> String) {
+package func storedInvariant(_ holds: Bool, _ message: @autoclosure () -> String) {
     if !holds { violated(message()) }
 }
 

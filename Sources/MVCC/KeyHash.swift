@@ -99,7 +99,7 @@ extension Keyspace {
             return view
         }
         guard let (revision, compacted, index, blank) = begun else {
-            preconditionFailure("The revision of a hash was not set while the keyspace was locked.")
+            fatalError("The revision of a hash was not set while the keyspace was locked.")
         }
         defer { walks.withLock { $0.end(revision) } }
         let rule = hashRule(at: revision, compacted: compacted, index, blank: blank)

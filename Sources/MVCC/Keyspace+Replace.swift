@@ -40,7 +40,7 @@ extension Keyspace {
         with replacement: consuming KeyspaceReplacement, position: UInt64
     ) throws(MVCCError) {
         let keys = replacement.keys
-        invariant(
+        storedInvariant(
             keys.current >= currentRevision,
             "A snapshot at revision \(keys.current) was to replace the later revision \(currentRevision).")
         writerLock.lock()

@@ -1,4 +1,5 @@
 import Backend
+import Invariants
 import Synchronization
 
 extension Keyspace {
@@ -10,7 +11,7 @@ extension Keyspace {
     func select(
         _ range: KeyRange, revision: Int64, visible: Int64?, options: SelectionOptions
     ) throws(MVCCError) -> Selection {
-        precondition(!range.start.isEmpty, "A range was asked for without a first key.")
+        invariant(!range.start.isEmpty, "A range was asked for without a first key.")
         var walk: RangeWalk? = nil
         var top: Int64 = 0
         var walked: KeyIndex? = nil
@@ -31,7 +32,7 @@ extension Keyspace {
             return view
         }
         guard var walk = walk.take() else {
-            preconditionFailure("The walk of a range was not begun while the keyspace was locked.")
+            fatalError("The walk of a range was not begun while the keyspace was locked.")
         }
         // The walk goes on in the index that it began with, even if that was replaced meanwhile.
         if let index = walked {

@@ -123,7 +123,7 @@ struct ActiveWalks {
 
     mutating func end(_ revision: Int64) {
         guard let place = revisions.firstIndex(of: revision) else {
-            preconditionFailure(
+            fatalError(
                 "A walk at revision \(revision) was ended that had not begun, so a compaction may have "
                     + "taken its records.")
         }

@@ -1,4 +1,5 @@
 import Backend
+import Invariants
 
 /// What `KeyspaceWrite.delete` returns besides the number.
 package struct DeletionRequest: Sendable {
@@ -42,7 +43,7 @@ package struct KeyspaceWrite: ~Copyable {
 
     /// The state machine commits every write that has changed something.
     deinit {
-        precondition(
+        invariant(
             changeCount == 0,
             "A write with \(changeCount) changes was dropped without a commit, so its revision would be "
                 + "missing.")
@@ -62,7 +63,7 @@ package struct KeyspaceWrite: ~Copyable {
         key: borrowing RawSpan, value: borrowing RawSpan, lease: Int64
     ) -> (createRevision: Int64, version: Int64) {
         // An entry with an empty key is skipped or refused before its write begins.
-        precondition(key.byteCount > 0, "An empty key was written, which the index cannot hold.")
+        invariant(key.byteCount > 0, "An empty key was written, which the index cannot hold.")
         let revision = nextRevision()
         // The buffers do not leave the closure; the tail's place has `size` bytes.
         let valueSize = value.byteCount
@@ -144,7 +145,7 @@ package struct KeyspaceWrite: ~Copyable {
     package consuming func commit() {
         if changeCount > 0 {
             let (current, before) = (keyspace.currentRevision, beginRevision)
-            invariant(
+            storedInvariant(
                 current == before, "Revision \(before + 1) was to be committed after revision \(current).")
             keyspace.add(unflushedBytes: bytes, records: Int(changeCount))
             keyspace.publish(beginRevision + 1)

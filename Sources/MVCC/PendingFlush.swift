@@ -1,4 +1,5 @@
 import Backend
+import Invariants
 import Synchronization
 
 /// One record to write to, or delete from, a bucket other than `key`.
@@ -10,7 +11,7 @@ package struct BucketChange: Sendable, Equatable {
 
     package init(_ bucket: Bucket, key: [UInt8], value: [UInt8]?) {
         // Which bucket a change is for never depends on a request.
-        precondition(
+        invariant(
             bucket != .key,
             "A change of the bucket \"key\" was queued, but only the keyspace writes that bucket.")
         self.bucket = bucket

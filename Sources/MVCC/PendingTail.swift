@@ -1,3 +1,4 @@
+import Invariants
 import Synchronization
 
 /// A chunk of the changes that may not be in LMDB yet: records in the order of their revisions.
@@ -52,11 +53,11 @@ import Synchronization
     /// published.
     func append(_ revision: Revision, isTombstone: Bool, size: Int) -> UnsafeMutableRawPointer {
         // A record that does not fit into the rest of the chunk gets a new one, as large as it needs.
-        precondition(hasRoom(for: size), "A record was added to a chunk that has no room for it.")
+        invariant(hasRoom(for: size), "A record was added to a chunk that has no room for it.")
         let index = published.load(ordering: .relaxed)
         if index > 0 {
             let last = unsafe entries[index - 1].revision
-            invariant(
+            storedInvariant(
                 last < revision, "The change at revision \(revision) was to follow the later one at \(last).")
         }
         unsafe (entries + index).initialize(
@@ -70,7 +71,7 @@ import Synchronization
     }
 
     func entry(_ index: Int) -> Entry {
-        precondition(index < count, "A record was asked for that the chunk does not have.")
+        invariant(index < count, "A record was asked for that the chunk does not have.")
         return unsafe entries[index]
     }
 

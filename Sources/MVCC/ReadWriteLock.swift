@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 import Synchronization
 
 /// A lock for many readers or one writer. A waiting writer comes before new readers, so that constant reads
@@ -18,7 +19,7 @@ import Synchronization
         // PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP; glibc's default starves writers.
         unsafe pthread_rwlockattr_setkind_np(&attributes, 2)
         let code = unsafe pthread_rwlock_init(lock, &attributes)
-        precondition(code == 0, "The system could not make a read-write lock: error \(code).")
+        invariant(code == 0, "The system could not make a read-write lock: error \(code).")
         unsafe pthread_rwlockattr_destroy(&attributes)
     }
 
@@ -30,7 +31,7 @@ import Synchronization
     @inline(__always)
     func read<R: ~Copyable, E: Error>(_ body: () throws(E) -> R) throws(E) -> R {
         let code = unsafe pthread_rwlock_rdlock(lock)
-        precondition(code == 0, "The system could not lock for reading: error \(code).")
+        invariant(code == 0, "The system could not lock for reading: error \(code).")
         defer { unsafe pthread_rwlock_unlock(lock) }
         return try body()
     }
@@ -57,7 +58,7 @@ import Synchronization
     private func waitToWrite() {
         blocked.add(1, ordering: .relaxed)
         let code = unsafe pthread_rwlock_wrlock(lock)
-        precondition(code == 0, "The system could not lock for writing: error \(code).")
+        invariant(code == 0, "The system could not lock for writing: error \(code).")
         admitted.add(1, ordering: .relaxed)
     }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 import Wire
 
 /// The stored form of a change: mvccpb.KeyValue as protobuf, zero fields left out; a tombstone has the
@@ -31,7 +32,7 @@ struct RecordFields {
         writer.number(4, version)
         if value.byteCount > 0 { writer.bytes(5, value) }
         writer.number(6, lease)
-        precondition(
+        invariant(
             writer.count == size(keySize: key.byteCount, valueSize: value.byteCount),
             "The room for a record does not have the size that the record needs.")
     }

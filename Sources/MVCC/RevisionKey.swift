@@ -40,7 +40,7 @@ struct RevisionKey {
             }
         }
         guard let result else {
-            preconditionFailure("The call of the body returned neither a result nor an error.")
+            fatalError("The call of the body returned neither a result nor an error.")
         }
         return try result.get()
     }

@@ -1,4 +1,5 @@
 import CPlatform
+import Invariants
 
 /// A protocol on a connection. It processes received bytes and produces the bytes to send, without using the
 /// socket. All calls come on the thread of the loop.
@@ -94,7 +95,7 @@ package final class Connection: ReadinessHandler {
     }
 
     private func begin(_ machine: any ByteMachine) throws(NetError) {
-        precondition(
+        invariant(
             self.machine == nil, "A second machine was attached to a connection, but its input goes to one.")
         guard let number = descriptor?.number else {
             // Closed before it began, for example because epoll refused its carrier.
@@ -267,7 +268,7 @@ package final class Connection: ReadinessHandler {
     /// written.
     func write(_ bytes: UnsafeRawBufferPointer) -> Bool {
         if closing == .closed { return false }
-        precondition(
+        invariant(
             !isBlocked,
             "More bytes were written before the kernel had taken the earlier ones, so they would "
                 + "overtake them.")

@@ -1,4 +1,5 @@
 import CPlatform
+import Invariants
 
 /// Owns a file descriptor, and closes it when the value ends.
 ///
@@ -9,7 +10,7 @@ package struct Descriptor: ~Copyable, Sendable {
 
     /// Takes over an open descriptor.
     package init(owning number: Int32) {
-        precondition(number >= 0, "The number \(number) is no file descriptor: an error was taken for one.")
+        invariant(number >= 0, "The number \(number) is no file descriptor: an error was taken for one.")
         self.number = number
     }
 

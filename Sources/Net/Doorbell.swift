@@ -1,4 +1,5 @@
 import CPlatform
+import Invariants
 import Synchronization
 
 /// Wakes a thread that may be asleep. If it is awake this costs an atomic exchange only.
@@ -35,7 +36,7 @@ import Synchronization
             unsafe withUnsafePointer(to: state) { unsafe platform_futex_wake($0) }
         } else if before == State.polling {
             let result = platform_eventfd_ring(event.number)
-            precondition(
+            invariant(
                 result == 0,
                 "The eventfd of a doorbell does not take a write, so its descriptor was closed or "
                     + "replaced.")

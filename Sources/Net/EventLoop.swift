@@ -1,4 +1,5 @@
 import CPlatform
+import Invariants
 
 /// Receives the readiness of a descriptor from an event loop.
 protocol ReadinessHandler: AnyObject {
@@ -141,7 +142,7 @@ struct Readiness: OptionSet {
         let count = unsafe events.withUnsafeMutableBufferPointer { buffer in
             unsafe platform_epoll_wait(epoll, buffer.baseAddress, Int32(buffer.count), timeout)
         }
-        precondition(
+        invariant(
             count >= 0, "epoll_wait failed, so the descriptor of the event loop was closed or replaced.")
         return Int(count)
     }
@@ -153,7 +154,7 @@ struct Readiness: OptionSet {
         let count = unsafe events.withUnsafeMutableBufferPointer { buffer in
             unsafe platform_epoll_wait_ns(epoll, buffer.baseAddress, Int32(buffer.count), wait)
         }
-        precondition(
+        invariant(
             count >= 0, "epoll_pwait2 failed, so the descriptor of the event loop was closed or replaced.")
         return Int(count)
     }
@@ -266,7 +267,7 @@ struct Readiness: OptionSet {
     func deregister(_ registration: Registration, _ descriptor: Int32) {
         registrations.remove(registration)
         let result = platform_epoll_remove(epoll.number, descriptor)
-        precondition(
+        invariant(
             result == 0,
             "A descriptor could not be removed from epoll, so it was closed before or never added.")
     }

@@ -1,4 +1,5 @@
 import CPlatform
+import Invariants
 import Synchronization
 
 /// The address of a listening socket.
@@ -56,7 +57,7 @@ package final class ConnectionBudget: Sendable {
 
     /// Allows at most `limit` connections at a time. Further ones wait in the kernel's backlog.
     package init(limit: Int) {
-        precondition(limit > 0, "The limit of connections is \(limit), so no client could connect.")
+        invariant(limit > 0, "The limit of connections is \(limit), so no client could connect.")
         self.limit = limit
     }
 
@@ -78,7 +79,7 @@ package final class ConnectionBudget: Sendable {
 
     func giveBack() {
         let left = open.subtract(1, ordering: .relaxed).newValue
-        precondition(
+        invariant(
             left >= 0,
             "More connections were given back than were taken, so the limit of connections is wrong.")
     }

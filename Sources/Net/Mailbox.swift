@@ -1,3 +1,4 @@
+import Invariants
 import Synchronization
 
 /// A bounded queue for messages to one thread. Many threads push, and one drains all elements at once.
@@ -16,7 +17,7 @@ import Synchronization
 
     /// A queue of at most `capacity` elements whose reader waits at `doorbell`.
     package init(doorbell: Doorbell, capacity: Int) {
-        precondition(
+        invariant(
             capacity > 0, "A mailbox was made with a capacity of \(capacity), so it could hold no message.")
         self.doorbell = doorbell
         self.capacity = capacity
@@ -53,7 +54,7 @@ import Synchronization
     /// Swaps everything queued into `batch`, which must be empty; its storage becomes the next queue's,
     /// so that a steady flow allocates nothing. One reader at a time.
     @inlinable package func drain(into batch: inout [Element]) {
-        precondition(
+        invariant(
             batch.isEmpty,
             "The batch still has messages of the last time, which would be put back into the mailbox.")
         elements.withLock { queue in swap(&queue, &batch) }

@@ -1,3 +1,5 @@
+import Invariants
+
 /// A slot in the table of handlers, with the generation that distinguishes it from earlier uses of the slot.
 struct Registration: Equatable {
     let slot: UInt32
@@ -39,7 +41,7 @@ struct Registrations {
 
     mutating func remove(_ registration: Registration) {
         let slot = Int(registration.slot)
-        precondition(
+        invariant(
             slots[slot].generation == registration.generation,
             "A descriptor was deregistered twice, and its place may belong to another one by now.")
         slots[slot].handler = nil

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 
 /// SIGTERM and SIGINT. Only the main thread receives them.
 package struct Signals {
@@ -9,7 +10,7 @@ package struct Signals {
         signal(SIGPIPE, SIG_IGN)
         var set = Self.set
         let result = unsafe pthread_sigmask(SIG_BLOCK, &set, nil)
-        precondition(
+        invariant(
             result == 0, "The system refused to block the signals that end the process: error \(result).")
     }
 

@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 
 /// What every request tells the peers about this member.
@@ -14,7 +15,7 @@ package struct PeerIdentity: Sendable {
     package init(
         member: MemberID, cluster: UInt64, version: String, minimumVersion: String, peerURLs: [String]
     ) {
-        precondition(
+        invariant(
             member.rawValue != 0, "The id of this member is 0, which other members take for no member.")
         self.member = member
         self.cluster = cluster

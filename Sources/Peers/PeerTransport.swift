@@ -1,4 +1,5 @@
 import HTTP
+import Invariants
 import Journal
 import Logging
 import Net
@@ -81,7 +82,7 @@ package final class PeerTransport {
     /// Opens and closes connections so that the peers are `addresses`, without this member's own. Requests of
     /// `removed` members are refused from now on, with a status that tells them so.
     package func setPeers(_ addresses: [PeerAddress], removed: Set<MemberID>) {
-        precondition(!isClosed, "The peers were changed after the transport was closed.")
+        invariant(!isClosed, "The peers were changed after the transport was closed.")
         context.removed = removed
         for id in peers.reconcile(addresses) { sender.giveUp(on: id) }
     }
@@ -92,7 +93,7 @@ package final class PeerTransport {
         var dropped: Set<MemberID> = []
         for (place, message) in messages.enumerated() {
             if case .snapshot = message.payload {
-                preconditionFailure("A snapshot message was sent without its file, which sendSnapshot needs.")
+                fatalError("A snapshot message was sent without its file, which sendSnapshot needs.")
             }
             if isSuperseded(message, by: messages[(place + 1)...]) { continue }
             guard let peer = peers[message.to] else { continue }
@@ -114,7 +115,7 @@ package final class PeerTransport {
     /// second one for the same member ends the first. The file is read until `PeerHost.snapshotSent`.
     package func sendSnapshot(_ message: Message, path: String) {
         guard case .snapshot = message.payload else {
-            preconditionFailure("A snapshot file was sent with a message that is no snapshot message.")
+            fatalError("A snapshot file was sent with a message that is no snapshot message.")
         }
         sender.send(message, path: path, to: message.to, peers[message.to])
     }

@@ -15,7 +15,7 @@ struct Inflights {
     private(set) var bytes = 0
 
     init(countMax: Int, bytesMax: Int) {
-        precondition(
+        invariant(
             countMax > 0 && bytesMax > 0,
             "The limits for unacknowledged messages must be above 0, or nothing could be sent.")
         self.countMax = countMax
@@ -26,7 +26,7 @@ struct Inflights {
 
     /// Notes a message whose newest entry is `last`; requires `!isFull`, and a `last` above all earlier ones.
     mutating func add(last: LogIndex, bytes size: Int) {
-        precondition(
+        invariant(
             !isFull, "A message was sent to a member that may get no more before it acknowledges some.")
         if count == ring.count { grow() }
         ring[(start + count) % ring.count] = Sent(last: last, bytes: size)
@@ -41,7 +41,7 @@ struct Inflights {
 
     /// Frees the oldest message; requires one.
     mutating func freeFirst() {
-        precondition(count > 0, "An unacknowledged message was removed, but there is none.")
+        invariant(count > 0, "An unacknowledged message was removed, but there is none.")
         bytes -= ring[start].bytes
         start = (start + 1) % ring.count
         count -= 1

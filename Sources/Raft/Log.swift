@@ -60,7 +60,7 @@ struct Log {
     /// Entries in `lower...upper`; both inside the log, or `lower == upper + 1` for none.
     func entries(_ lower: LogIndex, through upper: LogIndex) -> ArraySlice<Entry> {
         if lower > upper { return [] }
-        precondition(
+        invariant(
             upper <= last,
             "Entries were asked for up to index \(upper.rawValue), but the log ends at \(last.rawValue).")
         return slots[position(of: lower)...position(of: upper)]
@@ -85,7 +85,7 @@ struct Log {
     func emittable(
         through upper: LogIndex, bytesMax: Int, atLeastOne: Bool
     ) -> (last: LogIndex, bytes: Int, endsAtChange: Bool) {
-        precondition(
+        invariant(
             upper > emitted && upper <= last,
             "Entries up to index \(upper.rawValue) cannot be handed out: they are out already, or not in "
                 + "the log.")
@@ -142,7 +142,7 @@ struct Log {
 
     /// Requires that `entry` follows `last`.
     mutating func append(_ entry: Entry) {
-        precondition(
+        invariant(
             entry.index.rawValue == last.rawValue + 1,
             "Entry \(entry.index.rawValue) was appended to a log that ends at \(last.rawValue), which "
                 + "leaves a gap.")
@@ -165,7 +165,7 @@ struct Log {
     mutating func markWritten() { written = last }
 
     mutating func markPersisted(through index: LogIndex) {
-        precondition(
+        invariant(
             index <= written,
             "Entries up to index \(index.rawValue) were called durable, but only those up to "
                 + "\(written.rawValue) were written.")
@@ -183,7 +183,7 @@ struct Log {
     }
 
     mutating func markEmitted(through index: LogIndex) {
-        precondition(
+        invariant(
             index >= emitted && index <= committed && index <= persisted,
             "Entries up to index \(index.rawValue) were handed out that are not committed and durable.")
         emitted = index
@@ -203,7 +203,7 @@ struct Log {
     /// an entry is released at once.
     mutating func compact(through index: LogIndex) {
         if index <= compacted.index { return }
-        precondition(
+        invariant(
             index <= applied,
             "Entries up to index \(index.rawValue) were removed, but only those up to "
                 + "\(applied.rawValue) are applied.")
@@ -221,7 +221,7 @@ struct Log {
 
     /// Replaces all entries by the position of a snapshot, which is not installed yet.
     mutating func reset(to id: EntryID) {
-        precondition(
+        invariant(
             id.index > committed,
             "A snapshot at index \(id.index.rawValue) would replace entries that are committed up to "
                 + "\(committed.rawValue).")
@@ -236,7 +236,7 @@ struct Log {
     }
 
     private func position(of index: LogIndex) -> Int {
-        precondition(
+        invariant(
             index > compacted.index,
             "Index \(index.rawValue) was asked for, but the log begins behind \(compacted.index.rawValue).")
         return head + Int(index.rawValue - compacted.index.rawValue) - 1

@@ -71,7 +71,7 @@ package struct ConfigurationProposal: Equatable, Sendable {
     package var change: ConfigurationChange
 
     package init(kind: Entry.Kind, data: [UInt8], change: ConfigurationChange) {
-        precondition(kind != .normal, "A change of the configuration was proposed as a normal entry.")
+        invariant(kind != .normal, "A change of the configuration was proposed as a normal entry.")
         self.kind = kind
         self.data = data
         self.change = change

@@ -34,7 +34,7 @@ extension Node {
     }
 
     mutating func campaign(_ kind: Campaign) {
-        precondition(role != .leader, "A leader began an election, although it leads already.")
+        invariant(role != .leader, "A leader began an election, although it leads already.")
         switch kind {
         case .preElection:
             becomePreCandidate()
@@ -113,7 +113,7 @@ extension Node {
 
     /// Resets everything that belongs to a role: the progress of the others, and the vote if the term is new.
     mutating func reset(to term: Term) {
-        precondition(
+        invariant(
             term >= self.term,
             "The term would go back from \(self.term.rawValue) to \(term.rawValue), so this member could "
                 + "vote twice.")

@@ -18,7 +18,7 @@ extension Node {
             log.commit(through: commit)
             send(.heartbeatResponse(context: context), to: message.from, revealing: .ballot)
         case .snapshot(let metadata): take(metadata, from: message.from)
-        default: preconditionFailure("A message that no leader sends was handled as a leader's.")
+        default: fatalError("A message that no leader sends was handled as a leader's.")
         }
     }
 

@@ -1,6 +1,6 @@
 extension Node {
     mutating func becomeLeader() {
-        precondition(role == .candidate, "A member became leader without an election.")
+        invariant(role == .candidate, "A member became leader without an election.")
         reset(to: term)
         role = .leader
         leader = settings.id

@@ -19,7 +19,7 @@ extension Node {
     }
 
     mutating func beginRead(_ origin: ReadRounds.Origin) {
-        precondition(role == .leader, "A read round was begun by a member that does not lead.")
+        invariant(role == .leader, "A read round was begun by a member that does not lead.")
         // 1. A leader is elected; the last one had committed and acknowledged a write.
         // 2. The new leader has the entry, but does not know yet that it is committed.
         // A read at its commit index would miss the write, so it waits for the first commit of the term

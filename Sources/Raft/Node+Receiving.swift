@@ -102,7 +102,7 @@ extension Node {
         case .configurationProposal(let proposal): _ = appendChange(proposal)
         case .readIndex(let context): beginRead(.remote(message.from, context: context))
         default:
-            preconditionFailure("A message that is not forwarded to the leader was handled as one that is.")
+            fatalError("A message that is not forwarded to the leader was handled as one that is.")
         }
     }
 

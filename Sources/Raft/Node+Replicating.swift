@@ -17,7 +17,7 @@ extension Node {
             }
             confirmRead(context, at: place)
         default:
-            preconditionFailure("A message that no follower sends was handled as a follower's.")
+            fatalError("A message that no follower sends was handled as a follower's.")
         }
         considerSuccessor(at: place)
     }

@@ -84,7 +84,7 @@ package struct Node: Sendable {
     /// Counts `ticks` as passed without a leader, for a member that starts beside live ones
     /// (initial-election-tick-advance); at most one less than begins an election.
     package mutating func advanceElection(by ticks: UInt64) {
-        precondition(
+        invariant(
             ticks < settings.electionTicks,
             "\(ticks) ticks were skipped, but an election begins after \(settings.electionTicks).")
         clock.sinceContact = max(clock.sinceContact, ticks)

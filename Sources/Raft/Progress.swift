@@ -137,7 +137,7 @@ struct Progress {
             next = last + 1
             inflights.add(last: last, bytes: bytes)
         case .snapshot:
-            preconditionFailure(
+            fatalError(
                 "Entries were sent to a member that installs a snapshot and cannot take them yet.")
         }
     }

@@ -51,7 +51,7 @@ struct Roster {
         let progress = progress
         return Quorum.reached(configuration) { member in
             guard let place = progress.firstIndex(where: { $0.id == member }) else {
-                preconditionFailure("The leader has no record of how far a voter's log goes.")
+                fatalError("The leader has no record of how far a voter's log goes.")
             }
             return value(progress[place])
         }
@@ -60,7 +60,7 @@ struct Roster {
     func tally(_ vote: (Progress) -> Bool?) -> ElectionResult {
         Quorum.tally(configuration) { member in
             guard let place = place(of: member) else {
-                preconditionFailure("The leader has no record of how far a voter's log goes.")
+                fatalError("The leader has no record of how far a voter's log goes.")
             }
             return vote(progress[place])
         }

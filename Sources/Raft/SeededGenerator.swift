@@ -17,7 +17,7 @@ package struct SeededGenerator: RandomNumberGenerator, Sendable {
 
     /// A number in `0..<bound`; the bias of the modulo is below `bound / 2^64`. Requires `bound > 0`.
     package mutating func below(_ bound: UInt64) -> UInt64 {
-        precondition(bound > 0, "A random number below 0 was asked for.")
+        invariant(bound > 0, "A random number below 0 was asked for.")
         return next() % bound
     }
 }

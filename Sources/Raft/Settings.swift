@@ -18,9 +18,9 @@ extension Node {
             id: MemberID, electionTicks: UInt64 = 10, heartbeatTicks: UInt64 = 1, isPreVoting: Bool = true,
             quietTicks: UInt64 = 0, seed: UInt64, limits: Limits = Limits()
         ) {
-            precondition(id.rawValue != 0, "The id of this member is 0, which means that there is no member.")
-            precondition(heartbeatTicks > 0, "The heartbeat interval is 0 ticks, but must be at least one.")
-            precondition(
+            invariant(id.rawValue != 0, "The id of this member is 0, which means that there is no member.")
+            invariant(heartbeatTicks > 0, "The heartbeat interval is 0 ticks, but must be at least one.")
+            invariant(
                 electionTicks > heartbeatTicks,
                 "The election timeout is not longer than the heartbeat interval, so no leader would last.")
             self.id = id

@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 
 /// Decides for one member: a Raft node with what a server adds to it. Proposals wait for a leader, read
@@ -82,7 +83,7 @@ package struct Replica: Sendable {
     private mutating func propose(
         _ entries: [ProposedEntry], isUrgent: Bool = false, into effects: inout Effects
     ) {
-        precondition(!entries.isEmpty, "A proposal without entries was made.")
+        invariant(!entries.isEmpty, "A proposal without entries was made.")
         let status = node.status
         if !isUrgent, status.committed - status.applied > settings.limits.applyGapMax {
             return effects.refuse(entries, .tooManyRequests)

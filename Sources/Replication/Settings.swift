@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 
 extension Replica {
@@ -12,7 +13,7 @@ extension Replica {
         package init(
             node: Node.Settings, snapshotCount: UInt64, lastSnapshot: LogIndex, limits: Limits = Limits()
         ) {
-            precondition(snapshotCount > 0, "The number of entries between two snapshots must be above 0.")
+            invariant(snapshotCount > 0, "The number of entries between two snapshots must be above 0.")
             self.node = node
             self.snapshotCount = snapshotCount
             self.lastSnapshot = lastSnapshot

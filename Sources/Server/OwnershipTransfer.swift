@@ -11,7 +11,7 @@ final class OwnershipTransfer<Value: ~Copyable & Sendable>: Sendable {
         var taken: Value? = nil
         value.withLock { swap(&$0, &taken) }
         guard let taken = taken.take() else {
-            preconditionFailure("A value that was handed to one thread was taken twice.")
+            fatalError("A value that was handed to one thread was taken twice.")
         }
         return taken
     }

@@ -29,7 +29,7 @@ struct Tracer: Sendable {
 
     /// Sends the spans to the collector until `stop` is called. Runs on a thread of its own.
     func export(_ logger: Logger) {
-        guard let collector = settings.collector else { preconditionFailure("the address was checked") }
+        guard let collector = settings.collector else { fatalError("the address was checked") }
         do throws(NetError) {
             let exporter = try SpanExporter(
                 queue: queue, address: collector,

@@ -159,7 +159,7 @@ package struct MembershipProposal: Equatable, Sendable {
     /// The entry of a change as Store describes it.
     package init(_ change: MembershipChange) {
         guard let kind = Kind(rawValue: change.type) else {
-            preconditionFailure("no ConfChangeType \(change.type)")
+            fatalError("no ConfChangeType \(change.type)")
         }
         self.init(kind: kind, member: change.member, context: change.context)
     }

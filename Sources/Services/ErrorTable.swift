@@ -27,7 +27,7 @@ extension GRPCStatus {
             case .invalidAuthToken: "invalid auth token"
             case .authOldRevision: "revision in header is old"
             case .noPasswordUser: "authentication failed, password was given for no password user"
-            default: preconditionFailure("\(error) does not go past the table")
+            default: fatalError("\(error) does not go past the table")
             }
         self.init(.unknown, "auth: " + text)
     }
@@ -84,7 +84,7 @@ extension GRPCStatus {
         case .invalidDowngradeTargetVersion: (.invalidArgument, "invalid downgrade target version")
         case .downgradeInProgress: (.failedPrecondition, "cluster has a downgrade job in progress")
         case .noInflightDowngrade: (.failedPrecondition, "no inflight downgrade job")
-        default: preconditionFailure("an error without a row: \(error)")
+        default: fatalError("an error without a row: \(error)")
         }
     }
 }

@@ -83,7 +83,7 @@ extension LoopServices {
             responder.finish(call, .leaseTimeToLive, GRPCStatus(leader: failure))
         case (.promote(let call), .failed(let failure)):
             responder.finish(call, .memberPromote, GRPCStatus(leader: failure))
-        default: preconditionFailure("the leader's answer \(answer) is none to the request")
+        default: fatalError("the leader's answer \(answer) is none to the request")
         }
     }
 
@@ -180,7 +180,7 @@ extension LoopServices {
         case (.expiry(let lease), .leaseRevoke(let revision)):
             if context.audit != nil { responder.endAudit(expiryOf: lease, revision: revision) }
         case (.unattended, _): break
-        default: preconditionFailure("the reply \(outcome) does not answer \(waiter)")
+        default: fatalError("the reply \(outcome) does not answer \(waiter)")
         }
     }
 }

@@ -153,7 +153,7 @@ package final class LoopServices: GRPCApplication {
         case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:
             concurrency.dispatch(call, method, bytes)
         case .healthCheck, .healthWatch, .healthList: health.dispatch(call, method, bytes)
-        case .watch, .leaseKeepAlive: preconditionFailure("\(method) has its own handler")
+        case .watch, .leaseKeepAlive: fatalError("\(method) has its own handler")
         case .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList,
             .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet, .roleList,
             .roleDelete, .roleGrantPermission, .roleRevokePermission:

@@ -1,3 +1,4 @@
+import Invariants
 import MVCC
 import Raft
 import Replication
@@ -53,7 +54,7 @@ final class Cluster {
         for _ in 0..<scenario.voters { _ = try addMember(isFounder: true, chance.fork()) }
         for (place, founder) in founders.enumerated() {
             let change = Operation.change(.add(Member.record(of: place)))
-            precondition(
+            invariant(
                 founder.id == Member.id(of: place),
                 "A founder of the cluster does not have the id that follows from its place.")
             referee.proposed(UInt64(place + 1), change, call: nil)
@@ -244,7 +245,7 @@ final class Cluster {
         case .leaderHung: if let verdict = hungLeader.verdict(self) { referee.fail(verdict) }
         case .phase(let phase): enter(phase)
         default:
-            preconditionFailure("An event was handled here that another function should have handled before.")
+            fatalError("An event was handled here that another function should have handled before.")
         }
         return true
     }

@@ -187,7 +187,7 @@ extension MembershipChange {
     /// The proposal for this change, as Services encodes it.
     func proposal(id: UInt64) -> ConfigurationProposal {
         guard let kind = ConfigurationChange.Kind(rawValue: type) else {
-            preconditionFailure("A change of the configuration has the unknown type \(type).")
+            fatalError("A change of the configuration has the unknown type \(type).")
         }
         let change = ConfigurationChange(kind, member)
         let entry = ConfigurationEntry(id: id, change: change, context: context)

@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 
 /// Creates the ids of the requests of one event loop. They are unique in the cluster, also after a restart.
@@ -34,7 +35,7 @@ package struct RequestIDs: Sendable {
 
         /// Returns the ids for the event loop `loop` (0…15).
         package func ids(loop: Int) -> RequestIDs {
-            precondition(
+            invariant(
                 (0..<RequestIDs.loopsMax).contains(loop),
                 "Event loop \(loop) does not fit into the ids of requests.")
             return RequestIDs(member: (base >> 48) << 48, next: base & 0xffff_ffff_fff0, loop: UInt64(loop))

@@ -1,3 +1,4 @@
+import Invariants
 import Net
 
 /// The server side of TLS on one event loop: starts a session for every accepted connection.
@@ -46,7 +47,7 @@ package final class TLSAcceptor {
         loop: EventLoop, identity: TLSIdentity, takesPlain: Bool = false, checksAddress: Bool = false,
         refused: @escaping (Refusal) -> Void
     ) {
-        precondition(
+        invariant(
             identity.side == .server, "A client's certificate was given to a port that accepts connections.")
         self.loop = loop
         context = TLSContext(identity)

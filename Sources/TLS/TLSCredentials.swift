@@ -249,7 +249,7 @@ private func onSelectProtocol(
     _ user: UnsafeMutableRawPointer?
 ) -> Int32 {
     guard let user = unsafe user, let chosen = unsafe chosen, let chosenCount = unsafe chosenCount else {
-        preconditionFailure("OpenSSL called back for a context that this module did not make.")
+        fatalError("OpenSSL called back for a context that this module did not make.")
     }
     // The credentials exist during a handshake, because its session holds them.
     let credentials = unsafe Unmanaged<TLSCredentials>.fromOpaque(user).takeUnretainedValue()

@@ -1,4 +1,5 @@
 import COpenSSL
+import Invariants
 import Net
 
 /// TLS on one connection, between the bytes on the wire and the machine that reads and writes the plain
@@ -75,7 +76,7 @@ import Net
         _ connection: Connection, _ context: TLSContext, host: String, acceptor: TLSAcceptor?,
         whenGreeted: @escaping (TLSError?) -> Void
     ) {
-        precondition(
+        invariant(
             context.side == .server || !host.isEmpty,
             "A TLS client was made without a host name, so it could not check the server's certificate.")
         credentials = context.credentials
@@ -86,7 +87,7 @@ import Net
         self.host = context.side == .client ? credentials.settings.serverName ?? host : host
         self.whenGreeted = whenGreeted
         guard let made = unsafe SSL_new(credentials.context) else {
-            preconditionFailure("OpenSSL has no memory for another TLS connection.")
+            fatalError("OpenSSL has no memory for another TLS connection.")
         }
         unsafe ssl = made
         let bio = unsafe makeWireBIO(context.wireMethod, self)
@@ -116,7 +117,7 @@ import Net
             isAddress
             ? unsafe X509_VERIFY_PARAM_set1_ip_asc(rules, host)
             : unsafe X509_VERIFY_PARAM_set1_host(rules, host, 0)
-        precondition(
+        invariant(
             result == 1,
             "OpenSSL refused the host name \(host), so the server's certificate could not be checked.")
     }
@@ -133,7 +134,7 @@ import Net
     }
 
     package func carry(_ machine: any ByteMachine) {
-        precondition(
+        invariant(
             self.machine == nil,
             "A second machine was attached to a TLS connection, but its input goes to one.")
         self.machine = machine

@@ -7,7 +7,7 @@ import COpenSSL
 /// The session of a BIO.
 func session(_ bio: OpaquePointer?) -> TLSSession {
     guard let data = unsafe BIO_get_data(bio) else {
-        preconditionFailure("OpenSSL reads or writes for a TLS connection that no longer exists.")
+        fatalError("OpenSSL reads or writes for a TLS connection that no longer exists.")
     }
     return unsafe Unmanaged<TLSSession>.fromOpaque(data).takeUnretainedValue()
 }
@@ -32,7 +32,7 @@ private func onControl(_: OpaquePointer?, _ command: Int32, _: Int, _: UnsafeMut
 /// Makes the type of these BIOs. The caller frees it after the last BIO of this type.
 func makeWireMethod() -> OpaquePointer {
     guard let made = unsafe BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "session") else {
-        preconditionFailure("OpenSSL has no memory to describe how TLS connections read and write.")
+        fatalError("OpenSSL has no memory to describe how TLS connections read and write.")
     }
     _ = unsafe BIO_meth_set_read(made, onRead)
     _ = unsafe BIO_meth_set_write(made, onWrite)
@@ -43,7 +43,7 @@ func makeWireMethod() -> OpaquePointer {
 /// Makes the BIO of a session.
 func makeWireBIO(_ method: OpaquePointer, _ session: TLSSession) -> OpaquePointer {
     guard let bio = unsafe BIO_new(method) else {
-        preconditionFailure("OpenSSL has no memory for the input and output of a TLS connection.")
+        fatalError("OpenSSL has no memory for the input and output of a TLS connection.")
     }
     unsafe BIO_set_data(bio, Unmanaged.passUnretained(session).toOpaque())
     unsafe BIO_set_init(bio, 1)

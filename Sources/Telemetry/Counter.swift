@@ -1,3 +1,4 @@
+import Invariants
 import Synchronization
 
 /// A number that only grows. Any thread may add; one relaxed atomic addition, no lock.
@@ -7,7 +8,7 @@ package final class Counter: Sendable {
     package init() {}
 
     package func add(_ amount: Int = 1) {
-        precondition(amount >= 0, "A counter was lowered by \(amount), but counters only grow.")
+        invariant(amount >= 0, "A counter was lowered by \(amount), but counters only grow.")
         count.wrappingAdd(UInt64(amount), ordering: .relaxed)
     }
 

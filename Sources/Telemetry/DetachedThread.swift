@@ -15,7 +15,7 @@ enum DetachedThread {
             &thread, nil,
             { context in
                 guard let context = unsafe context else {
-                    preconditionFailure("A thread was started without the work that it should do.")
+                    fatalError("A thread was started without the work that it should do.")
                 }
                 unsafe Unmanaged<Work>.fromOpaque(context).takeRetainedValue().body()
                 return nil

@@ -1,3 +1,4 @@
+import Invariants
 import Synchronization
 import Wire
 
@@ -25,7 +26,7 @@ package final class Histogram: Sendable {
         package let bounds: [Double]
 
         package static func exponential(_ start: Double, _ factor: Double, _ count: Int) -> Buckets {
-            precondition(
+            invariant(
                 start > 0 && factor > 1 && count > 0,
                 "The bounds of a histogram must begin above 0 and grow, and there must be at least one.")
             var bounds: [Double] = []
@@ -63,7 +64,7 @@ package final class Histogram: Sendable {
     /// Sets the totals of something that is counted elsewhere in plain memory: the observations in each
     /// bucket, and their sum. `observe` must not be used then.
     package func raise(to buckets: [UInt64], sum: Double) {
-        precondition(
+        invariant(
             buckets.count == counts.count,
             "A histogram of \(counts.count) buckets was given \(buckets.count) numbers.")
         for (counter, total) in zip(counts, buckets) { counter.raise(to: total) }

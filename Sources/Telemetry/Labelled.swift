@@ -1,3 +1,4 @@
+import Invariants
 import Synchronization
 
 /// One metric for each combination of label values. Getting one takes a lock, so callers should keep it.
@@ -23,7 +24,7 @@ package final class Labelled<Metric: AnyObject & Sendable>: Sendable {
     private let table = Mutex(Table())
 
     init(_ names: [String], _ make: @escaping @Sendable () -> Metric) {
-        precondition(!names.isEmpty, "A family of metrics with labels was made without a label.")
+        invariant(!names.isEmpty, "A family of metrics with labels was made without a label.")
         self.names = names
         self.make = make
         places = names.indices.sorted { names[$0] < names[$1] }
@@ -31,7 +32,7 @@ package final class Labelled<Metric: AnyObject & Sendable>: Sendable {
 
     /// The metric with these label values. It is created with the value 0 by the first call.
     package func with(_ values: String...) -> Metric {
-        precondition(
+        invariant(
             values.count == names.count,
             "\(values.count) values were given for the \(names.count) labels of a metric.")
         return table.withLock { table in

@@ -1,3 +1,5 @@
+import Invariants
+
 /// Limits the number of log lines of one kind in an interval, and counts the others. In bad times every
 /// request may cause such a line, and lines take time.
 package struct LineBudget: Sendable {
@@ -8,7 +10,7 @@ package struct LineBudget: Sendable {
     private var untold = 0
 
     package init(lines: Int, per interval: Duration) {
-        precondition(lines > 0, "The number of log lines per interval must be above 0.")
+        invariant(lines > 0, "The number of log lines per interval must be above 0.")
         linesMax = lines
         let (seconds, attoseconds) = interval.components
         nanoseconds = seconds * 1_000_000_000 + attoseconds / 1_000_000_000

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 import Logging
 import Synchronization
 
@@ -113,7 +114,7 @@ package final class LogSink: Sendable {
         while true {
             var byte: UInt8 = 0
             if unsafe Glibc.read(doorbell.reading, &byte, 1) < 0 {
-                precondition(
+                invariant(
                     errno == EINTR, "The pipe that wakes the log's thread cannot be read: errno \(errno).")
             }
             while true {

@@ -1,3 +1,4 @@
+import Invariants
 import Synchronization
 
 /// All metrics of a process, for `/metrics`. They are registered at the start and never removed.
@@ -43,7 +44,7 @@ package final class MetricsRegistry: Sendable {
 
     private func add(_ name: String, _ help: String, _ source: Source) {
         families.withLock { table in
-            precondition(
+            invariant(
                 table.byName[name] == nil,
                 "The metric \(name) was registered twice, so two values would have one name.")
             table.byName[name] = Family(name: name, help: help, source: source)

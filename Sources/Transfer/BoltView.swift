@@ -1,5 +1,6 @@
 import Backend
 import Bolt
+import Invariants
 import Journal
 
 /// One view of a database as the bytes of a bbolt file, from the first to the last. This is what
@@ -34,7 +35,7 @@ package struct BoltView: ~Copyable {
         }
         do throws(BoltError) { try pass(head.pages) } catch { throw .bolt(error) }
         let written = try Self.export(transaction, path: path, to: .stream(pass))
-        precondition(written == head, "One view of the database gave two different files.")
+        invariant(written == head, "One view of the database gave two different files.")
     }
 
     private static func export(

@@ -1,5 +1,6 @@
 import Backend
 import Glibc
+import Invariants
 import Journal
 import MVCC
 import Raft
@@ -53,7 +54,7 @@ package struct Restore {
     private let progress: (UInt64) -> Void
 
     package init(_ plan: RestorePlan, progress: @escaping (UInt64) -> Void = { _ in }) {
-        precondition(
+        invariant(
             plan.members.contains { $0.id == plan.localID },
             "The list of members for the restore does not contain the member to restore.")
         self.plan = plan
@@ -173,7 +174,7 @@ package struct Restore {
         } catch let error as BackendError {
             throw .backend(error)
         } catch {
-            preconditionFailure("Reading or writing a snapshot failed with an error of an unexpected type.")
+            fatalError("Reading or writing a snapshot failed with an error of an unexpected type.")
         }
     }
 

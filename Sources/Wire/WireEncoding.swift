@@ -1,3 +1,5 @@
+import Invariants
+
 /// Protobuf encoding by hand, for bytes that must be spliced or must match etcd's to the letter.
 ///
 /// Everything appends to a byte array that its owner reuses. A length-delimited field is written as
@@ -91,7 +93,7 @@ extension RawSpan {
 
 /// Writes a varint into exactly the `varintSize` bytes it takes.
 @inlinable package func writeVarint(_ value: UInt64, into bytes: UnsafeMutableRawBufferPointer) {
-    precondition(
+    invariant(
         bytes.count == varintSize(value),
         "The room for a varint does not have the size that the number needs.")
     var rest = value

@@ -91,7 +91,7 @@ struct ComparedSide {
             return watched.load ?? watched.creation
         case .kubernetes:
             guard let kubernetes else {
-                preconditionFailure("The Kubernetes load was started before its objects were written.")
+                fatalError("The Kubernetes load was started before its objects were written.")
             }
             workload = kubernetes.workload
         }

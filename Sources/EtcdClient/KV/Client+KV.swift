@@ -14,7 +14,7 @@ extension Client {
             range, limit: limit, revision: revision, order: order, keysOnly: keysOnly, countOnly: countOnly,
             isSerializable: isSerializable)
         guard case .requestRange(let request) = operation.request else {
-            preconditionFailure("This operation was made as a get, but its request is no range.")
+            fatalError("This operation was made as a get, but its request is no range.")
         }
         return GetResponse(try await ask(.range, request))
     }
@@ -29,7 +29,7 @@ extension Client {
     ) async throws(EtcdError) -> PutResponse {
         let operation = Operation.put(key, value, lease: lease, returnsPrevious: returnsPrevious)
         guard case .requestPut(let request) = operation.request else {
-            preconditionFailure("This operation was made as a put, but its request is no put.")
+            fatalError("This operation was made as a put, but its request is no put.")
         }
         return PutResponse(try await ask(.put, request))
     }
@@ -41,7 +41,7 @@ extension Client {
     ) async throws(EtcdError) -> DeleteResponse {
         let operation = Operation.delete(range, returnsPrevious: returnsPrevious)
         guard case .requestDeleteRange(let request) = operation.request else {
-            preconditionFailure("This operation was made as a delete, but its request is no delete.")
+            fatalError("This operation was made as a delete, but its request is no delete.")
         }
         return DeleteResponse(try await ask(.deleteRange, request))
     }

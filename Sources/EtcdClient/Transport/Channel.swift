@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import Invariants
 import Net
 import TLS
 
@@ -58,7 +59,7 @@ package final class Channel {
         configuration: GRPCClientConfiguration, security: TLSContext? = nil,
         serverName: String? = nil, dialTimeout: Duration = .seconds(5)
     ) {
-        precondition(
+        invariant(
             !endpoints.isEmpty, "A channel was made without an endpoint, so it has nothing to connect to.")
         self.loop = loop
         self.connector = connector
@@ -172,7 +173,7 @@ package final class Channel {
         case .plain: return nil
         case .asGiven: return security
         case .secure:
-            precondition(
+            invariant(
                 security != nil,
                 "An endpoint has the scheme https, but the channel was made without TLS settings.")
             return security
@@ -228,7 +229,7 @@ package final class Channel {
     /// Leads to these from now on; a connection to one of them stays. False, and nothing done, during a dial.
     @discardableResult
     package func lead(to endpoints: [Endpoint]) -> Bool {
-        precondition(
+        invariant(
             !endpoints.isEmpty, "The list of endpoints is empty, so the channel has nothing to connect to.")
         switch state {
         case .idle, .connected: break

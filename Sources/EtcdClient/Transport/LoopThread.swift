@@ -1,5 +1,6 @@
 import Glibc
 import HTTP
+import Invariants
 import Net
 import Synchronization
 
@@ -66,14 +67,14 @@ final class LoopThread: SerialExecutor {
 
     func enqueue(_ job: consuming ExecutorJob) {
         let isTaken = jobs.push(UnownedJob(job))
-        precondition(
+        invariant(
             isTaken,
             "The queue of the client's thread is full, although each call adds a bounded number of jobs.")
     }
 
     /// For the actors whose jobs run here.
     var equipment: Equipment {
-        precondition(
+        invariant(
             threadID.load(ordering: .acquiring) == UInt(pthread_self()),
             "The client's connections were used on another thread than their own.")
         return confined.equipment

@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import Invariants
 import Net
 
 /// A call with any number of answers, which wait here until they are asked for.
@@ -30,7 +31,7 @@ final class MessageStream: GRPCResponseHandler {
 
     /// Gives the reader what there is, now or when it comes. One reader at a time.
     func read(_ continuation: CheckedContinuation<Next, Never>) {
-        precondition(
+        invariant(
             reader == nil, "Two tasks read the same stream at once, but each message goes to one reader.")
         if !messages.isEmpty {
             continuation.resume(returning: .messages(takeMessages()))

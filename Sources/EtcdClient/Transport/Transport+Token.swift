@@ -95,7 +95,7 @@ extension Transport {
 /// The bytes of a message of ours.
 func encoded(_ message: some Message) -> [UInt8] {
     do { return try message.serializedBytes() } catch {
-        preconditionFailure(
+        fatalError(
             "A request could not be encoded, which only proto2 and Any messages can cause: \(error)")
     }
 }

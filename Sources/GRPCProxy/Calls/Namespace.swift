@@ -1,3 +1,4 @@
+import Invariants
 import Wire
 
 /// A prefix that all keys of the clients have, and that they never see (--namespace).
@@ -13,7 +14,7 @@ struct Namespace: Sendable {
     private enum Direction { case inward, outward }
 
     init(_ prefix: [UInt8]) {
-        precondition(!prefix.isEmpty, "A namespace was made with an empty prefix, which separates no keys.")
+        invariant(!prefix.isEmpty, "A namespace was made with an empty prefix, which separates no keys.")
         self.prefix = prefix
         var end = prefix
         while end.last == 0xff { end.removeLast() }

@@ -1,6 +1,7 @@
 import EtcdAPI
 import EtcdClient
 import HTTP
+import Invariants
 import Net
 import Wire
 
@@ -62,7 +63,7 @@ final class SharedWatch: GRPCResponseHandler {
 
     /// Takes over all who follow `other`, which is as far as this one.
     func absorb(_ other: SharedWatch) {
-        precondition(
+        invariant(
             other.next == next && hasBegun,
             "Two watches were merged that are at different revisions, so watchers would miss events.")
         let moved = other.followers

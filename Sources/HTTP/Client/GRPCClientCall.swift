@@ -1,3 +1,4 @@
+import Invariants
 import Net
 
 /// Receives the answer to a call. All methods are called on the thread of the loop, and none after `ended`.
@@ -84,7 +85,7 @@ package final class GRPCClientCall: HTTP2Stream {
     // What the session tells.
 
     func began(_ session: HTTP2ClientSession) {
-        precondition(
+        invariant(
             self.session == nil && streamID == 0, "A call was begun twice, but it belongs to one stream.")
         self.session = session
         owesHead = true

@@ -1,3 +1,5 @@
+import Invariants
+
 /// A request that a client sends.
 package struct HTTP1Request: Sendable {
     package enum Body: Sendable {
@@ -29,7 +31,7 @@ package struct HTTP1Request: Sendable {
     var head: [UInt8] {
         var text = "\(method) \(target) HTTP/1.1\r\nHost: \(host)\r\n"
         for header in headers {
-            precondition(
+            invariant(
                 Self.isClean(header.name) && Self.isClean(header.value),
                 "The header \(header.name) contains a line end, with which a caller could add headers.")
             text += "\(header.name): \(header.value)\r\n"

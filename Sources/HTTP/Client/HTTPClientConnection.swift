@@ -1,3 +1,4 @@
+import Invariants
 import Net
 
 /// The asking side of one request. All calls come on the loop's thread; after `ended` or `failed` no more.
@@ -61,14 +62,14 @@ package final class HTTPClientConnection: ByteMachine {
 
     /// Sends a request; only while idle.
     package func send(_ request: HTTP1Request, _ exchange: any HTTPExchange) {
-        precondition(isIdle, "A request was sent before the connection had answered the one before it.")
+        invariant(isIdle, "A request was sent before the connection had answered the one before it.")
         self.exchange = exchange
         output += request.head
         switch request.body {
         case .none: break
         case .bytes(let bytes): output += bytes
         case .stream(let length):
-            precondition(length >= 0, "The length of a request's body is negative.")
+            invariant(length >= 0, "The length of a request's body is negative.")
             bodyRemaining = length
         }
         connection.requestFlush()
@@ -141,7 +142,7 @@ package final class HTTPClientConnection: ByteMachine {
             let before = output.count
             exchange.produceBody(into: &output, limit: min(buffer.count, before + bodyRemaining))
             bodyRemaining -= output.count - before
-            precondition(
+            invariant(
                 bodyRemaining >= 0,
                 "The source of a request's body gave more bytes than the Content-Length says.")
         }

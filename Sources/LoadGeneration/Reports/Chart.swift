@@ -1,3 +1,5 @@
+import Invariants
+
 /// A line chart as SVG: both axes with ticks, a grid, a legend, one colour class per line (`line0` … `line5`,
 /// then the same dashed).
 struct Chart {
@@ -137,7 +139,7 @@ struct Chart {
 enum Decades {
     /// The power of ten at or below a value, which is above 0.
     static func floor(_ value: Double) -> Double {
-        precondition(value > 0, "A logarithmic axis was to show \(value), but shows only numbers above 0.")
+        invariant(value > 0, "A logarithmic axis was to show \(value), but shows only numbers above 0.")
         var power = 1.0
         while power > value { power /= 10 }
         while power * 10 <= value { power *= 10 }
@@ -158,7 +160,7 @@ enum Decades {
 
     /// To the base 2: the exponent, then a bit per squaring of the significand.
     static func logarithm(_ value: Double) -> Double {
-        precondition(value > 0, "The logarithm of \(value) was asked for, which does not exist.")
+        invariant(value > 0, "The logarithm of \(value) was asked for, which does not exist.")
         var (result, rest, bit) = (Double(value.exponent), value.significand, 0.5)
         for _ in 0..<24 {
             rest *= rest

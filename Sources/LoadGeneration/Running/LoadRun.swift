@@ -1,6 +1,7 @@
 import EtcdAPI
 import EtcdClient
 import HTTP
+import Invariants
 import Net
 
 /// One load on one event loop: clients that each ask one operation at a time over the channels they share.
@@ -66,9 +67,9 @@ package final class LoadRun: GRPCResponseHandler {
 
     /// `channels` are given to the clients in turn.
     package init(loop: EventLoop, channels: [Channel], workload: any Workload, plan: LoadPlan) {
-        precondition(
+        invariant(
             !channels.isEmpty && plan.clients > 0, "A run needs at least one connection and one client.")
-        precondition(
+        invariant(
             plan.total != nil || plan.duration != nil,
             "A run has neither a number of operations nor a duration, so it would never end.")
         self.loop = loop

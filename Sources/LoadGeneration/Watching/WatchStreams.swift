@@ -1,6 +1,7 @@
 import EtcdAPI
 import EtcdClient
 import HTTP
+import Invariants
 import Net
 import Wire
 
@@ -48,7 +49,7 @@ package final class WatchStreams: GRPCResponseHandler {
         _ session: LoadSession, over channels: [Channel], streams count: Int, perStream: Int,
         request: @escaping (Int) -> [UInt8]
     ) {
-        precondition(
+        invariant(
             count > 0 && perStream > 0,
             "A run of watches needs at least one watcher, and one watcher per stream.")
         self.session = session

@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Invariants
 import Wire
 
 /// What a software transaction holds while it runs (`stm --stm-locker`).
@@ -40,7 +41,7 @@ struct ClientLock {
 
     /// `lease` keeps the lock no longer than its client lives.
     init(_ locker: STMLocker, lease: Int64) {
-        precondition(
+        invariant(
             locker != .stm && lease != 0,
             "A lock was made without a lease, so it would stay when its client is lost.")
         self.locker = locker

@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Invariants
 import Wire
 
 /// Puts, and a compaction every so many of them, which keeps the newest revisions: `compaction`, and `put`
@@ -20,7 +21,7 @@ package final class CompactionWorkload: Workload {
     package init(
         keys: KeySpace, values: Values, putsPerCompaction: Int, kept: Int64, isPhysical: Bool, clients: Int
     ) {
-        precondition(
+        invariant(
             putsPerCompaction > 0 && kept >= 0,
             "A compaction needs at least one put before it, and cannot keep fewer than 0 revisions.")
         self.keys = keys

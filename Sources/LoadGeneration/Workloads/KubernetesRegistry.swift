@@ -1,3 +1,5 @@
+import Invariants
+
 /// The keys of a cluster: pods first, then the lease objects of its nodes.
 package struct KubernetesRegistry {
     /// What all keys begin with; ends with a slash.
@@ -6,7 +8,7 @@ package struct KubernetesRegistry {
     let nodes: Int
 
     package init(prefix: String, pods: Int, nodes: Int) {
-        precondition(pods > 0 && nodes > 0, "The registry needs at least one pod and one node.")
+        invariant(pods > 0 && nodes > 0, "The registry needs at least one pod and one node.")
         self.prefix = Array((prefix.hasSuffix("/") ? prefix : prefix + "/").utf8)
         self.pods = pods
         self.nodes = nodes

@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Invariants
 import Raft
 import Wire
 
@@ -42,7 +43,7 @@ package final class KubernetesWorkload: Workload {
         _ registry: KubernetesRegistry, revisions: [Int64], pageSize: Int64, values: Values, clients: Int,
         seed: UInt64
     ) {
-        precondition(
+        invariant(
             revisions.count == registry.count && pageSize > 0,
             "Each object of the registry needs its revision, and a page at least one object.")
         self.registry = registry

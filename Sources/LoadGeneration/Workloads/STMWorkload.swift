@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Invariants
 import Raft
 import Wire
 
@@ -49,11 +50,11 @@ package final class STMWorkload: Workload {
         isolation: Isolation, keys: Int, keysPerTransaction: Int, writePercent: Int, values: Values,
         clients: Int, seed: UInt64, locker: STMLocker = .stm, leases: [Int64] = []
     ) {
-        precondition(
+        invariant(
             locker == .stm || leases.count == clients,
             "There are \(leases.count) leases for \(clients) clients, but each client's lock needs one.")
         locks = locker == .stm ? [] : leases.map { ClientLock(locker, lease: $0) }
-        precondition(
+        invariant(
             keysPerTransaction > 0 && keysPerTransaction <= keys,
             "A transaction needs between 1 and \(keys) different keys, not \(keysPerTransaction).")
         self.isolation = isolation

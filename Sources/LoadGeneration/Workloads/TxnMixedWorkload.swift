@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Invariants
 import Raft
 import Wire
 
@@ -20,7 +21,7 @@ package final class TxnMixedWorkload: Workload {
     package init(
         keys: KeySpace, values: Values, range: RangeOptions, ratio: Double, clients: Int, seed: UInt64
     ) {
-        precondition(ratio >= 0, "The ratio of reads to writes is negative.")
+        invariant(ratio >= 0, "The ratio of reads to writes is negative.")
         self.keys = keys
         self.values = values
         var request: [UInt8] = []

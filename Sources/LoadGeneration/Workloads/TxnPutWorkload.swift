@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Invariants
 import Wire
 
 /// `txn-put`: transactions of several puts, of keys whose numbers follow each other.
@@ -13,7 +14,7 @@ package final class TxnPutWorkload: Workload {
 
     /// `operations` puts per transaction, at most as many as there are keys.
     package init(keys: KeySpace, values: Values, operations: Int) {
-        precondition(
+        invariant(
             operations > 0 && UInt64(operations) <= keys.size,
             "A transaction needs between 1 and \(keys.size) different keys, not \(operations).")
         self.keys = keys

@@ -1,3 +1,5 @@
+import Invariants
+
 /// Every key with its live changes, in key order. It says which records a read needs.
 ///
 /// It has no lock of its own; `Keyspace` guards it. Memory: some 60 bytes for a key of 37 bytes with one live
@@ -34,7 +36,7 @@ final class KeyIndex {
         var link: UInt32? = nil
         if !isNew {
             let old = current(payload)
-            invariant(
+            storedInvariant(
                 old.revision < change.revision,
                 "A key's change at revision \(change.revision) was to follow the later one at "
                     + "\(old.revision).")
@@ -82,7 +84,7 @@ final class KeyIndex {
     func put(_ key: UnsafeRawBufferPointer, at revision: Revision, valueSize: Int, lease: Int64)
         -> RecordFields
     {
-        precondition(
+        invariant(
             revision.sub >= 0 && revision.sub <= Int64(Payload.subMask),
             "The sub revision \(revision.sub) does not fit into the 29 bits that the index has for it.")
         let (payload, isNew) = unsafe tree.findOrInsert(key)
@@ -105,7 +107,7 @@ final class KeyIndex {
 
     /// Adds the deletion of a key. Returns false, and does nothing, when the key does not exist.
     func delete(_ key: UnsafeRawBufferPointer, at revision: Revision) -> Bool {
-        precondition(
+        invariant(
             revision.sub >= 0 && revision.sub <= Int64(Payload.subMask),
             "The sub revision \(revision.sub) does not fit into the 29 bits that the index has for it.")
         guard let payload = unsafe tree.find(key), !payload.isTombstone else { return false }
@@ -244,17 +246,17 @@ final class KeyIndex {
                 guard page.payload(index).isExtended else { continue }
                 let history = histories[page.payload(index).link]
                 let revisions = history.older.map(\.revision) + [current(page.payload(index)).revision]
-                precondition(
+                invariant(
                     zip(revisions, revisions.dropFirst()).allSatisfy { $0 < $1 },
                     "The revisions in the history of a key do not ascend.")
                 slots += 1
                 older += history.older.count
             }
         }
-        precondition(
+        invariant(
             slots == histories.slotsInUse && older == histories.count,
             "Some histories belong to no key of the index, or to two.")
-        precondition(
+        invariant(
             superseded.count <= older + tombstones,
             "The queue of superseded records holds more than the index has, so a needed one would be "
                 + "deleted.")

@@ -1,3 +1,5 @@
+import Invariants
+
 extension KeyTree {
     /// Walks the whole tree, and ends the process if an invariant of `Page` does not hold.
     func checkInvariants() {
@@ -5,8 +7,8 @@ extension KeyTree {
         var pages = 0
         var depth: Int? = nil
         check(root, low: nil, high: nil, level: 0, keys: &keys, pages: &pages, depth: &depth)
-        precondition(keys == count, "The index counts \(count) keys, but its pages hold \(keys).")
-        precondition(pages == pool.pagesInUse, "Some pages of the index belong to no parent, or to two.")
+        invariant(keys == count, "The index counts \(count) keys, but its pages hold \(keys).")
+        invariant(pages == pool.pagesInUse, "Some pages of the index belong to no parent, or to two.")
     }
 
     private func check(
@@ -14,11 +16,11 @@ extension KeyTree {
         depth: inout Int?
     ) {
         pages += 1
-        precondition(
+        invariant(
             level < KeyTree.depthMax,
             "The index is deeper than \(KeyTree.depthMax) levels, so its pages may form a circle.")
         let prefix = unsafe [UInt8](page.prefix)
-        precondition(
+        invariant(
             prefix == KeyTree.prefix(low, high),
             "The prefix of a page is not the one that its lowest and highest keys share.")
         var cells = 0
@@ -26,33 +28,33 @@ extension KeyTree {
         for index in 0..<page.count {
             let suffix = unsafe [UInt8](page.suffix(index))
             let key = prefix + suffix
-            precondition(
+            invariant(
                 page.head(index) == (unsafe suffix.withUnsafeBytes { unsafe Page.head(of: $0) }),
                 "The stored first bytes of a key are not those of the key.")
             if let last = separators.last {
-                precondition(last.lexicographicallyPrecedes(key), "The keys of a page do not ascend.")
+                invariant(last.lexicographicallyPrecedes(key), "The keys of a page do not ascend.")
             }
             if let low {
-                precondition(
+                invariant(
                     !key.lexicographicallyPrecedes(low),
                     "A page has a key below the lowest that its parent allows.")
             }
             if let high {
-                precondition(
+                invariant(
                     key.lexicographicallyPrecedes(high),
                     "A page has a key that its parent keeps in a later page.")
             }
             cells += page.cellSize(index)
-            precondition(page.cellOffset(index) >= page.heapTop, "A cell lies in the free part of its page.")
+            invariant(page.cellOffset(index) >= page.heapTop, "A cell lies in the free part of its page.")
             separators.append(key)
         }
         let heap = Page.size - page.prefixSize - page.heapTop
-        precondition(
+        invariant(
             heap == cells + page.deadBytes && page.freeBytes >= 0,
             "The cells and the freed bytes of a page do not add up to its heap.")
         if page.isLeaf {
             keys += page.count
-            precondition(depth == nil || depth == level, "Two leaves of the index lie on different levels.")
+            invariant(depth == nil || depth == level, "Two leaves of the index lie on different levels.")
             depth = level
             return
         }

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 
 /// A B+tree from keys of any length to 24 bytes of payload, in the pages of `Page`.
 ///
@@ -51,7 +52,7 @@ import Glibc
     /// The payload of `key`, which is put in with an undefined payload where missing.
     func findOrInsert(_ key: UnsafeRawBufferPointer) -> (payload: Payload, isNew: Bool) {
         // `KeyspaceWrite.put` takes no empty key, and the length of a request has 32 bits.
-        precondition(
+        invariant(
             key.count > 0 && key.count <= Int(UInt32.max),
             "A key of the index must have between 1 byte and 4 GiB, but has \(key.count).")
         while true {

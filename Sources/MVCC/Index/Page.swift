@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 
 /// Byte-wise unsigned order: negative, zero or positive.
 @inline(__always)
@@ -140,7 +141,7 @@ func compareBytes(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> I
     /// Makes a slot with a cell of `keyBytes` behind its payload; there must be room. Answers the cell.
     func insertSlot(_ index: Int, head: UInt32, size: UInt16, keyBytes: Int) -> Int {
         let cell = payloadSize + keyBytes
-        precondition(
+        invariant(
             freeBytes >= cell + Page.slotSize && index <= count,
             "A cell was put into a page that has no room for it, or behind its last place.")
         let slot = 32 + 8 * index
@@ -156,7 +157,7 @@ func compareBytes(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> I
 
     /// Removes a slot; its cell becomes dead bytes until the page is rebuilt.
     func removeSlot(_ index: Int) {
-        precondition(index < count, "A cell was asked for at a place that the page does not have.")
+        invariant(index < count, "A cell was asked for at a place that the page does not have.")
         let dead = deadBytes + cellSize(index)
         let slot = 32 + 8 * index
         unsafe memmove(base + slot, base + slot + 8, 8 * (count - index - 1))

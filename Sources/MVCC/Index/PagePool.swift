@@ -23,7 +23,7 @@
         }
         defer { nextOffset += Page.size }
         guard let slab = unsafe slabs.last else {
-            preconditionFailure("There is no slab to take a page from, although one has just been added.")
+            fatalError("There is no slab to take a page from, although one has just been added.")
         }
         return unsafe Page(slab + nextOffset)
     }

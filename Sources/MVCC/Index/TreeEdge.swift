@@ -1,3 +1,5 @@
+import Invariants
+
 /// The place for keys that come in order, each above all others in the tree: the leaf that has the last one.
 /// Only one key in some seventy, when the leaf is full, needs a descent.
 @safe struct TreeEdge {
@@ -16,7 +18,7 @@ extension KeyTree {
             return payload
         }
         let (payload, isNew) = unsafe findOrInsert(key)
-        precondition(isNew, "While the index was built, a key came twice or not in ascending order.")
+        invariant(isNew, "While the index was built, a key came twice or not in ascending order.")
         (edge.leaf, edge.end) = lastInsertion
         return payload
     }

@@ -67,7 +67,7 @@ import Glibc
         let size = LoadedRecord.headSize + key.count
         if size > room { grow(by: size) }
         guard let place = unsafe next, let source = key.baseAddress else {
-            preconditionFailure(
+            fatalError(
                 "A record without a key was read from the database, or no room was made for it.")
         }
         // `size` bytes are free at `place`.
@@ -88,7 +88,7 @@ import Glibc
         let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE
         let map = unsafe mmap(nil, bytes, PROT_READ | PROT_WRITE, flags, -1, 0)
         guard let map = unsafe map, unsafe map != MAP_FAILED else {
-            preconditionFailure(
+            fatalError(
                 "The system has no memory for the \(bytes) bytes that the next keys of the index need.")
         }
         unsafe chunks.append(RecordChunk(base: map, size: bytes, used: 0))

@@ -1,3 +1,4 @@
+import Invariants
 import Wire
 
 /// Finds the half-open intervals of keys that contain a key. Each interval has a set of numbers.
@@ -79,7 +80,7 @@ struct IntervalTree {
     }
 
     private mutating func remove(_ member: Int, _ start: [UInt8], _ end: End, at index: Int) -> Int {
-        precondition(index >= 0, "An interval was removed that is not in the tree.")
+        invariant(index >= 0, "An interval was removed that is not in the tree.")
         let order = order(start, end, index)
         if order < 0 {
             nodes[index].left = remove(member, start, end, at: nodes[index].left)

@@ -1,3 +1,5 @@
+import Invariants
+
 /// Gives the watchers of one event loop their events. It reads the log of revisions with cursors.
 ///
 /// It belongs to one event loop and needs no lock. `advance` is called when a new revision became visible (a
@@ -87,7 +89,7 @@ package final class WatchHub {
     /// revision of 0 means the one after it. A start below the compacted revision is found out by the
     /// next `advance`, so that "created" can leave first.
     package func create(_ options: WatchOptions) -> (watcher: WatcherID, current: Int64) {
-        precondition(
+        invariant(
             options.startRevision >= 0,
             "A watcher was made with the negative start revision \(options.startRevision).")
         // The floor is set first, so that all records after the revision that is returned are kept for the

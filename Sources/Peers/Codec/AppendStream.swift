@@ -17,7 +17,7 @@ struct AppendStreamEncoder {
 
     mutating func append(_ message: Message, to output: inout [UInt8]) {
         guard case .append(let append) = message.payload else {
-            preconditionFailure(
+            fatalError(
                 "A message that is no append was written to an append stream, whose format has no other.")
         }
         if append.previous == position, message.term == position.term {

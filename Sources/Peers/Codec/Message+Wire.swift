@@ -60,7 +60,7 @@ extension WireMessage {
         case .preVoteResponse(let isGranted):
             kind = .preVoteResponse
             isReject = !isGranted
-        default: preconditionFailure("A message that belongs to no election was encoded as one that does.")
+        default: fatalError("A message that belongs to no election was encoded as one that does.")
         }
     }
 
@@ -83,7 +83,7 @@ extension WireMessage {
             self.index = index.rawValue
             entries = [Entry(id: .zero, data: context)]
         default:
-            preconditionFailure("A message that is not forwarded to the leader was encoded as one that is.")
+            fatalError("A message that is not forwarded to the leader was encoded as one that is.")
         }
     }
 

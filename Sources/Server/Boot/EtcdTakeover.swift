@@ -15,7 +15,7 @@ struct EtcdTakeover {
     /// The cluster version that goes with this server.
     private static var ownVersion: ClusterVersion {
         guard let own = ClusterVersion(Version.etcd) else {
-            preconditionFailure("The version \(Version.etcd) of this program is not three numbers.")
+            fatalError("The version \(Version.etcd) of this program is not three numbers.")
         }
         return ClusterVersion(major: own.major, minor: own.minor)
     }

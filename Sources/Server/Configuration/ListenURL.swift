@@ -1,3 +1,4 @@
+import Invariants
 import Wire
 
 /// An address to listen on or to tell others: `http://127.0.0.1:2379`, `unix://localhost:2379`.
@@ -21,7 +22,7 @@ package struct ListenURL: Sendable, Hashable {
     package let path: String
 
     package init(scheme: Scheme, host: String, port: UInt16?, path: String = "") {
-        precondition(
+        invariant(
             scheme.isSocketFile || (port != nil && path.isEmpty),
             "A listen URL needs a port and no path, unless it names a socket file.")
         self.scheme = scheme

@@ -55,7 +55,7 @@ struct YAMLComposer: ~Copyable {
             node = .mapping(try entries(depth: depth), line: event.line)
             name = anchor
         case .streamStart, .streamEnd, .documentStart, .documentEnd, .sequenceEnd, .mappingEnd:
-            preconditionFailure("libyaml reported the end of a list or a map that it had not begun.")
+            fatalError("libyaml reported the end of a list or a map that it had not begun.")
         }
         guard count <= Self.nodesMax else { throw event.failure("more than \(Self.nodesMax) values") }
         if let name { anchors[name] = (node, count - before) }

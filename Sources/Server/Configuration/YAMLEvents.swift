@@ -1,4 +1,5 @@
 import CYAML
+import Invariants
 
 /// A step through a YAML text, with the line (from 1) at which it starts.
 struct YAMLEvent {
@@ -31,7 +32,7 @@ struct YAMLEvent {
         _ = unsafe text.initialize(from: utf8)
         unsafe parser = .allocate(capacity: 1)
         let initialized = unsafe yaml_parser_initialize(parser)
-        precondition(
+        invariant(
             initialized == 1,
             "libyaml cannot start to read the configuration file, because there is no memory.")
         unsafe yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)

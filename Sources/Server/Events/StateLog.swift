@@ -98,7 +98,7 @@ struct StateLog {
             logger.info(
                 "revoked a permission on range", metadata: ["role-name": "\(subject)", "key": "\(object)"])
         default:
-            preconditionFailure(
+            fatalError(
                 "A request of kind \(kind) was logged as a change of users and roles, which it is not.")
         }
     }

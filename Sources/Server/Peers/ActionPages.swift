@@ -92,7 +92,7 @@ final class ActionPages: WebApplication {
         case .compacted: answer(.refused("mvcc: required revision has been compacted"))
         case .futureRevision: answer(.refused("mvcc: required revision is a future revision"))
         case .failed(let text): answer(.refused(text))
-        default: preconditionFailure("A request for a hash was answered with something else: \(result)")
+        default: fatalError("A request for a hash was answered with something else: \(result)")
         }
     }
 }

@@ -119,7 +119,7 @@ final class LeaderQueryHandler {
             case .keepAlive(let lease): renew(lease, &resetProposed)
             case .timeToLive(let lease, let wantsKeys): timeToLive(lease, wantsKeys)
             case .promote(let id): promote(id, waiting.reply)
-            case .change: preconditionFailure("A change of the membership was treated like a read.")
+            case .change: fatalError("A change of the membership was treated like a read.")
             }
         }
     }
@@ -217,7 +217,7 @@ final class LeaderQueryHandler {
         case .failure(.memberNotLearner): reply(.failed(.memberNotLearner))
         case .failure(let error): reply(.failed(.other("\(error)")))
         default:
-            preconditionFailure("A promotion was answered with something other than the list of members.")
+            fatalError("A promotion was answered with something other than the list of members.")
         }
     }
 

@@ -87,7 +87,7 @@ enum LeaderWire {
         case (.proposed(let note), .change): return text(200, note ?? "")
         case (.failed(let failure), _): return refusal(failure, of: request)
         default:
-            preconditionFailure("The leader's answer \(answer) does not belong to the request \(request).")
+            fatalError("The leader's answer \(answer) does not belong to the request \(request).")
         }
     }
 

@@ -42,7 +42,7 @@ struct Doors {
     func carry(_ port: Sockets.Port) -> ((Connection) -> Void)? {
         guard port.takesTLS else { return nil }
         guard let identity else {
-            preconditionFailure("A port takes TLS connections, but no certificate was loaded for it.")
+            fatalError("A port takes TLS connections, but no certificate was loaded for it.")
         }
         let acceptor = TLSAcceptor(
             loop: loop, identity: identity, takesPlain: port.takesPlain, checksAddress: checksAddress,

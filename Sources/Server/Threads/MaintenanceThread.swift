@@ -78,7 +78,7 @@ struct MaintenanceThread {
                     hash: answer.hash, compactRevision: answer.compactRevision,
                     hashRevision: answer.hashRevision)
             case .snapshot, .defragment:
-                preconditionFailure(
+                fatalError(
                     "The maintenance thread was asked for \(operation), which other threads do.")
             }
         } catch .compacted {

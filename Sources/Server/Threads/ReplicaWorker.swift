@@ -1,3 +1,4 @@
+import Invariants
 import Net
 import Raft
 import Replication
@@ -104,7 +105,7 @@ struct ReplicaWorker: ~Copyable {
     /// `decided`: before the next turn the caller either applies them and calls `forgetDecided`, or calls
     /// `passDecidedToApply`.
     mutating func turn(for proposals: [ProposedEntry]) {
-        precondition(
+        invariant(
             decided.isEmpty,
             "Committed entries of the last proposal were not applied before the next was made.")
         if let index = newlyApplied() { replica.applied(index) }

@@ -1,3 +1,4 @@
+import Invariants
 import Net
 import Raft
 import Replication
@@ -166,7 +167,7 @@ final class Switchboard: Sendable {
     let peersAnswers: Mailbox<LoopInput>
 
     init(loopCount: Int, passwordThreads: Int) throws(NetError) {
-        precondition(
+        invariant(
             (1..<Self.peersLoop).contains(loopCount),
             "The number of event loops, \(loopCount), does not fit into the ids of requests.")
         replicaBell = try Doorbell()
@@ -219,7 +220,7 @@ final class Switchboard: Sendable {
     /// Sends a message that must not be lost. A full mailbox ends the process.
     func deliver<Element: Sendable>(_ element: Element, to mailbox: Mailbox<Element>) {
         let isIn = mailbox.push(element)
-        precondition(
+        invariant(
             isIn, "A thread's mailbox is full, although its limit is above the number of open requests.")
     }
 }

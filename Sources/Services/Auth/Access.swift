@@ -44,10 +44,10 @@ final class Access {
         // The password was checked before.
         case .token: return AuthIdentity()
         case .step(let step):
-            guard let call = step.asker else { preconditionFailure("a step that proposes has a call") }
+            guard let call = step.asker else { fatalError("a step that proposes has a call") }
             return try identity(of: call)
         default:
-            guard let (call, _) = waiter.call else { preconditionFailure("nobody asks for \(waiter)") }
+            guard let (call, _) = waiter.call else { fatalError("nobody asks for \(waiter)") }
             return try identity(of: call)
         }
     }

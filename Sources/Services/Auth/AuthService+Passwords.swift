@@ -128,7 +128,7 @@ extension AuthService {
 
     func respondToken(_ call: GRPCCall, _ login: Login, checkedAt revision: UInt64, _ outcome: AuthOutcome) {
         guard case .token(let header, let authRevision, _) = outcome else {
-            preconditionFailure("\(outcome) is no token")
+            fatalError("\(outcome) is no token")
         }
         guard authRevision == revision else { return checkPassword(call, login) }
         guard case .web(let tokens) = context.auth.provider else {
@@ -164,7 +164,7 @@ extension AuthService {
             proposeToken(call, login, credentials)
         case (.authenticate, .matched(false)):
             responder.finish(call, method, GRPCStatus(.authenticationFailed))
-        default: preconditionFailure("\(result) does not answer \(waiter)")
+        default: fatalError("\(result) does not answer \(waiter)")
         }
     }
 

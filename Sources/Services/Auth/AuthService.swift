@@ -33,7 +33,7 @@ final class AuthService {
             respondRootRole(call)
         default:
             guard let kind = Self.entryKind(of: method) else {
-                preconditionFailure("\(method) is not proposed as it is")
+                fatalError("\(method) is not proposed as it is")
             }
             requests.proposeOrRefuse(call, method, kind, bytes, .auth(call, method))
         }

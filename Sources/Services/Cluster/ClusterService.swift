@@ -34,7 +34,7 @@ final class ClusterService {
                 } else {
                     respondMemberList(call)
                 }
-            default: preconditionFailure("\(method) is no call of Cluster")
+            default: fatalError("\(method) is no call of Cluster")
             }
         } catch {
             responder.finish(call, method, .malformedRequest)

@@ -40,6 +40,6 @@ package struct HealthProbe {
 
         func readable() { completion(probe.readSerializable()) }
         func failed(_ status: GRPCStatus) { completion(status.message) }
-        func replied(_ outcome: Outcome) { preconditionFailure("a probe proposes nothing") }
+        func replied(_ outcome: Outcome) { fatalError("a probe proposes nothing") }
     }
 }

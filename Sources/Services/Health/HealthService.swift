@@ -37,7 +37,7 @@ final class HealthService {
             var message: [UInt8] = []
             message.appendField(1, always: entry)
             responder.respond(call, method, message)
-        default: preconditionFailure("\(method) is no call of Health")
+        default: fatalError("\(method) is no call of Health")
         }
     }
 

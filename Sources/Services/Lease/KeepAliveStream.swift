@@ -157,7 +157,7 @@ final class KeepAliveStream: GRPCHandler {
         case .failed(.timedOut):
             return end(service.context.engine.status.leader == nil ? .noLeader : .requestTimedOut)
         case .failed(let failure): return end(GRPCStatus(leader: failure))
-        case .timeToLive, .members, .proposed: preconditionFailure("no answer to a renewal: \(answer)")
+        case .timeToLive, .members, .proposed: fatalError("no answer to a renewal: \(answer)")
         }
         answerWaiting()
     }

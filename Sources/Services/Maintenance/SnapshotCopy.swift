@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 import Net
 import Synchronization
 
@@ -68,7 +69,7 @@ package final class SnapshotCopy: Sendable {
     /// Appends a blob; false if there is no room for it.
     package func offer(_ blob: [UInt8]) -> Bool {
         change { state in
-            precondition(state.file == nil, "A blob would overtake the bytes that wait in the file.")
+            invariant(state.file == nil, "A blob would overtake the bytes that wait in the file.")
             guard state.blobs.count < Self.blobsMax else { return false }
             state.blobs.append(blob)
             return true
@@ -112,7 +113,7 @@ package final class SnapshotCopy: Sendable {
                 place = (file.descriptor, file.unread.lowerBound)
                 state.file = (file.descriptor, file.unread.dropFirst(count))
             } else {
-                precondition(!state.isEnded, "A copy of the database is shorter than its writer has said.")
+                invariant(!state.isEnded, "A copy of the database is shorter than its writer has said.")
                 state.isReaderWaiting = true
             }
             return (.notYet, false)

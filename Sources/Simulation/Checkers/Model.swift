@@ -94,7 +94,7 @@ struct Model {
         case .change(let change): return execute(change)
         case .checkpoint, .attributes, .addRole: return .done
         case .range, .keepAlive:
-            preconditionFailure(
+            fatalError(
                 "A read or a renewal was given to the model as an entry of the log, which neither is.")
         }
     }

@@ -24,7 +24,7 @@ struct MessageReader {
             defer { rest = rest.dropFirst(size) }
             return (Int(tag >> 3), .bytes(rest.prefix(size)))
         default:
-            preconditionFailure(
+            fatalError(
                 "An answer has a field of the wire type \(tag & 7), which no answer of the server has.")
         }
     }
@@ -33,7 +33,7 @@ struct MessageReader {
         var value: UInt64 = 0
         var shift: UInt64 = 0
         while true {
-            guard let byte = rest.popFirst() else { preconditionFailure("An answer ends within a number.") }
+            guard let byte = rest.popFirst() else { fatalError("An answer ends within a number.") }
             value |= UInt64(byte & 0x7f) << shift
             if byte < 0x80 { return value }
             shift += 7

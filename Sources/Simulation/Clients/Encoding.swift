@@ -47,7 +47,7 @@ extension Operation {
             bytes.appendField(1, always: name)
             return (.authRoleAdd, bytes)
         case .range, .keepAlive, .change:
-            preconditionFailure(
+            fatalError(
                 "An operation was encoded as a normal entry of the log, which it does not become.")
         }
     }

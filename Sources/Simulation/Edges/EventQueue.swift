@@ -55,7 +55,7 @@ struct EventQueue {
         if !heap.isEmpty { sink(last) }
         free.append(first.slot)
         guard let event = slots[first.slot].take() else {
-            preconditionFailure("The queue of events names an event that was already taken.")
+            fatalError("The queue of events names an event that was already taken.")
         }
         return (Moment(first.at), event)
     }

@@ -1,4 +1,5 @@
 import Glibc
+import Invariants
 import Journal
 import Synchronization
 
@@ -125,7 +126,7 @@ package final class SimulatedDisk: Disk {
     package func close(_ file: OpenFile) {
         state.withLock { state in
             guard let node = state.open.removeValue(forKey: file.descriptor) else {
-                preconditionFailure("The file \(file.path) was closed twice.")
+                fatalError("The file \(file.path) was closed twice.")
             }
             if state.locks[node] == file.descriptor { state.locks[node] = nil }
             state.bypassing.remove(file.descriptor)
@@ -135,7 +136,7 @@ package final class SimulatedDisk: Disk {
     package func size(_ file: OpenFile) -> UInt64 { with(file) { UInt64($0.bytes.count) } }
 
     package func read(_ file: OpenFile, at offset: UInt64, count: Int, into buffer: inout [UInt8]) {
-        precondition(
+        invariant(
             !state.withLock { $0.bypassing.contains(file.descriptor) },
             "A file was read that is open for writing past the page cache.")
         buffer += with(file) { content in
@@ -160,7 +161,7 @@ package final class SimulatedDisk: Disk {
         if state.withLock({ $0.bypassing.contains(file.descriptor) }) {
             // The pointer does not leave the closure.
             let address = unsafe bytes.withUnsafeBytes { UInt(bitPattern: $0.baseAddress) }
-            precondition(
+            invariant(
                 address % 4096 == 0 && offset % 4096 == 0 && bytes.byteCount % 4096 == 0,
                 "A write past the page cache does not begin and end at blocks of 4096 bytes.")
         }
@@ -209,7 +210,7 @@ package final class SimulatedDisk: Disk {
     package func lock(_ file: OpenFile) -> Bool {
         state.withLock { state in
             guard let node = state.open[file.descriptor] else {
-                preconditionFailure("A file was used that is not open.")
+                fatalError("A file was used that is not open.")
             }
             guard state.locks[node] ?? file.descriptor == file.descriptor else { return false }
             state.locks[node] = file.descriptor
@@ -259,7 +260,7 @@ package final class SimulatedDisk: Disk {
         try step(.syncDirectory, path)
         state.withLock { state in
             guard let node = Self.node(path, state), var directory = state.directories[node] else {
-                preconditionFailure("The directory \(path) was synced, but does not exist.")
+                fatalError("The directory \(path) was synced, but does not exist.")
             }
             directory.durable = directory.current
             directory.pending = []
@@ -297,7 +298,7 @@ package final class SimulatedDisk: Disk {
 
     private static func node(of file: OpenFile, _ state: borrowing State) -> Int {
         guard let node = state.open[file.descriptor] else {
-            preconditionFailure("The file \(file.path) was used, but is not open.")
+            fatalError("The file \(file.path) was used, but is not open.")
         }
         return node
     }
@@ -306,7 +307,7 @@ package final class SimulatedDisk: Disk {
         state.withLock { state in
             let node = Self.node(of: file, state)
             guard var content = state.files[node] else {
-                preconditionFailure("The file \(file.path) has no content, although it is open.")
+                fatalError("The file \(file.path) has no content, although it is open.")
             }
             state.files[node] = SimulatedFile()  // one owner, so that no copy is made
             defer { state.files[node] = content }
@@ -329,7 +330,7 @@ package final class SimulatedDisk: Disk {
 
     private static func change(_ change: Change, in directory: Int, _ state: inout State) {
         guard var entries = state.directories[directory] else {
-            preconditionFailure("A name was changed in a directory that does not exist.")
+            fatalError("A name was changed in a directory that does not exist.")
         }
         apply(change, to: &entries.current)
         entries.pending.append(change)

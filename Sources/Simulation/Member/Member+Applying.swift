@@ -39,7 +39,7 @@ extension Member {
 
     private func apply(_ entries: [Entry], _ running: Running) {
         guard let last = entries.last else {
-            preconditionFailure("Entries were to be applied, but there are none.")
+            fatalError("Entries were to be applied, but there are none.")
         }
         running.results.removeAll()
         do {

@@ -1,5 +1,6 @@
 import Backend
 import Glibc
+import Invariants
 import Journal
 import MVCC
 import Raft
@@ -18,7 +19,7 @@ extension Member {
 
     /// Starts the member. Returns false when its disk failed meanwhile, and the member is down.
     func start() -> Bool {
-        precondition(running == nil && !isRetired, "A member was started that is running or was removed.")
+        invariant(running == nil && !isRetired, "A member was started that is running or was removed.")
         boots += 1
         do throws(StartFailure) {
             let running = try bring(up: BootID(member: place, number: boots))

@@ -146,7 +146,7 @@ extension Member {
             return cluster.queue.add(.written(running.boot), at: hungUntil)
         }
         guard let write = running.writing else {
-            preconditionFailure("A write of the log was finished, but none was begun.")
+            fatalError("A write of the log was finished, but none was begun.")
         }
         running.writing = nil
         guard save(write, in: running) else { return stop(running, "its log cannot be written") }

@@ -9,7 +9,7 @@ extension Member {
     /// Takes a request of a client.
     func take(_ request: Request, in running: Running) {
         guard let client = request.client else {
-            preconditionFailure("A request without a client was handled like a client's.")
+            fatalError("A request without a client was handled like a client's.")
         }
         let waiter = Running.Waiter(client: client, call: request.call)
         switch request.operation {

@@ -126,7 +126,7 @@ extension Member {
     /// Sends the message with the newest file, or with the next one.
     func ask(forSnapshotOf message: Message, _ running: Running) {
         guard case .snapshot(let named) = message.payload else {
-            preconditionFailure("A snapshot was asked for with a message that is no snapshot message.")
+            fatalError("A snapshot was asked for with a message that is no snapshot message.")
         }
         running.snapshotsAsked[message.to] = message
         let compacted = LogIndex(running.replica.status.first.rawValue - 1)
@@ -200,7 +200,7 @@ extension Member {
         var records: [SnapshotRecord] = []
         while try reader.next() {
             guard let bucket = Bucket(name: reader.bucket) else {
-                preconditionFailure("A snapshot has a bucket that the database does not know.")
+                fatalError("A snapshot has a bucket that the database does not know.")
             }
             let (key, value) = reader.withRecord { (copy(of: $0), copy(of: $1)) }
             records.append(SnapshotRecord(bucket: bucket, key: key, value: value))

@@ -91,7 +91,7 @@ extension StateMachine {
             }
         // `apply` names every other kind, whatever number the entry has.
         default:
-            preconditionFailure(
+            fatalError(
                 "A request of kind \(kind) was applied as one for users and roles, which it is not.")
         }
     }

@@ -30,7 +30,7 @@ extension StateMachine {
         for key in keys {
             // Every put and every deletion of a key tells the lessor (`attach`, `detach`).
             let lived = write.delete(key: key)
-            invariant(
+            storedInvariant(
                 lived,
                 "One of the \(keys.count) keys of lease \(id), of \(key.count) bytes, is not in the "
                     + "keyspace.")

@@ -92,7 +92,7 @@ package final class StateMachine {
                 continue
             }
             // Raft hands out each entry once per start, in order, from the one behind `consistentIndex` on.
-            invariant(
+            storedInvariant(
                 consistentIndex == LogIndex(0) || entry.index == consistentIndex + 1,
                 "Entry \(entry.index.rawValue) was to be applied right after entry "
                     + "\(consistentIndex.rawValue).")
@@ -173,7 +173,8 @@ package final class StateMachine {
         let (metadata, state) = (received.metadata, received.state)
         let (new, old) = (metadata.id.index.rawValue, consistentIndex.rawValue)
         // Raft takes no snapshot that ends at or before what is committed.
-        invariant(new > old, "A snapshot at index \(new) was to replace the later state at index \(old).")
+        storedInvariant(
+            new > old, "A snapshot at index \(new) was to replace the later state at index \(old).")
         do throws(MVCCError) {
             try keyspace.replace(with: received.keys, position: metadata.id.index.rawValue)
         } catch {

@@ -1,4 +1,5 @@
 import CCrypt
+import Invariants
 
 /// Password hashes as etcd keeps them: bcrypt in the text form `$2a$<cost>$<22 of salt><31 of hash>`.
 ///
@@ -22,15 +23,15 @@ package enum Bcrypt {
     package static func hash(
         _ password: [UInt8], cost: Int, salt: [UInt8]
     ) throws(Refusal) -> [UInt8] {
-        precondition(costs.contains(cost), "The bcrypt cost \(cost) is outside of what etcd allows.")
-        precondition(
+        invariant(costs.contains(cost), "The bcrypt cost \(cost) is outside of what etcd allows.")
+        invariant(
             salt.count == saltSize, "A bcrypt salt has \(saltSize) bytes, but \(salt.count) were given.")
         if password.count > passwordSizeMax { throw .tooLong }
         if password.contains(0) { throw .containsZero }
         let digits = cost < 10 ? "0\(cost)" : "\(cost)"
         guard let hash = compute(password, setting: Array("$2b$\(digits)$".utf8) + encoded(salt)) else {
             // The setting is made here, and the password is such as bcrypt takes.
-            preconditionFailure(
+            fatalError(
                 "libcrypt could not hash a password: it has no bcrypt, or there is no memory.")
         }
         return Array("$2a$".utf8) + hash.dropFirst(prefixLength)

@@ -1,4 +1,5 @@
 import COpenSSL
+import Invariants
 import Raft
 
 /// Ids derived by hashing (docs/protocol/members.md): the first 8 bytes, big-endian, of a SHA-1.
@@ -30,7 +31,7 @@ private func firstOfSHA1(_ bytes: [UInt8]) -> UInt64 {
     var digest = [UInt8](repeating: 0, count: 20)
     // SHA1 reads bytes.count bytes and writes the 20 of the digest; both arrays outlive the call.
     let written = unsafe SHA1(bytes, bytes.count, &digest)
-    precondition(
+    invariant(
         unsafe written != nil, "OpenSSL could not make the SHA-1 digest that a member's id is taken from.")
     return digest.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
 }

@@ -1,3 +1,4 @@
+import Invariants
 import Synchronization
 
 /// Keeps all leases and the keys attached to them, and on the leader the times at which they expire.
@@ -40,7 +41,7 @@ package final class Lessor: Sendable {
         minimumTTL: Int64, checkpointInterval: Duration = .seconds(300),
         revokeRetryInterval: Duration = .seconds(7)
     ) {
-        precondition(minimumTTL > 0, "The shortest time to live of a lease must be above 0 seconds.")
+        invariant(minimumTTL > 0, "The shortest time to live of a lease must be above 0 seconds.")
         self.minimumTTL = minimumTTL
         self.checkpointInterval = checkpointInterval
         self.revokeRetryInterval = revokeRetryInterval

@@ -39,7 +39,7 @@ struct LessorState {
         if former == (id == 0 ? nil : id) { return }
         if let former {
             let wasThere = leases[former]?.keys.remove(key) != nil
-            invariant(
+            storedInvariant(
                 wasThere,
                 "A key of \(key.count) bytes belongs to lease \(former), but that lease does not list it.")
         }

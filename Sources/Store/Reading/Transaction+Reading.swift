@@ -1,4 +1,5 @@
 import EtcdAPI
+import Invariants
 import MVCC
 import Wire
 
@@ -13,7 +14,7 @@ extension Transaction {
 
     /// Evaluates a read-only Txn (`isReadOnly`) on the newest state, all of it at one revision.
     package func read(from reader: KeyspaceReader) throws(ReadError) -> Answer {
-        precondition(isReadOnly, "A transaction that writes was executed as one that only reads.")
+        invariant(isReadOnly, "A transaction that writes was executed as one that only reads.")
         while true {
             let current = reader.currentRevision
             do {
