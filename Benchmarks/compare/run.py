@@ -17,7 +17,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Acceptance"))
 
 from clusters import Cluster  # noqa: E402
-from servers import REAL, REPOSITORY, Server  # noqa: E402
+from servers import REAL_3_4, REPOSITORY, Server  # noqa: E402
 
 SERVER_CORE, LOAD_CORE = "0", "1"
 BOTH_CORES = f"{SERVER_CORE},{LOAD_CORE}"
@@ -34,7 +34,7 @@ ROWS = REPOSITORY / ".build/compare"
 @dataclasses.dataclass
 class Options:
     ours: str = str(REPOSITORY / ".build/release/etcd")
-    etcd: str = REAL
+    etcd: str = REAL_3_4
     rounds: int = 3
     # Of every amount and duration, to try the program itself.
     scale: float = 1.0

@@ -15,8 +15,14 @@ import urllib.request
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 OURS = os.environ.get("ETCD_UNDER_TEST", str(REPOSITORY / ".build/debug/etcd"))
-REAL = os.environ.get("ETCD_ORACLE", "/usr/bin/etcd")
-ETCDCTL = os.environ.get("ETCDCTL", "/usr/bin/etcdctl")
+# The release of etcd whose behaviour counts as right: the 3.5 that tools/get-etcd unpacks.
+JUDGE = pathlib.Path(os.environ.get("JUDGE_ETCD", REPOSITORY / ".build-etcd"))
+REAL = os.environ.get("ETCD_ORACLE", str(JUDGE / "etcd"))
+ETCDCTL = os.environ.get("ETCDCTL", str(JUDGE / "etcdctl"))
+ETCDUTL = str(JUDGE / "etcdutl")
+# Debian 12's, for the tests that are about that release.
+REAL_3_4 = "/usr/bin/etcd"
+ETCDCTL_3_4 = "/usr/bin/etcdctl"
 
 GIVEN_PORTS = set()
 # The sockets that hold the ports given last. No test needs as many.
