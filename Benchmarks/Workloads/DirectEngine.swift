@@ -41,6 +41,7 @@ final class DirectEngine: Engine {
     let status = EngineStatus(leader: LocalStore.member, term: Term(2))
     /// Reads are measured with their round, as in a cluster.
     let decidesAlone = false
+    let peerPrograms: [MemberID: PeerProgram?] = [:]
     let activePeers: [MemberID: MonotonicTime] = [:]
     let progress: [MemberID: LogIndex] = [:]
     let backendSize = BackendSize(total: 65_536, inUse: 16_384)

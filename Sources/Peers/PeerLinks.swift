@@ -1,8 +1,9 @@
 import Net
 import Raft
+import Store
 import Synchronization
 
-/// Says which members are heard. The transport writes it, and any thread may read it.
+/// Says which members are heard, and what they run. The transport writes it, and any thread may read it.
 ///
 /// A member is active while a stream from it is up and has brought something within
 /// `PeerSettings.readTimeout`. (etcd also counts successful writes. But the kernel takes bytes for a stopped
@@ -11,6 +12,7 @@ package final class PeerLinks: Sendable {
     /// Since when each active member is; no entry for the others. The lock is held for a look-up or one
     /// change.
     private let active = Mutex<[MemberID: MonotonicTime]>([:])
+    private let known = Mutex<[MemberID: PeerProgram?]>([:])
 
     init() {}
 
@@ -19,6 +21,14 @@ package final class PeerLinks: Sendable {
 
     /// Every member that is heard, this one never among them.
     package var activeMembers: [MemberID: MonotonicTime] { active.withLock { $0 } }
+
+    /// What every other member runs. It is nil while the member has no stream open to this one, because its
+    /// program may be swapped then.
+    package var programs: [MemberID: PeerProgram?] { known.withLock { $0 } }
+
+    func set(_ program: PeerProgram?, of id: MemberID) { known.withLock { $0[id] = .some(program) } }
+
+    func removeProgram(of id: MemberID) { known.withLock { _ = $0.removeValue(forKey: id) } }
 
     func activate(_ id: MemberID, at time: MonotonicTime) {
         active.withLock { if $0[id] == nil { $0[id] = time } }

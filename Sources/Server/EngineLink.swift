@@ -60,6 +60,8 @@ final class EngineLink: Engine {
 
     var activePeers: [MemberID: MonotonicTime] { links.withLock { $0 }?.activeMembers ?? [:] }
 
+    var peerPrograms: [MemberID: PeerProgram?] { links.withLock { $0 }?.programs ?? [:] }
+
     /// Has to be called after each search for expired leases.
     func countExpiryPass() { memberStatus.countExpiryPass() }
 

@@ -62,6 +62,9 @@ package protocol Engine: AnyObject, Sendable {
     /// have no entry.
     var activePeers: [MemberID: MonotonicTime] { get }
 
+    /// What each other member runs; nil for one that is not connected.
+    var peerPrograms: [MemberID: PeerProgram?] { get }
+
     /// On a leader, the index up to which the log of each member equals its own, as of the last tick.
     /// Otherwise empty.
     var progress: [MemberID: LogIndex] { get }

@@ -135,10 +135,25 @@ extension GRPCStatus {
     /// A message that is no protobuf of its type; grpc-go's server words it so.
     static let malformedRequest = GRPCStatus(
         .internal, "grpc: error unmarshalling request: unexpected EOF")
+    static let invalidUTF8 = GRPCStatus(
+        .internal, "grpc: error unmarshalling request: string field contains invalid UTF-8")
+    /// etcd has no such error: its members end.
+    static let nameTooLong = etcd(
+        .invalidArgument, "user or role name is longer than \(AuthService.nameBytesMax) bytes")
     static let malformedStreamMessage = GRPCStatus(
         .internal, "grpc: failed to unmarshal the received message: unexpected EOF")
     /// The client closed its side before sending the one message of a unary call.
     static let missingRequest = GRPCStatus(.unknown, "EOF")
+
+    init(_ fault: RequestSchema.Fault) {
+        switch fault {
+        case .malformed: self = .malformedRequest
+        case .wireType(let type, let field):
+            self.init(
+                .internal,
+                "grpc: error unmarshalling request: proto: wrong wireType = \(type) for field \(field)")
+        }
+    }
 
     /// The status as Go's gRPC library words an error: a refused watcher's reason.
     var asGoError: String {

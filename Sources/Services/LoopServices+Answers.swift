@@ -136,6 +136,7 @@ extension LoopServices {
         case .rangeStream(let call, let query): kv.startStreaming(call, query)
         case .txn(let call, let transaction): kv.evaluate(call, transaction)
         case .memberList(let call): cluster.respondMemberList(call)
+        case .authStatus(let call): auth.respondStatus(call)
         case .downgrade(let call, let request): maintenance.continueDowngrade(call, request)
         case .authenticate(let call, let login): auth.checkPassword(call, login)
         // The span does not outlive `request`.

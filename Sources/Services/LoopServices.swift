@@ -110,6 +110,21 @@ package final class LoopServices: GRPCApplication {
         responder.countReceived(method, size: bytes.byteCount)
         call.handler = unary?.answering[method.rawValue]
         if context.audit != nil { responder.beginAudit(call, method, bytes, access) }
+        let schema = RequestSchema(method)
+        let isPlain: Bool
+        do { isPlain = try schema?.isPlain(bytes) ?? true } catch {
+            return responder.finish(call, method, GRPCStatus(error))
+        }
+        if isPlain { return accept(call, method, bytes) }
+        guard let plain = schema?.plainForm(of: bytes) else {
+            return responder.finish(call, method, .malformedRequest)
+        }
+        // The span does not outlive `plain`.
+        unsafe accept(call, method, plain.span.bytes)
+    }
+
+    /// Takes a request whose bytes every member reads alike.
+    private func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
         if !context.auth.isEnabled {
             dispatch(call, method, bytes)
         } else if access.isTokenAhead(of: call) {

@@ -82,6 +82,8 @@ package struct ServicesContext: Sendable {
         return ClusterVersion(major: full.major, minor: full.minor)
     }
 
+    var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }
+
     /// The time as the lessor counts it: monotonic, with the same origin on every thread. It is
     /// inlined because a call may copy the whole context.
     @inline(__always) var leaseTime: Duration { .nanoseconds(clock().nanoseconds) }

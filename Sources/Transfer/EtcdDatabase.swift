@@ -64,7 +64,9 @@ extension EtcdDatabase {
         }
         for record in log.snapshots.reversed() where record.id.index <= consistentIndex {
             guard var known = try membership(at: record, snapshots) else { continue }
-            known.apply(log.changes.filter { $0.index > record.id.index && $0.index <= consistentIndex })
+            known.apply(
+                log.changes.filter { $0.index > record.id.index && $0.index <= consistentIndex },
+                stored: Set(members.map(\.id) + removed))
             known.takeAttributes(from: members)
             let id = EntryID(term: term, index: consistentIndex)
             return (SnapshotMetadata(id: id, configuration: known.configuration), known)

@@ -140,13 +140,11 @@ private struct CatchUpMachine: ~Copyable {
     }
 
     mutating func apply(_ entries: [Entry]) throws(TransferError) {
-        do throws(MVCCError) {
-            results.removeAll()
-            try machine.apply(entries, at: .zero, into: &results)
-            _ = try flusher.flush()
-        } catch {
-            throw .keyspace(error)
+        results.removeAll()
+        do throws(ApplyError) { try machine.apply(entries, at: .zero, into: &results) } catch {
+            throw .applying(error)
         }
+        do throws(MVCCError) { _ = try flusher.flush() } catch { throw .keyspace(error) }
     }
 
     /// Ends compactions that the entries began.

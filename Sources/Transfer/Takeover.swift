@@ -65,7 +65,7 @@ package struct Takeover {
     private static func isReplaced(_ bucket: Bucket, _ key: borrowing RawSpan) -> Bool {
         switch bucket {
         case .members, .membersRemoved: true
-        case .cluster: copy(of: key) == Array("clusterVersion".utf8)
+        case .cluster: [Array("clusterVersion".utf8), Membership.etcdRecord.key].contains(copy(of: key))
         case .meta: ["consistent_index", "term", "confState"].contains { Array($0.utf8) == copy(of: key) }
         default: false
         }
@@ -80,6 +80,7 @@ package struct Takeover {
             records.append((.cluster, Array("clusterVersion".utf8), Array(text.utf8)))
         }
         guard position.id != .zero else { return records }
+        records.append((.cluster, Membership.etcdRecord.key, Membership.etcdRecord.value))
         records += members.members.map { (.members, Array($0.id.hex.utf8), Array($0.json.utf8)) }
         records += members.removed.map { (.membersRemoved, Array($0.hex.utf8), Array("removed".utf8)) }
         for change in StoredState.changes(toPosition: position) {

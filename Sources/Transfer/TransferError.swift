@@ -12,6 +12,7 @@ package enum TransferError: Error, Sendable {
     case bolt(BoltError)
     case journal(JournalError)
     case keyspace(MVCCError)
+    case applying(ApplyError)
     case state(StoredState.LoadError)
     /// A file of no kind that is known here.
     case unknownFile(path: String)
@@ -46,6 +47,7 @@ extension TransferError: CustomStringConvertible {
         case .bolt(let error): "\(error)"
         case .journal(let error): "\(error)"
         case .keyspace(let error): "\(error)"
+        case .applying(let error): "\(error)"
         case .state(let error): "\(error)"
         case .unknownFile(let path):
             "\(path) is neither a snapshot, nor a database of etcd, nor one of this server"

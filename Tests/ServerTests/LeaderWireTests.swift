@@ -84,12 +84,12 @@ import Testing
         #expect(
             String(decoding: response.body, as: UTF8.self)
                 == "{\"header\":{\"revision\":9},\"hash\":7,\"compact_revision\":-1,\"hash_revision\":8}")
-        #expect(HashAnswer(response) == .hash(hash))
+        #expect(HashAnswer(response, asked: 1) == .hash(hash))
         let small = HashAnswer.Hash(revision: 1, hash: 0, compactRevision: 0, hashRevision: 0)
         #expect(
             String(decoding: HashAnswer.hash(small).response.body, as: UTF8.self)
                 == "{\"header\":{\"revision\":1}}")
-        #expect(HashAnswer(WebResponse(status: 404)) == nil)
+        #expect(HashAnswer(WebResponse(status: 404), asked: 1) == nil)
         #expect(HashAnswer.revision(ofRequest: Array("{\"revision\":12}".utf8)) == 12)
         #expect(HashAnswer.revision(ofRequest: Array("[]".utf8)) == nil)
     }

@@ -113,7 +113,11 @@ import Wire
             }
             if random.next() % 8 == 0 { data.removeLast(Int(random.next() % UInt64(data.count))) }
             let entry = first.entry(data, kind: isChange ? .configurationChange : .normal)
-            try first.apply([entry])
+            do { try first.apply([entry]) } catch ApplyError.entry {
+                // A member stops here, and has changed nothing.
+                first.index -= 1
+                continue
+            }
             try second.apply([entry])
             #expect(first.revision == second.revision, "seed \(seed), step \(step)")
         }

@@ -140,7 +140,7 @@ private struct Extremes {
     }
 }
 
-/// Whatever the log holds is applied, by every member alike: what a client may send, and what only another
+/// Every member applies an entry alike, or stops at it: what a client may send, and what only another
 /// proposer could have written.
 @Suite struct LimitsTests {
     private func state(of machine: Machine) throws -> StoredState {
@@ -168,7 +168,11 @@ private struct Extremes {
             if extremes.chance(20) { data[data.count / 2] ^= 0xff }
             let kinds: [Entry.Kind] = [.normal, .configurationChange]
             let entry = steady.entry(data, kind: extremes.chance(40) ? kinds[1] : kinds[0])
-            try steady.apply([entry])
+            do { try steady.apply([entry]) } catch ApplyError.entry {
+                // A member stops here, and has changed nothing.
+                steady.index -= 1
+                continue
+            }
             try restarted?.apply([entry])
             steady.now += .seconds(1)
             _ = steady.lessor.expired(at: steady.now)

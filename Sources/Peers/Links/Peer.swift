@@ -14,8 +14,6 @@ final class Peer {
     var urls: URLPicker
     private let context: PeerContext
     private(set) var isMember = false
-    /// Whether the peer is a real etcd, which is seen by the name of Go's HTTP client in its requests.
-    var isEtcd = false
     private var incoming: [IncomingStream] = []
     private var outgoing: [OutgoingStream] = []
     private lazy var pipeline = Pipeline(self, context)
@@ -38,6 +36,7 @@ final class Peer {
         if isMember { return }
         isMember = true
         metrics.isKnown.set(true)
+        context.links.set(nil, of: id)
         incoming = StreamKind.allCases.map { IncomingStream($0, self, context) }
         for stream in incoming { stream.start() }
     }
@@ -59,12 +58,13 @@ final class Peer {
         pipeline.close()
         isMember = false
         context.links.deactivate(id)
+        context.links.removeProgram(of: id)
         metrics.isActive.set(false)
         metrics.isKnown.set(false)
     }
 
     /// Takes a stream that the peer has dialled, and ends an older one of the same kind.
-    func accept(_ kind: StreamKind, _ responder: WebResponder, _ head: WebResponse) {
+    func accept(_ kind: StreamKind, of program: PeerProgram, _ responder: WebResponder, _ head: WebResponse) {
         if let place = outgoing.firstIndex(where: { $0.kind == kind }) {
             outgoing.remove(at: place).end()
             context.host?.unreachable(id)  // what the old one still held is lost
@@ -74,11 +74,13 @@ final class Peer {
             kind, settings: context.settings, loop: context.loop,
             sent: { sentBytes.add($0) }, lost: { [weak self] in self?.lost($0) })
         outgoing.append(stream)
+        context.met(program, of: id)
         stream.begin(responder, head)
     }
 
     private func lost(_ stream: OutgoingStream) {
         outgoing.removeAll { $0 === stream }
+        if isMember, outgoing.isEmpty { context.links.set(nil, of: id) }
         metrics.sentFailures.add()
         context.host?.unreachable(id)
     }

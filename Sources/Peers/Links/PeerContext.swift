@@ -21,6 +21,7 @@ final class PeerContext {
     var removed: Set<MemberID> = []
     /// Members that told us that we are removed.
     private var removers: Set<MemberID> = []
+    private var hasToldOfEtcd = false
 
     init(
         loop: EventLoop, identity: PeerIdentity, settings: PeerSettings, budget: ConnectionBudget,
@@ -49,6 +50,19 @@ final class PeerContext {
         }
         if case .snapshot = message.payload { return }  // a snapshot comes with its file
         host?.received(message)
+    }
+
+    /// Notes what a member runs. The first etcd is logged.
+    func met(_ program: PeerProgram, of id: MemberID) {
+        links.set(program, of: id)
+        guard program.isEtcd, !hasToldOfEtcd else { return }
+        hasToldOfEtcd = true
+        logger.warning(
+            """
+            another member runs etcd: snapshots do not pass between etcd and this server, so a member that \
+            falls far behind cannot catch up. Start this server on all members soon
+            """,
+            metadata: ["remote-peer-id": "\(id.hex)", "remote-peer-version": "\(program.version.text)"])
     }
 
     /// `id` says that this member was removed.

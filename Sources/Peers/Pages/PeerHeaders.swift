@@ -16,6 +16,24 @@ enum PeerHeaders {
     /// bbolt file.
     static let snapshotFormat = "X-Snapshot-Format"
     static let ownSnapshotFormat = "swift-etcd.snap"
+    /// A page that etcd does not have.
+    static let programPath = "/raft/program"
+
+    /// Whether the answer to `programPath` is that of this server. Its earlier releases answer 404 as etcd
+    /// does, but etcd does not name its cluster there.
+    static func isOfThisServer(_ answer: WebResponse, _ identity: PeerIdentity) -> Bool {
+        [200, 404].contains(answer.status)
+            && answer.headers.contains {
+                $0.isNamed(cluster) && $0.value == String(identity.cluster, radix: 16)
+            }
+    }
+
+    /// What the sender of a request runs. Go's HTTP client names itself, and no release of this server does.
+    static func program(_ request: WebRequest) -> PeerProgram {
+        PeerProgram(
+            isEtcd: request.header("User-Agent")?.hasPrefix("Go-http-client") ?? false,
+            version: ClusterVersion(request.header(version) ?? "") ?? Compatibility.provisionalVersion)
+    }
 
     /// What every /raft request says about its sender.
     static func ofRequest(_ identity: PeerIdentity) -> [WebHeader] {

@@ -24,6 +24,7 @@ final class RaftPages: WebApplication {
         case "/raft": responder.respond(takeMessage(request))
         case "/raft/snapshot": responder.respond(snapshots.refusal(ofEmpty: request))
         case "/raft/probing": responder.respond(probing())
+        case PeerHeaders.programPath: responder.respond(text(200, "swift-etcd"))
         case let path where path.hasPrefix("/raft/stream/"): openStream(request, responder)
         case let path where path.hasPrefix("/raft/"):
             responder.respond(text(404, "404 page not found"))
@@ -89,8 +90,9 @@ final class RaftPages: WebApplication {
         guard request.header(PeerHeaders.to) == context.identity.member.hex else {
             return respond(responder, text(412, "to field mismatch"))
         }
-        peer.isEtcd = request.header("User-Agent")?.hasPrefix("Go-http-client") ?? false
-        peer.accept(kind, responder, WebResponse(status: 200, headers: clusterHeader + [versionHeader]))
+        peer.accept(
+            kind, of: PeerHeaders.program(request), responder,
+            WebResponse(status: 200, headers: clusterHeader + [versionHeader]))
     }
 
     private func respond(_ responder: WebResponder, _ response: WebResponse) {

@@ -35,8 +35,6 @@ final class SnapshotSender {
         uploads[upload.number] = upload
         metrics.inFlight.with(id.hex).add(1)
         guard count < context.settings.snapshotSendsMax else { return upload.fail("too many snapshots") }
-        // A real etcd would take the file for its own database, and would never start again.
-        if peer?.isEtcd == true { return upload.fail("it is a real etcd: start this server in its place") }
         guard let url = peer?.urls.current, let target = PeerURL(url) else {
             return upload.fail("no peer URL")
         }
@@ -72,7 +70,10 @@ final class SnapshotSender {
     }
 }
 
-/// One snapshot on its way: dialling ──▶ sending ──▶ waiting for the receiver's verdict ──▶ over.
+/// One snapshot on its way: dialling ──▶ asking ──▶ sending ──▶ waiting for the receiver's verdict ──▶ over.
+///
+/// etcd would take the file for its own database, and would never start again. So the receiver is first asked
+/// what it runs, on the connection that carries the file: its program cannot be swapped in between.
 final class SnapshotUpload: HTTPExchange {
     let id: MemberID
     let number: UInt64
@@ -85,6 +86,8 @@ final class SnapshotUpload: HTTPExchange {
     private var connection: HTTPClientConnection?
     private var lastProgress: MonotonicTime
     private var answer: WebResponse?
+    /// Sends the snapshot. It is set while the receiver is asked what it runs.
+    private var whenIdentified: (() -> Void)?
 
     /// The number of bytes that are read before the socket takes them, and of those read at a time.
     private static let pipeBytes = 1 << 20
@@ -106,26 +109,7 @@ final class SnapshotUpload: HTTPExchange {
     var seconds: Double { Double((context.loop.now - start).saturatedNanoseconds) / 1e9 }
 
     func begin(_ message: Message, path: String, _ url: PeerURL) {
-        do throws(NetError) {
-            let file = SnapshotFileSource(path: path)
-            guard let size = file.size else { return fail("cannot read \(path)") }
-            let pipe = try events.pipe(number, capacity: Self.pipeBytes)
-            self.pipe = pipe
-            let envelope = SnapshotEnvelope.encode(message)
-            let rate = context.settings.snapshotBytesPerSecond
-            try events.start(number, woken: { [weak self] in self?.connection?.requestFlush() }) {
-                file.read(into: pipe, pieceBytes: Self.pieceBytes, bytesPerSecond: rate)
-            } finished: { [weak self] failure in
-                if let failure { self?.fail(failure) }
-            }
-            dial(url, length: envelope.count + size, envelope)
-        } catch {
-            fail("\(error)")
-        }
-    }
-
-    private func dial(_ url: PeerURL, length: Int, _ envelope: [UInt8]) {
-        left = envelope
+        whenIdentified = { [weak self] in self?.send(message, path: path, url) }
         attempt = context.dialer.connect(url, timeout: context.settings.dialTimeout) { [weak self] result in
             guard let self, over != nil else {
                 if case .success(let connection) = result { connection.close() }
@@ -134,14 +118,48 @@ final class SnapshotUpload: HTTPExchange {
             attempt = nil
             switch result {
             case .failure(let error): fail("\(error)")
-            case .success(let socket): ask(HTTPClientConnection(socket), url, length)
+            case .success(let socket): askForProgram(HTTPClientConnection(socket), url)
             }
         }
     }
 
-    private func ask(_ connection: HTTPClientConnection, _ url: PeerURL, _ length: Int) {
+    private func askForProgram(_ connection: HTTPClientConnection, _ url: PeerURL) {
         guard connection.isIdle else { return fail("connection lost") }
         self.connection = connection
+        connection.send(
+            HTTP1Request(method: "GET", target: PeerHeaders.programPath, host: url.authority), self)
+    }
+
+    private func identified(by answer: WebResponse, _ send: @escaping () -> Void) {
+        whenIdentified = nil
+        self.answer = nil
+        guard PeerHeaders.isOfThisServer(answer, context.identity) else {
+            return fail("it is a real etcd, or of another cluster: start this server in its place")
+        }
+        context.loop.schedule(after: .zero, send)
+    }
+
+    private func send(_ message: Message, path: String, _ url: PeerURL) {
+        guard let connection, connection.isIdle else { return fail("connection lost") }
+        do throws(NetError) {
+            let file = SnapshotFileSource(path: path)
+            guard let size = file.size else { return fail("cannot read \(path)") }
+            let pipe = try events.pipe(number, capacity: Self.pipeBytes)
+            self.pipe = pipe
+            left = SnapshotEnvelope.encode(message)
+            let rate = context.settings.snapshotBytesPerSecond
+            try events.start(number, woken: { [weak self] in self?.connection?.requestFlush() }) {
+                file.read(into: pipe, pieceBytes: Self.pieceBytes, bytesPerSecond: rate)
+            } finished: { [weak self] failure in
+                if let failure { self?.fail(failure) }
+            }
+            post(on: connection, url, length: left.count + size)
+        } catch {
+            fail("\(error)")
+        }
+    }
+
+    private func post(on connection: HTTPClientConnection, _ url: PeerURL, length: Int) {
         let request = HTTP1Request(
             method: "POST", target: "/raft/snapshot", host: url.authority,
             headers: PeerHeaders.ofRequest(context.identity) + [
@@ -167,7 +185,7 @@ final class SnapshotUpload: HTTPExchange {
         }
     }
 
-    func began(_ head: HTTP1ResponseHead) { answer = WebResponse(status: head.status) }
+    func began(_ head: HTTP1ResponseHead) { answer = WebResponse(status: head.status, headers: head.headers) }
 
     func received(_ bytes: borrowing RawSpan) {
         guard let count = answer?.body.count, count < 256 else { return }
@@ -177,6 +195,7 @@ final class SnapshotUpload: HTTPExchange {
 
     func ended() {
         guard let answer else { return fail("no answer") }
+        if let whenIdentified { return identified(by: answer, whenIdentified) }
         switch answer.status {
         case 204: finish(nil)
         case 403:

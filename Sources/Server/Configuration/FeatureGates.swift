@@ -33,7 +33,7 @@ package struct FeatureGates: Sendable, Equatable {
             switch self {
             case .stopGRPCServiceOnDefrag: "calls are answered while the database is defragmented"
             case .txnModeWriteWithSharedBuffer: "no transaction copies a buffer"
-            case .leaseCheckpointPersist: "checkpoints are stored from cluster version 3.6 on"
+            case .leaseCheckpointPersist: "checkpoints are always stored"
             case .fastLeaseKeepAlive: "there is one way to renew a lease"
             case .initialCorruptCheck, .compactHashCheck, .leaseCheckpoint, .setMemberLocalAddr,
                 .priorityRequest:

@@ -240,7 +240,7 @@ final class Member: Sendable {
             id: localID, name: configuration.member.name,
             clientURLs: configuration.cluster.advertiseClientURLs.map(\.description),
             version: ClusterVersion(major: version.major, minor: version.minor),
-            requestTimeout: configuration.requestTimeout)
+            requestTimeout: configuration.requestTimeout, quotaBytes: configuration.storage.quotaBytes)
         let mode: AutoCompactor.Mode =
             switch configuration.compaction.automatic {
             case .off: .off
@@ -249,9 +249,7 @@ final class Member: Sendable {
             }
         try threads.start("housekeeper") { [store, links, findings] in
             var thread = HousekeeperThread(
-                member: identity, keyspace: store.keyspace, membership: store.membership, auth: store.auth,
-                switchboard: links.switchboard, status: links.status, boot: links.boot, compaction: mode,
-                findings: findings)
+                member: identity, store: store, links: links, compaction: mode, findings: findings)
             thread.run(published: published)
         }
     }

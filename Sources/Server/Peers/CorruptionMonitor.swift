@@ -128,18 +128,13 @@ final class CorruptionMonitor {
             "GET", url: url, path: "/members/hashkv", headers: headers,
             body: HashAnswer.request(revision: revision), timeout: timeout
         ) { result in
-            if case .success(let response) = result { answer(HashAnswer(response)) } else { answer(nil) }
+            answer((try? result.get()).flatMap { HashAnswer($0, asked: revision) })
         }
     }
 
-    /// AlarmRequest {1 action ACTIVATE, 2 member, 3 alarm CORRUPT}.
     private func raiseAlarm(for id: MemberID) {
         if store.alarms.list(.corrupt).contains(where: { $0.member == id }) { return }
-        var request: [UInt8] = []
-        request.appendField(1, UInt64(1))
-        request.appendField(2, id.rawValue)
-        request.appendField(3, UInt64(2))
-        queries.propose(.alarm, request)
+        queries.propose(.alarm, AlarmRecord(member: id, kind: .corrupt).activation)
     }
 }
 

@@ -41,8 +41,9 @@ enum HashAnswer: Equatable {
         }
     }
 
-    /// Nil when the response is neither a hash nor a refusal.
-    init?(_ response: WebResponse) {
+    /// Nil when the response is neither a hash nor a refusal. etcd up to 3.5 does not say at which revision
+    /// it has hashed; that is then the one that was `asked` for.
+    init?(_ response: WebResponse, asked: Int64) {
         if response.status == 400 {
             self = .refused(String(decoding: response.body, as: UTF8.self))
             return
@@ -54,6 +55,6 @@ enum HashAnswer: Equatable {
             Hash(
                 revision: value["header"]?["revision"]?.integer ?? 0, hash: hash,
                 compactRevision: value["compact_revision"]?.integer ?? 0,
-                hashRevision: value["hash_revision"]?.integer ?? 0))
+                hashRevision: value["hash_revision"]?.integer ?? asked))
     }
 }

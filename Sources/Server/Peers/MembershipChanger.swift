@@ -96,7 +96,8 @@ final class MembershipChanger {
         let guardian = MembershipGuard(
             members: membership.members, local: membership.localID, rules: request.rules,
             active: active, now: loop.now)
-        switch guardian.judge(request.change) {
+        let compatibility = Compatibility(membership, programs: links.engine.peerPrograms)
+        switch guardian.judge(request.change, besideEtcd: compatibility.hasEtcd) {
         case .refuse(let status): reply(.failed(.refused(status)))
         case .propose(let change, let note):
             let tag = drawID()

@@ -126,9 +126,10 @@ struct ApplyWorker: ~Copyable {
         results.removeAll()
         for entry in entries { bytesSinceTold += entry.data.count }
         let before = machine.keyspace.currentRevision
-        do throws(MVCCError) {
+        do throws(ApplyError) {
             try machine.apply(entries, at: .nanoseconds(now.nanoseconds), into: &results)
         } catch {
+            guard case .keyspace(let error) = error else { fatal("\(error)") }
             // No request and no number of readers causes this error: the disk has failed, or a record is
             // damaged.
             fatal(

@@ -10,7 +10,7 @@ import Synchronization
 import Wire
 
 /// Makes the requests of the member itself: publishes its name and client URLs, sets the version of the
-/// cluster, and compacts automatically.
+/// cluster, raises the alarm when its database is over the quota, and compacts automatically.
 ///
 /// It takes its request ids and answers like an event loop, under the last loop number. One request is in
 /// flight at a time. A request without an answer is repeated after the request timeout.
@@ -18,15 +18,13 @@ struct HousekeeperThread {
     private enum Work: Equatable {
         case publish
         case clusterVersion
+        case alarm
         case compaction
     }
 
     private let member: Identity
-    private let keyspace: Keyspace
-    private let membership: Membership
-    private let auth: AuthStore
-    private let switchboard: Switchboard
-    private let status: MemberStatus
+    private let store: MemberStore
+    private let links: MemberLinks
     private let findings: PeerFindings
     private var ids: RequestIDs
     private var compactor: AutoCompactor
@@ -42,6 +40,8 @@ struct HousekeeperThread {
         var version: ClusterVersion
         /// 5 s and two election timeouts.
         var requestTimeout: Duration
+        /// Nil: no limit.
+        var quotaBytes: Int?
     }
 
     private static let lookInterval: Duration = .milliseconds(500)
@@ -50,18 +50,14 @@ struct HousekeeperThread {
     private static let eagerInterval: Duration = .milliseconds(5)
 
     init(
-        member: Identity, keyspace: Keyspace, membership: Membership, auth: AuthStore,
-        switchboard: Switchboard, status: MemberStatus, boot: RequestIDs.Boot,
-        compaction: AutoCompactor.Mode, findings: PeerFindings
+        member: Identity, store: MemberStore, links: MemberLinks, compaction: AutoCompactor.Mode,
+        findings: PeerFindings
     ) {
         self.member = member
-        self.keyspace = keyspace
-        self.membership = membership
-        self.auth = auth
-        self.switchboard = switchboard
-        self.status = status
+        self.store = store
+        self.links = links
         self.findings = findings
-        ids = boot.ids(loop: Switchboard.housekeeper)
+        ids = links.boot.ids(loop: Switchboard.housekeeper)
         compactor = AutoCompactor(mode: compaction, now: MonotonicTime.now())
     }
 
@@ -72,8 +68,8 @@ struct HousekeeperThread {
             startWork(at: MonotonicTime.now())
             // An answer ends this wait.
             let rest = Self.rest(until: compactor.next, at: MonotonicTime.now())
-            switchboard.housekeeperBell.wait(timeout: isPublished ? rest : Self.eagerInterval)
-            switchboard.housekeeper.drain(into: &batch)
+            links.switchboard.housekeeperBell.wait(timeout: isPublished ? rest : Self.eagerInterval)
+            links.switchboard.housekeeper.drain(into: &batch)
             let wasPublished = isPublished
             for input in batch { take(input) }
             batch.removeAll(keepingCapacity: true)
@@ -93,16 +89,22 @@ struct HousekeeperThread {
             if now < current.deadline { return }
             finish(current.work, succeeded: false)
         }
-        let engine = status.engineStatus
+        let engine = links.status.engineStatus
         guard engine.leader != nil, findings.isChecked.load(ordering: .acquiring) else { return }
         let isLeader = engine.leader == member.id
-        if !isPublished { return propose(.publish, .clusterMemberAttrSet, attributes(), at: now) }
-        if isLeader, let version = dueVersion {
-            var request: [UInt8] = []
-            request.appendString(1, version.text)
-            return propose(.clusterVersion, .clusterVersionSet, request, at: now)
+        if !isPublished {
+            let attributes = Announcement.attributes(
+                member.id, name: member.name, clientURLs: member.clientURLs)
+            return announce(.publish, attributes, at: now)
         }
-        let revision = keyspace.currentRevision
+        if isLeader, let version = dueVersion {
+            return announce(.clusterVersion, .clusterVersion(version), at: now)
+        }
+        if isLeader, hasEtcdLeft { return announce(.clusterVersion, .noEtcdLeft(member.version), at: now) }
+        if isAlarmDue {
+            return propose(.alarm, .alarm, AlarmRecord(member: member.id, kind: .noSpace).activation, at: now)
+        }
+        let revision = store.keyspace.currentRevision
         if let target = compactor.due(at: now, revision: revision, isLeader: isLeader) {
             var request: [UInt8] = []
             request.appendField(1, target)
@@ -113,25 +115,35 @@ struct HousekeeperThread {
     /// The version of the cluster to set, or nil if it is right: the lowest of all members, or 3.0 while that
     /// is unknown and none was ever set.
     private var dueVersion: ClusterVersion? {
-        let current = membership.clusterVersion
-        let isAlone = membership.members.allSatisfy { $0.id == member.id }
+        let current = store.membership.clusterVersion
+        let isAlone = store.membership.members.allSatisfy { $0.id == member.id }
         switch isAlone ? .minimum(member.version) : findings.versionDecision.withLock({ $0 }) {
         case .unasked: return nil
-        case .undecided: return current == nil ? ClusterVersion(major: 3, minor: 0) : nil
+        case .undecided: return current == nil ? Compatibility.provisionalVersion : nil
         case .minimum(let version): return current.map { $0 < version } ?? true ? version : nil
         }
     }
 
-    /// A membershippb.ClusterMemberAttrSetRequest {1 member_ID, 2 Attributes {1 name, 2 client_urls}}.
-    private func attributes() -> [UInt8] {
-        var inner: [UInt8] = []
-        inner.appendString(1, member.name)
-        for url in member.clientURLs { inner.appendString(2, url) }
-        var request: [UInt8] = []
-        request.appendField(1, member.id.rawValue)
-        // The span does not outlive `inner`.
-        unsafe request.appendField(2, always: inner.span.bytes)
-        return request
+    /// Whether the log still allows for members of etcd, although all are connected and run this server.
+    private var hasEtcdLeft: Bool {
+        guard store.membership.hasEtcd, store.membership.clusterVersion == member.version else {
+            return false
+        }
+        let programs = links.engine.peerPrograms
+        return store.membership.members.allSatisfy { $0.id == member.id || programs[$0.id]??.isEtcd == false }
+    }
+
+    /// A member checks its quota before it proposes a write. This finds what other members have proposed.
+    private var isAlarmDue: Bool {
+        guard store.alarms.hasGrown, !store.alarms.isActive(.noSpace) else { return false }
+        let size = links.sizes.current
+        return size.inUse >= min(Int64(member.quotaBytes ?? .max), size.capacity)
+    }
+
+    private mutating func announce(_ work: Work, _ announcement: Announcement, at now: MonotonicTime) {
+        let id = ids.draw()
+        let isBare = Compatibility(store.membership, programs: links.engine.peerPrograms).mayHaveEtcd3_4
+        submit(work, id, announcement.entry(id: id, by: store.auth.ownIdentity, isBare: isBare), at: now)
     }
 
     private mutating func propose(
@@ -139,12 +151,17 @@ struct HousekeeperThread {
     ) {
         let id = ids.draw()
         var data: [UInt8] = []
-        let asker = auth.ownIdentity
+        let asker = store.auth.ownIdentity
         // The span does not outlive `request`.
         unsafe data.appendInternalRaftRequest(
             kind, request.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
+        submit(work, id, data, at: now)
+    }
+
+    private mutating func submit(_ work: Work, _ id: UInt64, _ data: [UInt8], at now: MonotonicTime) {
         underWay = (id, work, now + member.requestTimeout)
-        switchboard.deliver(.proposals([ProposedEntry(tag: id, data: data)]), to: switchboard.replica)
+        links.switchboard.deliver(
+            .proposals([ProposedEntry(tag: id, data: data)]), to: links.switchboard.replica)
     }
 
     private mutating func take(_ input: LoopInput) {
@@ -168,7 +185,7 @@ struct HousekeeperThread {
         underWay = nil
         switch work {
         case .publish: isPublished = succeeded
-        case .clusterVersion: break
+        case .clusterVersion, .alarm: break
         case .compaction: compactor.finished(at: MonotonicTime.now(), succeeded: succeeded)
         }
     }
@@ -179,13 +196,5 @@ extension Outcome {
     fileprivate var isSuccess: Bool {
         if case .failure(let error) = self { return error == .compacted }
         return true
-    }
-}
-
-extension [UInt8] {
-    fileprivate mutating func appendString(_ number: Int, _ text: String) {
-        let bytes = Array(text.utf8)
-        // The span does not outlive `bytes`.
-        unsafe appendField(number, bytes.span.bytes)
     }
 }

@@ -135,7 +135,7 @@ final class Switchboard: Sendable {
     /// the disk of the database hangs, clients may give up reads and begin others without end.
     static let readersMax = 1 << 16
     /// The loop number under which the server's own requests run (`Housekeeper`).
-    static let housekeeper = RequestIDs.loopsMax - 1
+    static let housekeeper = Announcement.loop
     /// The loop number under which the peers thread makes requests.
     static let peersLoop = RequestIDs.loopsMax - 2
     /// The number of batches of messages to other members. Further ones are dropped, which Raft allows.

@@ -43,6 +43,10 @@ final class Access {
         case .expiry, .unattended, .noSpace: return context.auth.serverIdentity
         // The password was checked before.
         case .token: return AuthIdentity()
+        // As in etcd, the role root is enough even if users or roles change before the entry is applied.
+        case .leaseRevoke(let call):
+            let asker = try identity(of: call)
+            return context.auth.hasRootRole(asker.user) ? asker.lasting : asker
         case .step(let step):
             guard let call = step.asker else { fatalError("a step that proposes has a call") }
             return try identity(of: call)

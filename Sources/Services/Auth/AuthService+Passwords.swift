@@ -48,8 +48,8 @@ extension PasswordWork {
 
 /// A call that waits for the result of `PasswordWork`.
 enum PasswordWaiter {
-    case userAdd(GRPCCall, name: [UInt8], options: [UInt8]?)
-    case userChangePassword(GRPCCall, name: [UInt8])
+    case userAdd(GRPCCall, Login, options: [UInt8]?)
+    case userChangePassword(GRPCCall, Login)
     case authenticate(GRPCCall, Login, AuthCredentials)
 
     var call: (GRPCCall, Method) {
@@ -61,8 +61,8 @@ enum PasswordWaiter {
     }
 }
 
-/// Authenticate, and the two calls that set a password. The log never contains a password. The hash is made
-/// before the entry is proposed, because its salt is random.
+/// Authenticate, and the two calls that set a password. The log contains no password unless a member runs
+/// etcd 3.4. The hash is made before the entry is proposed, because its salt is random.
 ///
 ///     Authenticate:  read round ──▶ bcrypt ──▶ entry ──▶ token
 ///                                     ▲──────────┘ the auth revision has moved since the hash was read
@@ -72,13 +72,15 @@ extension AuthService {
     func userAdd(_ call: GRPCCall, _ request: Fields) {
         let options = request.has(3) ? request.bytes(3) : nil
         let hasNoPassword = (request.message(3)?.number(1) ?? 0) != 0
-        if hasNoPassword { return proposeUser(call, name: request.bytes(1), options: options, hash: []) }
-        hash(request.bytes(2), for: .userAdd(call, name: request.bytes(1), options: options))
+        let login = Login(name: request.bytes(1), password: hasNoPassword ? [] : request.bytes(2))
+        if hasNoPassword { return proposeUser(call, login, options: options, hash: []) }
+        hash(login.password, for: .userAdd(call, login, options: options))
     }
 
-    private func proposeUser(_ call: GRPCCall, name: [UInt8], options: [UInt8]?, hash: [UInt8]) {
+    private func proposeUser(_ call: GRPCCall, _ login: Login, options: [UInt8]?, hash: [UInt8]) {
         var entry: [UInt8] = []
-        entry.appendField(1, name)
+        entry.appendField(1, login.name)
+        entry.appendField(2, loggedPassword(login))
         if let options { entry.appendField(3, always: options) }
         entry.appendField(4, hash.base64)
         requests.proposeOrRefuse(call, .userAdd, .authUserAdd, entry, .auth(call, .userAdd))
@@ -86,16 +88,27 @@ extension AuthService {
 
     /// An empty password leaves the user without a hash, so that none fits.
     func userChangePassword(_ call: GRPCCall, _ request: Fields) {
-        if request.bytes(2).isEmpty { return proposePassword(call, name: request.bytes(1), hash: []) }
-        hash(request.bytes(2), for: .userChangePassword(call, name: request.bytes(1)))
+        let login = Login(name: request.bytes(1), password: request.bytes(2))
+        if login.password.isEmpty { return proposePassword(call, login, hash: []) }
+        hash(login.password, for: .userChangePassword(call, login))
     }
 
-    private func proposePassword(_ call: GRPCCall, name: [UInt8], hash: [UInt8]) {
+    private func proposePassword(_ call: GRPCCall, _ login: Login, hash: [UInt8]) {
         var entry: [UInt8] = []
-        entry.appendField(1, name)
+        entry.appendField(1, login.name)
+        entry.appendField(2, loggedPassword(login))
         entry.appendField(3, hash.base64)
         requests.proposeOrRefuse(
             call, .userChangePassword, .authUserChangePassword, entry, .auth(call, .userChangePassword))
+    }
+
+    /// The field `password` of an entry. etcd 3.4 ignores the hash and hashes this field, so without it the
+    /// empty password would be valid there. While such a member is only possible, it gets one that nobody
+    /// knows.
+    private func loggedPassword(_ login: Login) -> [UInt8] {
+        let compatibility = context.compatibility
+        guard !login.password.isEmpty, compatibility.mayHaveEtcd3_4 else { return [] }
+        return compatibility.hasEtcd3_4 ? login.password : SimpleTokens.drawLetters()
     }
 
     private func hash(_ password: [UInt8], for waiter: PasswordWaiter) {
@@ -156,10 +169,10 @@ extension AuthService {
         responder.refreshTerm()
         switch (waiter, result) {
         case (_, .refused(let text)): responder.finish(call, method, GRPCStatus(.unknown, text))
-        case (.userAdd(_, let name, let options), .hashed(let hash)):
-            proposeUser(call, name: name, options: options, hash: hash)
-        case (.userChangePassword(_, let name), .hashed(let hash)):
-            proposePassword(call, name: name, hash: hash)
+        case (.userAdd(_, let login, let options), .hashed(let hash)):
+            proposeUser(call, login, options: options, hash: hash)
+        case (.userChangePassword(_, let login), .hashed(let hash)):
+            proposePassword(call, login, hash: hash)
         case (.authenticate(_, let login, let credentials), .matched(true)):
             proposeToken(call, login, credentials)
         case (.authenticate, .matched(false)):

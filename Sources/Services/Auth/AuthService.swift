@@ -14,6 +14,9 @@ final class AuthService {
     /// Calls that wait for the password threads.
     var passwords = Waiters<PasswordWaiter>()
 
+    /// The longest key of bbolt, in which etcd keeps users and roles by their names.
+    static let nameBytesMax = 32_768
+
     init(_ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access) {
         self.context = context
         self.responder = responder
@@ -25,7 +28,12 @@ final class AuthService {
         guard let request = try? Fields(decoding: bytes) else {
             return responder.finish(call, method, .malformedRequest)
         }
+        if let refusal = refusalOfNames(in: request, method) {
+            return responder.finish(call, method, refusal)
+        }
         switch method {
+        // etcd 3.4 does not know the entry.
+        case .authStatus where context.compatibility.mayHaveEtcd3_4: requests.reads.gather(.authStatus(call))
         case .authenticate: authenticate(call, Login(name: request.bytes(1), password: request.bytes(2)))
         case .userAdd: userAdd(call, request)
         case .userChangePassword: userChangePassword(call, request)
@@ -37,6 +45,32 @@ final class AuthService {
             }
             requests.proposeOrRefuse(call, method, kind, bytes, .auth(call, method))
         }
+    }
+
+    /// Refuses names of which members of etcd would end. A user or role that has such a name already can
+    /// still be used and deleted.
+    private func refusalOfNames(in request: Fields, _ method: Method) -> GRPCStatus? {
+        // Only the name of a user that exists gets into its entry.
+        if method == .authenticate { return nil }
+        let namesRole = method == .userGrantRole || method == .userRevokeRole
+        for name in [request.bytes(1), namesRole ? request.bytes(2) : []] where !context.auth.isInUse(name) {
+            if String(validating: name, as: UTF8.self) == nil { return .invalidUTF8 }
+        }
+        let adds = method == .userAdd || method == .roleAdd
+        return adds && request.bytes(1).count > Self.nameBytesMax ? .nameTooLong : nil
+    }
+
+    /// Answers AuthStatus without an entry, after a read round.
+    func respondStatus(_ call: GRPCCall) {
+        if context.auth.isEnabled {
+            do { try access.checkAdmin(call) } catch {
+                return responder.finish(call, .authStatus, GRPCStatus(error))
+            }
+        }
+        let status = AuthOutcome.status(
+            revision: context.keyspace.currentRevision, enabled: context.auth.isEnabled,
+            authRevision: context.auth.revision)
+        respondAuth(call, .authStatus, status)
     }
 
     /// The entry of a call whose request is proposed as it came, and judged when it is applied.

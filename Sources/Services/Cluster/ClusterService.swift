@@ -98,7 +98,7 @@ final class ClusterService {
         var refusal = GRPCStatus(leader: failure)
         if failure == .notServed {
             // The leader has an earlier version, in which the asked member checks the change.
-            switch guardian.judge(request.change) {
+            switch guardian.judge(request.change, besideEtcd: context.compatibility.hasEtcd) {
             case .propose(let change, _):
                 return context.engine.proposeConfigurationChange(request.id, MembershipProposal(change))
             case .refuse(let status): refusal = status

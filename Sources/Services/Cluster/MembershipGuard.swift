@@ -59,9 +59,16 @@ package struct MembershipGuard {
     /// Whether so few voters are heard that there can be no leader to ask.
     var lacksQuorum: Bool { rules.isStrict && !isQuorum(voters.count { isHeard($0.id) }, of: voters.count) }
 
-    package func judge(_ change: MembershipChange) -> Verdict {
+    /// `besideEtcd`: `Compatibility.hasEtcd`.
+    package func judge(_ change: MembershipChange, besideEtcd: Bool = false) -> Verdict {
         switch change {
-        case .add(let member): return judgeAdding(member)
+        case .add(let member):
+            let verdict = judgeAdding(member)
+            // etcd refuses a second learner when it applies the entry, and ends when that member starts.
+            guard besideEtcd, members.contains(where: \.isLearner),
+                case .propose(.add(let added), _) = verdict, added.isLearner
+            else { return verdict }
+            return .refuse(member.isLearner ? GRPCStatus(.tooManyLearners) : .unhealthyCluster)
         case .remove(let id):
             if let refusal = refusalOfRemoving(id) { return .refuse(refusal) }
         // Promotions have a way of their own; URLs put nobody at risk.

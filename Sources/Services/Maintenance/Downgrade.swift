@@ -52,7 +52,8 @@ extension MaintenanceService {
             return responder.finish(call, .downgrade, .clusterVersionNotFound)
         }
         let allowed = ClusterVersion(major: cluster.major, minor: cluster.minor - 1)
-        guard request.target == allowed else {
+        // etcd 3.4 does not know the entry, and has no downgrade.
+        guard request.target == allowed, !context.compatibility.mayHaveEtcd3_4 else {
             return responder.finish(call, .downgrade, GRPCStatus(.invalidDowngradeTargetVersion))
         }
         guard !context.membership.downgrade.enabled else {

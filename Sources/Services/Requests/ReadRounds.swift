@@ -11,6 +11,7 @@ enum PendingRead {
     case rangeStream(GRPCCall, RangeQuery)
     case txn(GRPCCall, Transaction)
     case memberList(GRPCCall)
+    case authStatus(GRPCCall)
     case downgrade(GRPCCall, Downgrade)
     case authenticate(GRPCCall, Login)
     /// A call whose token this member does not know yet, with its request.
@@ -29,6 +30,7 @@ enum PendingRead {
         case .rangeStream(let call, _): (call, .rangeStream)
         case .txn(let call, _): (call, .txn)
         case .memberList(let call): (call, .memberList)
+        case .authStatus(let call): (call, .authStatus)
         case .downgrade(let call, _): (call, .downgrade)
         case .authenticate(let call, _): (call, .authenticate)
         case .admission(let call, let method, _): (call, method)

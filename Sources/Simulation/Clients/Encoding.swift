@@ -42,6 +42,7 @@ extension Operation {
             inner.appendField(1, always: Array(name.utf8))
             bytes.appendField(1, member.rawValue)
             bytes.appendField(2, always: inner)
+            bytes.appendField(Announcement.markNumber, true)
             return (.clusterMemberAttrSet, bytes)
         case .addRole(let name):
             bytes.appendField(1, always: name)

@@ -31,6 +31,17 @@ struct EntryRequest {
         if outerID != 0 { id = outerID }
     }
 
+    /// The same request without the fields that this server does not know, and the bytes in which it lies.
+    func inPlainForm(_ bytes: borrowing RawSpan) -> (request: EntryRequest, bytes: [UInt8])? {
+        guard let kind, let plain = RequestSchema(entry: kind)?.plainForm(of: bytes.extracting(at)) else {
+            return nil
+        }
+        var request = self
+        request.at = 0..<plain.count
+        request.username = plain.count..<plain.count + username.count
+        return (request, plain + bytes.copied(username))
+    }
+
     private mutating func header(_ bytes: borrowing RawSpan, _ range: Range<Int>) throws(WireError) {
         hasHeader = true
         var cursor = WireCursor(range: range)
@@ -47,6 +58,7 @@ struct EntryRequest {
 
 /// A bare etcdserverpb.Request, as etcd up to 3.5 logs attributes of members and the cluster version.
 struct BareRequest: Equatable {
+    var id: UInt64 = 0
     var method = ""
     var path = ""
     var value = ""
@@ -57,6 +69,7 @@ struct BareRequest: Equatable {
         var cursor = WireCursor()
         do {
             while let field = try cursor.nextInlined(in: bytes) {
+                if field.number == 1, case .varint(let number) = field.value { id = number }
                 guard case .bytes(let at) = field.value else { continue }
                 switch field.number {
                 case 2 where BareRequest.isMessage(bytes, at): return nil

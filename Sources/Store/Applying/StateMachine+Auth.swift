@@ -11,6 +11,13 @@ extension StateMachine {
         guard let kind = request.kind, let fields = try? Fields(decoding: bytes, at: request.at) else {
             return nil
         }
+        // An inner message that cannot be decoded counts as absent, as in the logs of earlier releases. One
+        // of etcd has unknown fields that must be removed first.
+        if let inner = kind == .authUserAdd ? 3 : kind == .authRoleGrantPermission ? 2 : nil,
+            fields.has(inner), fields.message(inner) == nil, membership.hasEtcd
+        {
+            return nil
+        }
         do {
             return .auth(try answer(kind, fields, entry: index, at: now))
         } catch {
@@ -89,7 +96,7 @@ extension StateMachine {
             return try auth.change { (state) throws(StoreError) in
                 try state.revokePermission(second, request.bytes(3), from: name)
             }
-        // `apply` names every other kind, whatever number the entry has.
+        // `apply` sends only the kinds of the Auth service here.
         default:
             fatalError(
                 "A request of kind \(kind) was applied as one for users and roles, which it is not.")

@@ -9,7 +9,8 @@ extension StateMachine {
         let asker = AuthIdentity(user: bytes.copied(request.username), revision: request.authRevision)
         do {
             switch request.kind {
-            case .put, .txn, .deleteRange, .range, .leaseRevoke:
+            case .leaseRevoke: try checkRevocation(request, in: bytes, by: asker)
+            case .put, .txn, .deleteRange, .range:
                 try checkKeys(of: request, in: bytes, by: asker)
             case .authEnable, .authDisable, .authStatus, .authUserAdd, .authUserDelete,
                 .authUserChangePassword, .authUserGrantRole, .authUserRevokeRole, .authUserList,
@@ -29,7 +30,7 @@ extension StateMachine {
         }
     }
 
-    /// A request that cannot be decoded has no effect and needs no permission.
+    /// A request that cannot be decoded is not applied, and needs no permission.
     private func checkKeys(
         of request: EntryRequest, in bytes: borrowing RawSpan, by asker: AuthIdentity
     ) throws(StoreError) {
@@ -45,13 +46,28 @@ extension StateMachine {
         case .deleteRange:
             let command = decode { () throws(WireError) in try DeleteRangeCommand(decoding: bytes, at: at) }
             if let command { try permissions.check(command) }
-        case .range:
+        default:
             let query = decode { () throws(WireError) in try RangeQuery(decoding: bytes, at: at) }
             if let query { try permissions.check(.read, query.key, query.rangeEnd) }
-        default:
-            let numbers = numbers(in: bytes, at)
-            if let numbers { try permissions.checkLease(Int64(bitPattern: numbers[1] ?? 0), of: lessor) }
         }
+    }
+
+    /// For etcd a lease without keys needs no user, and the role root is enough at any auth revision. The
+    /// latter came with 3.4.27 and 3.5.10; a cluster of 3.4 is taken for one of Debian's 3.4.23.
+    ///
+    /// Earlier releases of this server refuse both. Their logs must give the same state here, and they may be
+    /// members of this cluster, so etcd's rule holds only beside etcd. What this server proposes as root
+    /// passes under both rules (`AuthIdentity.lasting`).
+    private func checkRevocation(
+        _ request: EntryRequest, in bytes: borrowing RawSpan, by asker: AuthIdentity
+    ) throws(StoreError) {
+        guard let numbers = numbers(in: bytes, request.at) else { return }
+        let lease = Int64(bitPattern: numbers[1] ?? 0)
+        if membership.hasEtcd {
+            let trustsRoot = membership.clusterVersion != ClusterVersion(major: 3, minor: 4)
+            if trustsRoot && auth.hasRootRole(asker.user) || lessor.keys(of: lease).isEmpty { return }
+        }
+        try auth.permissions(of: asker).checkLease(lease, of: lessor)
     }
 
     /// A user may read its own record and the roles it has.

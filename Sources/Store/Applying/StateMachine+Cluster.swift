@@ -9,14 +9,15 @@ import Wire
 extension StateMachine {
     /// Applies a change of the membership. A refused one changes nothing in Raft either, and the proposer
     /// gets the reason.
-    func applyConfiguration(_ entry: Entry, into results: inout ApplyResults) {
+    func applyConfiguration(_ entry: Entry, into results: inout ApplyResults) -> InapplicableEntry.Reason? {
+        // etcd never proposes the joint form; its own members stop on it, too.
+        guard entry.kind == .configurationChange else { return .jointChange }
+        guard let decoded = try? unsafe MembershipChange.decode(entry.data.span.bytes) else {
+            return .unreadable
+        }
         var change: ConfigurationChange?
         defer { results.configurations.append((entry.index, change)) }
-        // etcd never proposes the joint form; its own members would stop on it.
-        guard entry.kind == .configurationChange else { return }
-        let decoded: (request: UInt64, change: MembershipChange?)
-        do { decoded = try unsafe MembershipChange.decode(entry.data.span.bytes) } catch { return }
-        guard let wanted = decoded.change else { return }
+        guard let wanted = decoded.change else { return nil }
         let outcome: Outcome
         let before = membership.member(wanted.member)
         do {
@@ -31,12 +32,16 @@ extension StateMachine {
         if isAwaited(decoded.request) {
             results.replies.append(Reply(id: decoded.request, outcome: outcome))
         }
+        return nil
     }
 
     func applyAlarm(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
-        guard let request = message(AlarmRequest.self, bytes, at) else { return nil }
-        let kind = AlarmRecord.Kind(rawValue: request.alarm.rawValue)
         let revision = keyspace.currentRevision
+        guard let request = try? AlarmRequest(serializedBytes: bytes.copied(at)) else {
+            // Earlier releases let every request into the log that `numbers` reads, and these had no effect.
+            return numbers(in: bytes, at) == nil ? nil : .alarm(revision: revision, alarms: [])
+        }
+        let kind = AlarmRecord.Kind(rawValue: request.alarm.rawValue)
         switch request.action {
         case .get:
             return .alarm(revision: revision, alarms: alarms.list(kind))
@@ -61,22 +66,31 @@ extension StateMachine {
     }
 
     func applyClusterVersion(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
-        guard let request = message(MembershipClusterVersionSetRequest.self, bytes, at) else { return nil }
-        setClusterVersion(request.ver)
+        guard let request = try? Fields(decoding: bytes, at: at),
+            let outcome = setClusterVersion(text(request.bytes(1)))
+        else { return nil }
+        if request.number(Announcement.markNumber) != 0 { changes += membership.setHasEtcd(false) }
+        return outcome
+    }
+
+    private func setClusterVersion(_ text: String) -> Outcome? {
+        guard let version = ClusterVersion(text) else { return nil }
+        events.append(.clusterVersion(version, before: membership.clusterVersion))
+        changes += membership.setClusterVersion(version)
         return .clusterVersion
     }
 
-    private func setClusterVersion(_ text: String) {
-        guard let version = ClusterVersion(text) else { return }
-        events.append(.clusterVersion(version, before: membership.clusterVersion))
-        changes += membership.setClusterVersion(version)
-    }
-
-    func applyMemberAttributes(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
-        guard let request = message(MembershipClusterMemberAttrSetRequest.self, bytes, at) else { return nil }
+    /// `Announcement` says how the entry tells which program has written it.
+    func applyMemberAttributes(_ entry: EntryRequest, in bytes: borrowing RawSpan) -> Outcome? {
+        guard let request = try? Fields(decoding: bytes, at: entry.at),
+            let attributes = try? Fields(decoding: request.bytes(2))
+        else { return nil }
+        if request.number(Announcement.markNumber) == 0 {
+            changes += membership.setHasEtcd(RequestIDs.loop(of: entry.id) != Announcement.loop)
+        }
         setAttributes(
-            of: MemberID(request.memberID), name: request.memberAttributes.name,
-            clientURLs: request.memberAttributes.clientUrls)
+            of: MemberID(UInt64(bitPattern: request.number(1))), name: text(attributes.bytes(1)),
+            clientURLs: attributes.all(2).map(text))
         return .memberAttributes
     }
 
@@ -86,30 +100,48 @@ extension StateMachine {
     }
 
     func applyDowngrade(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
-        guard let request = message(MembershipDowngradeInfoSetRequest.self, bytes, at) else { return nil }
-        let target = DowngradeTarget(enabled: request.enabled, version: request.enabled ? request.ver : "")
+        guard let request = try? Fields(decoding: bytes, at: at) else { return nil }
+        let isEnabled = request.number(1) != 0
+        let target = DowngradeTarget(enabled: isEnabled, version: isEnabled ? text(request.bytes(2)) : "")
         changes += membership.setDowngrade(target)
         events.append(.downgrade(target))
         return .downgradeInfo
     }
 
-    /// Applies two requests that etcd 3.5 writes in its v2 form: attributes of members and the version of the
-    /// cluster. All others concern the v2 store, which does not exist here.
-    func applyV2(_ request: BareRequest) {
-        guard request.method == "PUT" else { return }
-        if request.path == "/0/version" { return setClusterVersion(request.value) }
+    /// Applies the two requests that have a v2 form up to etcd 3.5: attributes of members and the version of
+    /// the cluster.
+    ///
+    /// All others concern the keys of the v2 API, which are not served here and have no effect on the rest of
+    /// the state. Any client of an etcd with --enable-v2 can write them, so they do not stop the member.
+    func applyV2(_ request: BareRequest, into results: inout ApplyResults) -> InapplicableEntry.Reason? {
         let parts = request.path.split(separator: "/", omittingEmptySubsequences: false)
-        guard parts.count == 5, parts[..<3] == ["", "0", "members"], parts[4] == "attributes",
-            let id = MemberID(hex: parts[3]), let value = JSONValue(parsing: Array(request.value.utf8))
-        else { return }
-        setAttributes(of: id, name: value["name"]?.text ?? "", clientURLs: value["clientURLs"]?.texts ?? [])
+        let outcome: Outcome?
+        if request.method == "PUT", request.path == "/0/version" {
+            outcome = setClusterVersion(request.value)
+        } else if request.method == "PUT", parts.count == 5, parts[..<3] == ["", "0", "members"],
+            parts[4] == "attributes"
+        {
+            outcome = applyV2Attributes(request, of: MemberID(hex: parts[3]))
+        } else {
+            if !hasToldOfVersion2, ["PUT", "POST", "DELETE"].contains(request.method) {
+                hasToldOfVersion2 = true
+                events.append(.version2Write(consistentIndex + 1))
+            }
+            return nil
+        }
+        guard let outcome else { return .unreadable }
+        if isAwaited(request.id) { results.replies.append(Reply(id: request.id, outcome: outcome)) }
+        return nil
     }
 
-    private func message<M: SwiftProtobuf.Message>(
-        _ type: M.Type, _ bytes: borrowing RawSpan, _ at: Range<Int>
-    ) -> M? {
-        do { return try M(serializedBytes: bytes.copied(at)) } catch { return nil }
+    private func applyV2Attributes(_ request: BareRequest, of id: MemberID?) -> Outcome? {
+        guard let id, let value = JSONValue(parsing: Array(request.value.utf8)) else { return nil }
+        if RequestIDs.loop(of: request.id) != Announcement.loop { changes += membership.setHasEtcd(true) }
+        setAttributes(of: id, name: value["name"]?.text ?? "", clientURLs: value["clientURLs"]?.texts ?? [])
+        return .memberAttributes
     }
+
+    private func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 }
 
 extension MembershipChange {

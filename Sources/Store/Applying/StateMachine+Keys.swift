@@ -4,9 +4,9 @@ import Wire
 /// Put, DeleteRange, Range and Compaction (docs/protocol/requests.md).
 extension StateMachine {
     func applyPut(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
-        guard let command = decode({ () throws(WireError) in try PutCommand(decoding: bytes, at: at) }),
-            !command.key.isEmpty
+        guard let command = decode({ () throws(WireError) in try PutCommand(decoding: bytes, at: at) })
         else { return nil }
+        if command.key.isEmpty { return .failure(.keyNotProvided) }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         if alarms.isActive(.noSpace) { return .failure(.noSpace) }
         if command.lease != 0, !lessor.exists(id: command.lease) { return .failure(.leaseNotFound) }
@@ -52,9 +52,9 @@ extension StateMachine {
 
     func applyDeleteRange(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
         guard
-            let command = decode({ () throws(WireError) in try DeleteRangeCommand(decoding: bytes, at: at) }),
-            !command.key.isEmpty
+            let command = decode({ () throws(WireError) in try DeleteRangeCommand(decoding: bytes, at: at) })
         else { return nil }
+        if command.key.isEmpty { return .failure(.keyNotProvided) }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         return try write { (write) throws(MVCCError) in
             let deletion = try delete(command, in: &write)
@@ -76,9 +76,9 @@ extension StateMachine {
 
     /// Answers a Range in the log. This server never proposes one, but the log of an etcd may contain some.
     func applyRange(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
-        guard let query = decode({ () throws(WireError) in try RangeQuery(decoding: bytes, at: at) }),
-            !query.key.isEmpty
+        guard let query = decode({ () throws(WireError) in try RangeQuery(decoding: bytes, at: at) })
         else { return nil }
+        if query.key.isEmpty { return .failure(.keyNotProvided) }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         counts.ranges += 1
         // Nothing is written: it reads as a write does, whose reader slot nobody can take.
@@ -112,8 +112,8 @@ extension StateMachine {
         return .compaction(revision: keyspace.currentRevision, compacted: revision)
     }
 
-    /// Decodes a request of the log. Its proposer has decoded it before; one that cannot be decoded has no
-    /// effect on any member.
+    /// Decodes a request of the log. Fields of the wrong wire type are passed over here: earlier releases
+    /// let them into the log, and applied such requests.
     func decode<Request>(_ body: () throws(WireError) -> Request) -> Request? {
         do { return try body() } catch { return nil }
     }

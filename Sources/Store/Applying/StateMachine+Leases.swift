@@ -42,9 +42,8 @@ extension StateMachine {
         return .leaseRevoke(revision: keyspace.currentRevision)
     }
 
-    /// Checkpoints are stored from cluster version 3.6 on; before, members only remember them.
+    /// Checkpoints are always stored, so that the remaining time outlasts a restart.
     func applyLeaseCheckpoint(in bytes: borrowing RawSpan, _ at: Range<Int>, at now: Duration) -> Outcome? {
-        let isStored = membership.clusterVersion.map { $0 >= ClusterVersion(major: 3, minor: 6) } ?? false
         var cursor = WireCursor(range: at)
         do {
             while let field = try cursor.next(in: bytes) {
@@ -54,7 +53,7 @@ extension StateMachine {
                 let record = lessor.checkpoint(
                     id: Int64(bitPattern: numbers[1] ?? 0), remainingTTL: Int64(bitPattern: numbers[2] ?? 0),
                     at: now)
-                if isStored, let record { store(record) }
+                if let record { store(record) }
             }
         } catch { return nil }
         return .leaseCheckpoint(revision: keyspace.currentRevision)

@@ -54,6 +54,8 @@ package final class StateMachine {
     var changes: [BucketChange] = []
     /// What `apply` has to tell besides its answers.
     var events: [StateEvent] = []
+    /// A write of etcd's v2 API is told once.
+    var hasToldOfVersion2 = false
 
     /// `state` is what `StoredState.load` found; lessor, membership, alarms and auth were filled from it.
     /// `compacted` is called on the flush thread when the records below a revision are gone for good.
@@ -81,11 +83,12 @@ package final class StateMachine {
 
     /// Applies committed entries in the order of their indexes; `now` is the lessor's time.
     ///
-    /// An error means the database failed: the member must stop, nothing of this batch is flushed.
+    /// After an error the member must stop, and nothing of this batch is flushed.
     package func apply(
         _ entries: [Entry], at now: Duration, into results: inout ApplyResults
-    ) throws(MVCCError) {
+    ) throws(ApplyError) {
         var isChanged = false
+        let growth = counts.puts + counts.grantedTTLs.count
         for entry in entries {
             guard entry.index > consistentIndex else {
                 if entry.kind != .normal { results.configurations.append((entry.index, nil)) }
@@ -96,11 +99,14 @@ package final class StateMachine {
                 consistentIndex == LogIndex(0) || entry.index == consistentIndex + 1,
                 "Entry \(entry.index.rawValue) was to be applied right after entry "
                     + "\(consistentIndex.rawValue).")
-            try apply(entry, at: now, into: &results)
+            let obstacle: InapplicableEntry.Reason?
+            do { obstacle = try apply(entry, at: now, into: &results) } catch { throw .keyspace(error) }
+            if let obstacle { throw .entry(InapplicableEntry(index: entry.index, reason: obstacle)) }
             consistentIndex = entry.index
             consistentTerm = entry.term
             isChanged = true
         }
+        if counts.puts + counts.grantedTTLs.count > growth { alarms.noteGrowth() }
         if isChanged { enqueueFlush() }
         if !events.isEmpty {
             results.events += events
@@ -108,56 +114,67 @@ package final class StateMachine {
         }
     }
 
+    /// Returns why the entry cannot be applied, or nil when it was applied or refused.
     private func apply(
         _ entry: Entry, at now: Duration, into results: inout ApplyResults
-    ) throws(MVCCError) {
+    ) throws(MVCCError) -> InapplicableEntry.Reason? {
         guard entry.kind == .normal else { return applyConfiguration(entry, into: &results) }
         if entry.data.isEmpty {
             results.leaderEntries.append(entry.id)
-            return
+            return nil
         }
         // Bytes have no padding; so everywhere a span of bytes becomes a raw span.
         let bytes = unsafe entry.data.span.bytes
-        let request: EntryRequest
-        do {
-            request = try EntryRequest(decoding: bytes)
-            if !request.hasHeader, let bare = BareRequest(decoding: bytes) {
-                return applyV2(bare)
-            }
-        } catch {
-            // Not written by this server, and etcd would not start on it either: without effect.
-            return
+        guard let request = try? EntryRequest(decoding: bytes) else { return .unreadable }
+        if !request.hasHeader, let bare = BareRequest(decoding: bytes) {
+            return applyV2(bare, into: &results)
+        }
+        guard let kind = request.kind else { return .unknownRequest }
+        if kind == .v2 {
+            guard let bare = BareRequest(decoding: bytes.extracting(request.at)) else { return .unreadable }
+            return applyV2(bare, into: &results)
         }
         let isAwaited = boot.issued(request.id)
-        let outcome: Outcome?
-        if auth.isEnabled, let refusal = refusal(of: request, in: bytes) {
-            outcome = .failure(refusal)
-        } else {
-            outcome = try apply(request, in: bytes, of: entry.index, isAwaited: isAwaited, at: now)
+        // Neither changes anything. The second exists for the tests of etcd.
+        if (kind == .range && !isAwaited) || kind == .downgradeVersionTest { return nil }
+        var outcome = try apply(request, in: bytes, of: entry.index, isAwaited: isAwaited, at: now)
+        if outcome == nil, let plain = request.inPlainForm(bytes) {
+            // The span does not outlive `plain`.
+            outcome = try unsafe apply(
+                plain.request, in: plain.bytes.span.bytes, of: entry.index, isAwaited: isAwaited, at: now)
         }
-        if let kind = request.kind { counts.count(kind, outcome) }
-        if isAwaited, let outcome { results.replies.append(Reply(id: request.id, outcome: outcome)) }
+        guard let outcome else { return .unreadable }
+        counts.count(kind, outcome)
+        if isAwaited { results.replies.append(Reply(id: request.id, outcome: outcome)) }
+        return nil
     }
 
+    /// Returns nil, and has changed nothing, if the request cannot be decoded.
     private func apply(
         _ request: EntryRequest, in bytes: borrowing RawSpan, of index: LogIndex, isAwaited: Bool,
         at now: Duration
     ) throws(MVCCError) -> Outcome? {
-        switch request.kind {
+        if auth.isEnabled, let refusal = refusal(of: request, in: bytes) { return .failure(refusal) }
+        return switch request.kind {
         case .put: try applyPut(in: bytes, request.at)
         case .txn: try applyTransaction(in: bytes, request.at, isAwaited: isAwaited)
         case .deleteRange: try applyDeleteRange(in: bytes, request.at)
-        case .range: isAwaited ? try applyRange(in: bytes, request.at) : nil
+        case .range: try applyRange(in: bytes, request.at)
         case .compaction: try applyCompaction(in: bytes, request.at)
         case .leaseGrant: applyLeaseGrant(in: bytes, request.at, at: now)
         case .leaseRevoke: applyLeaseRevoke(in: bytes, request.at)
         case .leaseCheckpoint: applyLeaseCheckpoint(in: bytes, request.at, at: now)
         case .alarm: applyAlarm(in: bytes, request.at)
         case .clusterVersionSet: applyClusterVersion(in: bytes, request.at)
-        case .clusterMemberAttrSet: applyMemberAttributes(in: bytes, request.at)
+        case .clusterMemberAttrSet: applyMemberAttributes(request, in: bytes)
         case .downgradeInfoSet: applyDowngrade(in: bytes, request.at)
-        case .v2, .downgradeVersionTest, nil: nil
-        default: applyAuth(request, in: bytes, entry: index.rawValue, at: now)
+        case .authEnable, .authDisable, .authenticate, .authStatus, .authUserAdd, .authUserDelete,
+            .authUserGet, .authUserChangePassword, .authUserGrantRole, .authUserRevokeRole, .authUserList,
+            .authRoleList, .authRoleAdd, .authRoleDelete, .authRoleGet, .authRoleGrantPermission,
+            .authRoleRevokePermission:
+            applyAuth(request, in: bytes, entry: index.rawValue, at: now)
+        case .v2, .downgradeVersionTest, nil:
+            fatalError("An entry without a request of the v3 API was applied as one.")
         }
     }
 

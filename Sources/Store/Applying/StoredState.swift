@@ -19,6 +19,7 @@ package struct StoredState: Sendable, Equatable {
     package var removed: [MemberID] = []
     package var clusterVersion: ClusterVersion?
     package var downgrade = DowngradeTarget(enabled: false, version: "")
+    package var hasEtcd = false
     package var auth = StoredAuth()
 
     /// A fresh store's.
@@ -83,6 +84,7 @@ package struct StoredState: Sendable, Equatable {
                 clusterVersion = ClusterVersion(String(decoding: value, as: UTF8.self))
                 return clusterVersion != nil
             }
+            if key == Membership.etcdRecord.key { hasEtcd = true }
             if key == Array("downgrade".utf8) {
                 guard let target = DowngradeTarget(json: value) else { return false }
                 downgrade = target
@@ -142,6 +144,7 @@ package struct StoredState: Sendable, Equatable {
     ) throws(LoadError) {
         membership.restore(
             members: members, removed: removed, clusterVersion: clusterVersion, downgrade: downgrade)
+        _ = membership.setHasEtcd(hasEtcd)
         alarms.restore(self.alarms)
         auth.restore(self.auth)
         var attached: [(key: [UInt8], lease: Int64)] = []

@@ -14,6 +14,10 @@ package struct AuthIdentity: Sendable, Equatable {
         self.user = user
         self.revision = revision
     }
+
+    /// The same user at a revision that never becomes old. The entry is judged by the user's roles alone,
+    /// by every release of this server and of etcd.
+    package var lasting: AuthIdentity { AuthIdentity(user: user, revision: .max) }
 }
 
 /// What has to be known to check a password outside of the log.
@@ -57,8 +61,8 @@ package final class AuthStore: Sendable {
         throw .invalidAuthToken
     }
 
-    /// The member's own: it may do everything.
-    package var serverIdentity: AuthIdentity { AuthIdentity(user: AuthState.root, revision: revision) }
+    /// The member's own: it may do everything, also when users or roles change before its entry is applied.
+    package var serverIdentity: AuthIdentity { AuthIdentity(user: AuthState.root, revision: 0).lasting }
 
     /// What the member's own entries carry: nothing while authentication is off.
     package var ownIdentity: AuthIdentity { isEnabled ? serverIdentity : AuthIdentity() }
@@ -84,6 +88,11 @@ package final class AuthStore: Sendable {
         guard let isRoot else { throw .userNotFound }
         if !isRoot { throw .permissionDenied }
     }
+
+    package func hasRootRole(_ user: [UInt8]) -> Bool { read { $0.hasRootRole(user) } }
+
+    /// Whether a user or a role has this name.
+    package func isInUse(_ name: [UInt8]) -> Bool { read { $0.users[name] != nil || $0.roles[name] != nil } }
 
     /// Throws `authNotEnabled`, `authenticationFailed` for an unknown user, `noPasswordUser`.
     package func credentials(of name: [UInt8]) throws(StoreError) -> AuthCredentials {

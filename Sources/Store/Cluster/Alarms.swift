@@ -40,6 +40,15 @@ package struct AlarmRecord: Sendable, Hashable, Comparable {
         return bytes
     }
 
+    /// The AlarmRequest that raises it: {1 action ACTIVATE, 2 memberID, 3 alarm}.
+    package var activation: [UInt8] {
+        var request: [UInt8] = []
+        request.appendField(1, UInt64(1))
+        request.appendField(2, member.rawValue)
+        request.appendField(3, UInt64(kind.rawValue))
+        return request
+    }
+
     package static func < (a: AlarmRecord, b: AlarmRecord) -> Bool {
         (a.kind.rawValue, a.member) < (b.kind.rawValue, b.member)
     }
@@ -50,6 +59,7 @@ package final class Alarms: Sendable {
     private let active: Mutex<Set<AlarmRecord>>
     /// Whether there is an alarm. Writes read this first, so that they take no lock while there is none.
     private let isQuiet = Atomic(true)
+    private let isGrown = Atomic(false)
 
     package init() { active = Mutex([]) }
 
@@ -63,6 +73,12 @@ package final class Alarms: Sendable {
         return active.withLock { active in active.contains { $0.kind == kind } }
     }
 
+    /// Whether a put or a new lease was applied since the alarms last changed. A member that is over its
+    /// quota raises the alarm only then, so that an operator who has disarmed it can go on freeing space.
+    package var hasGrown: Bool { isGrown.load(ordering: .relaxed) }
+
+    func noteGrowth() { if !hasGrown { isGrown.store(true, ordering: .relaxed) } }
+
     /// False when the alarm was active already.
     func activate(_ alarm: AlarmRecord) -> Bool { change { $0.insert(alarm).inserted } }
 
@@ -74,6 +90,7 @@ package final class Alarms: Sendable {
     private func change<R>(_ body: (inout Set<AlarmRecord>) -> sending R) -> sending R {
         active.withLock { active in
             let result = body(&active)
+            isGrown.store(false, ordering: .relaxed)
             isQuiet.store(active.isEmpty, ordering: .releasing)
             return result
         }

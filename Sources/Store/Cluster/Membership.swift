@@ -24,7 +24,11 @@ package final class Membership: Sendable {
         var removed: Set<MemberID> = []
         var clusterVersion: ClusterVersion?
         var downgrade = DowngradeTarget(enabled: false, version: "")
+        var hasEtcd = false
     }
+
+    /// The record of bucket `cluster` that exists while `hasEtcd` is true.
+    package static let etcdRecord = (key: Array("hasEtcd".utf8), value: Array("true".utf8))
 
     /// This member.
     package let localID: MemberID
@@ -60,6 +64,11 @@ package final class Membership: Sendable {
 
     package var downgrade: DowngradeTarget { state.withLock { $0.downgrade } }
 
+    /// Whether members may run etcd, by what the log says: from a takeover or an entry in which an etcd
+    /// publishes itself, until an `Announcement` that none is left. It is the same on all members of this
+    /// server at the same index, so it may decide what an entry does.
+    package var hasEtcd: Bool { state.withLock { $0.hasEtcd } }
+
     /// Raft's configuration of exactly these members.
     package var configuration: ConfigurationState {
         let all = members
@@ -74,7 +83,8 @@ package final class Membership: Sendable {
     /// Throws `memberNotFound` (for an unknown or removed member), `memberIDExists`, `peerURLExists` or
     /// `memberNotLearner`, and changes nothing then. The number of learners is checked before a change is
     /// proposed, because its limit is a flag of each member, and all members must come to the same result
-    /// here.
+    /// here. Only beside etcd, which refuses a second learner when it applies the entry, that is
+    /// `tooManyLearners` here as well.
     func apply(_ change: MembershipChange) throws(StoreError) -> [BucketChange] {
         let result: Result<[BucketChange], StoreError> = state.withLock { state in
             if let error = Membership.refusal(of: change, by: state) {
@@ -110,7 +120,9 @@ package final class Membership: Sendable {
         switch change {
         case .add(let member):
             if present != nil { return .memberIDExists }
-            return isUsed(member.peerURLs) ? .peerURLExists : nil
+            if isUsed(member.peerURLs) { return .peerURLExists }
+            let isSecondLearner = member.isLearner && state.members.values.contains(where: \.isLearner)
+            return state.hasEtcd && isSecondLearner ? .tooManyLearners : nil
         case .promote:
             return present.map { $0.isLearner ? nil : .memberNotLearner } ?? .memberNotFound
         case .remove:
@@ -162,6 +174,14 @@ package final class Membership: Sendable {
     func setDowngrade(_ target: DowngradeTarget) -> [BucketChange] {
         state.withLock { $0.downgrade = target }
         return [BucketChange(.cluster, key: Array("downgrade".utf8), value: Array(target.json.utf8))]
+    }
+
+    func setHasEtcd(_ hasEtcd: Bool) -> [BucketChange] {
+        if hasEtcd == self.hasEtcd { return [] }
+        state.withLock { $0.hasEtcd = hasEtcd }
+        return [
+            BucketChange(.cluster, key: Self.etcdRecord.key, value: hasEtcd ? Self.etcdRecord.value : nil)
+        ]
     }
 
     /// Takes over what the buckets hold.

@@ -54,7 +54,11 @@ package struct RecoveredMembership: Sendable, Equatable {
     }
 
     /// Makes the changes of these entries, in their order.
-    package mutating func apply(_ entries: [Entry]) {
+    ///
+    /// etcd refuses a learner beyond its limit when it applies the entry, and the log does not tell that
+    /// limit. So a second learner counts only if it is among `stored`, the present and removed members of the
+    /// database.
+    package mutating func apply(_ entries: [Entry], stored: Set<MemberID>) {
         let membership = Membership(localID: MemberID(0), clusterID: 0)
         membership.restore(
             members: members, removed: removed, clusterVersion: nil,
@@ -62,6 +66,11 @@ package struct RecoveredMembership: Sendable, Equatable {
         for entry in entries where entry.kind == .configurationChange {
             // What was refused when it was applied, or cannot be read, changes nothing here either.
             guard let change = unsafe try? MembershipChange.decode(entry.data.span.bytes).change else {
+                continue
+            }
+            if case .add(let member) = change, member.isLearner, !stored.contains(member.id),
+                membership.members.contains(where: \.isLearner)
+            {
                 continue
             }
             _ = try? membership.apply(change)

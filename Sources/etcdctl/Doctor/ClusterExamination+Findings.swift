@@ -8,7 +8,7 @@ extension ClusterExamination {
 
     var findings: [Finding] {
         let own = members.flatMap { $0.findings(leader: leader) }
-        let all = majority() + alarmed() + differing() + own + versions() + clocks()
+        let all = majority() + alarmed() + differing() + own + mixture() + versions() + clocks()
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
     }
 

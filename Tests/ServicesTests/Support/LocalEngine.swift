@@ -59,6 +59,7 @@ final class LocalEngine: Engine {
 
     var status: EngineStatus { state.withLock { $0.status } }
     var decidesAlone: Bool { state.withLock { $0.decidesAlone } }
+    let peerPrograms: [MemberID: PeerProgram?] = [:]
     var activePeers: [MemberID: MonotonicTime] { state.withLock { $0.active } }
     var progress: [MemberID: LogIndex] { state.withLock { $0.progress } }
     var backendSize: BackendSize { state.withLock { $0.size } }

@@ -1,0 +1,72 @@
+import EtcdAPI
+import Raft
+import Wire
+
+/// What a member tells the cluster through the log, in the form of etcd 3.5 or in the bare one of 3.4.
+///
+/// These entries also keep `Membership.hasEtcd`, by who has written them:
+///
+///     attributes published by                        recognised by                hasEtcd
+///     this server                                    field `markNumber`; if bare, stays
+///                                                    the loop number of its id
+///     a release of this server before that field     the loop number of its id    false
+///     etcd                                           neither                      true
+///
+/// etcd publishes with one of its first ids, whose low bits count from 1.
+package enum Announcement: Sendable, Equatable {
+    case attributes(MemberID, name: String, clientURLs: [String])
+    case clusterVersion(ClusterVersion)
+    /// Every member runs this server. To other programs it is the present cluster version once more.
+    case noEtcdLeft(ClusterVersion)
+
+    /// The loop number in the ids with which every release of this server publishes its attributes.
+    package static let loop = RequestIDs.loopsMax - 1
+    /// A field that etcd's messages do not have, and that etcd passes over.
+    package static let markNumber = 100
+
+    /// The data of the entry. `isBare` chooses the only form that etcd 3.4 can apply.
+    package func entry(id: UInt64, by asker: AuthIdentity, isBare: Bool) -> [UInt8] {
+        var data: [UInt8] = []
+        if isBare {
+            data.appendField(1, id)
+            data.appendField(2, always: Array("PUT".utf8))
+            data.appendField(3, always: Array(bare.path.utf8))
+            data.appendField(4, always: Array(bare.value.utf8))
+        } else {
+            let (kind, message) = request
+            // The span does not outlive `message`.
+            unsafe data.appendInternalRaftRequest(
+                kind, message.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
+        }
+        return data
+    }
+
+    private var bare: (path: String, value: String) {
+        switch self {
+        case .attributes(let member, let name, let urls):
+            let (name, urls) = (JSONText.quoted(name, .stored), JSONText.array(urls, .stored))
+            return ("/0/members/\(member.hex)/attributes", "{\"name\":\(name),\"clientURLs\":\(urls)}")
+        case .clusterVersion(let version), .noEtcdLeft(let version): return ("/0/version", version.text)
+        }
+    }
+
+    /// A ClusterMemberAttrSetRequest {1 member_ID, 2 Attributes {1 name, 2 client_urls}}, or a
+    /// ClusterVersionSetRequest {1 ver}.
+    private var request: (InternalRaftRequest.Kind, [UInt8]) {
+        var message: [UInt8] = []
+        switch self {
+        case .attributes(let member, let name, let urls):
+            var attributes: [UInt8] = []
+            attributes.appendField(1, always: Array(name.utf8))
+            for url in urls { attributes.appendField(2, always: Array(url.utf8)) }
+            message.appendField(1, member.rawValue)
+            message.appendField(2, always: attributes)
+            message.appendField(Self.markNumber, true)
+            return (.clusterMemberAttrSet, message)
+        case .clusterVersion(let version), .noEtcdLeft(let version):
+            message.appendField(1, always: Array(version.text.utf8))
+            message.appendField(Self.markNumber, self == .noEtcdLeft(version))
+            return (.clusterVersionSet, message)
+        }
+    }
+}
