@@ -39,7 +39,7 @@ final class LocalStore {
     }
 
     /// Applies the entries, which get the next places of the log.
-    func apply(_ entries: inout [Entry]) throws(MVCCError) {
+    func apply(_ entries: inout [Entry]) throws(ApplyError) {
         for place in entries.indices {
             index += 1
             entries[place].id = EntryID(term: Term(2), index: LogIndex(index))
