@@ -2,6 +2,7 @@ import Glibc
 import Logging
 import Net
 import Telemetry
+import Wire
 
 /// The program `etcd grpc-proxy`: from its words to the last signal.
 package enum ProxyProgram {
@@ -25,7 +26,7 @@ package enum ProxyProgram {
     }
 
     private static func fail(_ text: String) -> Never {
-        let bytes = Array("Error: \(text)\n".utf8)
+        let bytes = Array("Error: \(Secrets.hidden(inURLsOf: text))\n".utf8)
         // write reads bytes.count bytes of the array.
         _ = unsafe write(STDERR_FILENO, bytes, bytes.count)
         exit(1)

@@ -9,6 +9,7 @@ import Services
 import Store
 import Synchronization
 import Telemetry
+import Wire
 
 /// The program `etcd`: from the command line to the last signal.
 package enum Daemon {
@@ -48,7 +49,7 @@ package enum Daemon {
             daemonLog.logger.warning("\(title)", metadata: ["error": "\(failure.message)"])
             daemonLog.flush()
         } else {
-            write(failure.message + "\n", to: STDERR_FILENO)
+            write(Secrets.hidden(inURLsOf: failure.message) + "\n", to: STDERR_FILENO)
         }
         exit(failure.exitCode)
     }

@@ -1,4 +1,5 @@
 import Logging
+import Wire
 
 /// The backend of swift-log in the daemon. It writes lines in the format of zap to a `LogSink`.
 package struct ZapLogHandler: LogHandler {
@@ -35,6 +36,6 @@ package struct ZapLogHandler: LogHandler {
         let line = LogLine(
             level: event.level, time: now(), caller: "\(event.file):\(event.line)",
             message: event.message.description, fields: fields)
-        sink.write(format.line(line), event.level)
+        sink.write(Secrets.hidden(inURLsOf: format.line(line)), event.level)
     }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import Wire
 
 /// Where a tool's result goes: standard output in large writes, or memory.
 ///
@@ -73,8 +74,9 @@ package final class Output {
     }
 }
 
-/// Writes a line to standard error at once.
+/// Writes a line to standard error at once, without the passwords of URLs.
 package func report(_ text: String) {
+    let text = Secrets.hidden(inURLsOf: text)
     var visible = VisibleText()
     let bytes = Array((text + "\n").utf8)
     writeError(

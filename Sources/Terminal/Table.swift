@@ -1,3 +1,5 @@
+import Wire
+
 /// A table as etcd's tools draw it since 3.7: names centred, values to the right.
 package struct Table {
     private let names: [String]
@@ -6,6 +8,7 @@ package struct Table {
     private let widths: [Int]
 
     package init(_ names: [String], _ rows: [[String]]) {
+        let rows = rows.map { $0.map(\.oneLine) }
         self.names = names
         self.rows = rows
         widths = names.indices.map { column in

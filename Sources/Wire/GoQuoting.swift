@@ -27,7 +27,7 @@ package func goList(_ values: some Sequence<some CustomStringConvertible>) -> St
     "[" + values.map(\.description).joined(separator: " ") + "]"
 }
 
-private func goEscaped(_ scalar: Unicode.Scalar) -> String {
+func goEscaped(_ scalar: Unicode.Scalar) -> String {
     switch scalar {
     case "\"": "\\\""
     case "\\": "\\\\"
@@ -43,7 +43,7 @@ private func goEscaped(_ scalar: Unicode.Scalar) -> String {
     }
 }
 
-private func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
+func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
     switch scalar.properties.generalCategory {
     case .control, .format, .surrogate, .privateUse, .unassigned, .lineSeparator, .paragraphSeparator: false
     case .spaceSeparator: scalar == " "

@@ -113,7 +113,7 @@ package final class WebEndpoints: WebApplication {
 
     /// What Go's expvar shows, as far as this process has it.
     private func variables() -> WebResponse {
-        let line = arguments.map { JSONText.quoted($0) }.joined(separator: ",")
+        let line = Secrets.hidden(inArguments: arguments).map { JSONText.quoted($0) }.joined(separator: ",")
         let body = """
             {
             "cmdline": [\(line)],

@@ -1,4 +1,5 @@
 import Terminal
+import Wire
 
 /// A command, or a group of commands.
 struct Command: Sendable {
@@ -91,7 +92,8 @@ struct CommandPath {
     }
 
     private func unknown(_ typed: String) -> Exit {
-        var text = "unknown command \"\(typed)\" for \"\(name)\""
+        // Behind a mistyped --user, its value is taken for the command.
+        var text = "unknown command \"\(Secrets.hidden(inUser: typed))\" for \"\(name)\""
         let near = nearNames(to: typed, among: command.commands.filter { !$0.isHidden }.map(\.name))
         if !near.isEmpty { text += "\n\nDid you mean this?\n" + near.map { "\t\($0)\n" }.joined() }
         return Exit(.error, text + (near.isEmpty ? "\n" : "\n") + "Run '\(name) --help' for usage.")

@@ -25,7 +25,7 @@ extension Invocation {
         let tls = configuration.tls.map { "with \($0.authorities ?? "the system's authorities")" } ?? "off"
         report(
             "endpoints \(configuration.endpoints.joined(separator: ",")), TLS \(tls), "
-                + "user \(configuration.credentials?.name ?? "none"), "
+                + "user \(Secrets.hidden(inUser: configuration.credentials?.name ?? "none")), "
                 + "dial timeout \(configuration.dialTimeout.goText), "
                 + "command timeout \(configuration.timeout?.goText ?? "none")")
     }

@@ -56,10 +56,17 @@ extension Etcdctl {
             member.peerUrls.map { "\(member.id == response.member.id ? name : member.name)=\($0)" }
         }
         printer.line("")
-        printer.line("ETCD_NAME=\(goQuoted(name))")
-        printer.line("ETCD_INITIAL_CLUSTER=\(goQuoted(cluster.joined(separator: ",")))")
-        printer.line("ETCD_INITIAL_ADVERTISE_PEER_URLS=\(goQuoted(invocation[peerURLs]))")
-        printer.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"")
+        printer.line(assignment("ETCD_NAME", name))
+        printer.line(assignment("ETCD_INITIAL_CLUSTER", cluster.joined(separator: ",")))
+        printer.line(assignment("ETCD_INITIAL_ADVERTISE_PEER_URLS", invocation.text(peerURLs)))
+        printer.line(assignment("ETCD_INITIAL_CLUSTER_STATE", "existing"))
+    }
+
+    /// One line for a shell or a file of variables: in etcd's double quotes, unless a shell would expand
+    /// something in them.
+    private static func assignment(_ variable: String, _ value: String) -> String {
+        let expands = value.utf8.contains { "$`!".utf8.contains($0) }
+        return variable + "=" + (expands ? value.oneLine.shellWord : goQuoted(value))
     }
 
     private static let removeMember = Command(

@@ -1,6 +1,7 @@
 import EtcdAPI
 import EtcdClient
 import Terminal
+import Wire
 
 extension Etcdctl {
     static let doctor = Command(
@@ -44,7 +45,7 @@ struct DoctorReport: Tabular {
                 ", \(leader.name) leads, version \(status.version), revision \(status.header.revision), "
                 + sizeText(UInt64(max(0, status.dbSize)))
         }
-        printer.line(summary)
+        printer.line(summary.oneLine)
         for finding in findings {
             printer.line("")
             printer.line("\(finding.severity.rawValue): \(finding.member ?? "the cluster") \(finding.text)")

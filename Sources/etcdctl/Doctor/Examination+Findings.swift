@@ -1,5 +1,6 @@
 import EtcdAPI
 import Terminal
+import Wire
 
 /// What is wrong with one member.
 extension Examination {

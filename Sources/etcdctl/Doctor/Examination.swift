@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Wire
 
 /// What one member says of itself.
 struct Examination: Sendable {
@@ -16,8 +17,8 @@ struct Examination: Sendable {
     /// How far its clock is before ours, in seconds; the page says whole ones.
     var clock: Double?
 
-    /// How people call it.
-    var name: String { member.name.isEmpty ? String(member.id, radix: 16) : member.name }
+    /// How people call it. Anybody may have chosen the name, so it is quoted where a shell would act on it.
+    var name: String { member.name.isEmpty ? String(member.id, radix: 16) : member.name.oneLine.shellWord }
     var isVoter: Bool { !member.isLearner }
 }
 

@@ -23,7 +23,7 @@ struct EndpointHealths: Tabular {
         for health in endpoints {
             if let error = health.error {
                 printer.output.flush()
-                report("\(health.endpoint) is unhealthy: failed to commit proposal: \(error)")
+                report("\(health.endpoint) is unhealthy: failed to commit proposal: \(error)".oneLine)
             } else {
                 printer.line(
                     "\(health.endpoint) is healthy: successfully committed proposal: took = "

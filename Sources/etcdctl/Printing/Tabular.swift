@@ -1,4 +1,5 @@
 import Terminal
+import Wire
 
 /// An answer whose simple format is a line for each row of its table.
 protocol Tabular: Answer {
@@ -8,7 +9,7 @@ protocol Tabular: Answer {
 
 extension Tabular {
     func writeSimple(_ printer: Printer) throws {
-        for row in rows { printer.line(row.joined(separator: ", ")) }
+        for row in rows { printer.line(row.joined(separator: ", ").oneLine) }
     }
 
     func writeTable(_ printer: Printer) { printer.line(Table(columns, rows).text) }
