@@ -16,6 +16,8 @@ package final class SystemDisk: Disk {
         case .readWrite: result = unsafe platform_open(path, O_RDWR, 0)
         case .create(let permissions):
             result = unsafe platform_open(path, O_RDWR | O_CREAT | O_TRUNC, permissions)
+            // A file that was there keeps its mode otherwise. Some file systems have no modes and refuse.
+            if result >= 0 { _ = fchmod(result, permissions) }
         }
         guard result >= 0 else { throw DiskError(.open, path: path, errno: -result) }
         return OpenFile(descriptor: result, path: path)

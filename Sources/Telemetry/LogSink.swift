@@ -6,11 +6,12 @@ import Synchronization
 /// Takes complete lines from any thread and writes them on a thread of its own, by one write(2) for each
 /// output. So a full disk or a stopped reader of a pipe never delays the server.
 ///
-/// At most `pendingBytesMax` bytes wait. Further lines are dropped, and so are those that an output refuses,
-/// such as a full disk. The next line that is written is preceded by their number.
+/// Lines are dropped while `pendingBytesMax` bytes wait, and so are those that an output refuses, such as a
+/// full disk. The next line that is written is preceded by their number.
 package final class LogSink: Sendable {
     private enum Item {
         case line(String, priority: Int)
+        case lines(count: Int, make: @Sendable (Int) -> String)
         /// Closes this end of a pipe after everything before it was written.
         case barrier(Int32)
     }
@@ -21,8 +22,10 @@ package final class LogSink: Sendable {
         var dropped = 0
     }
 
-    private static let pendingBytesMax = 4 << 20
+    /// The lines of one item are written in pieces of about this size.
+    private static let pieceBytes = 64 << 10
 
+    private let pendingBytesMax: Int
     private let outputs: [LogOutput]
     private let queue = Mutex(Queue())
     /// Receives one byte each time the queue becomes non-empty. It never contains more than two.
@@ -54,10 +57,11 @@ package final class LogSink: Sendable {
     ///   - rotation: for those that are files.
     ///   - notice: makes the line that tells how many lines were dropped.
     package init(
-        _ names: [String], rotation: LogRotation? = nil,
+        _ names: [String], rotation: LogRotation? = nil, pendingBytesMax: Int = 4 << 20,
         notice: @escaping @Sendable (Int) -> String = LogSink.notice
     ) throws(LogOutputError) {
         self.notice = notice
+        self.pendingBytesMax = pendingBytesMax
         var outputs: [LogOutput] = []
         for name in names { outputs.append(try LogOutput(name, rotation)) }
         self.outputs = outputs
@@ -69,14 +73,25 @@ package final class LogSink: Sendable {
 
     /// Queues one line that ends with a line feed.
     package func write(_ line: String, _ level: Logger.Level) {
+        enqueue(.line(line, priority: LogLevel.priority(level)), count: 1, size: line.utf8.count)
+    }
+
+    /// Queues `count` lines, which the writing thread makes from their numbers (from 0). `size` is the bytes
+    /// that `make` holds until then.
+    package func write(count: Int, size: Int, _ make: @escaping @Sendable (Int) -> String) {
+        enqueue(.lines(count: count, make: make), count: count, size: size)
+    }
+
+    /// An item is never dropped for its own size, so the last one may exceed the limit.
+    private func enqueue(_ item: Item, count: Int, size: Int) {
         let mustRing = queue.withLock { queue in
-            let size = line.utf8.count
-            if queue.bytes + size > LogSink.pendingBytesMax {
-                queue.dropped += drop(line)
+            if queue.bytes >= pendingBytesMax {
+                queue.dropped += count
+                dropped.add(count)
                 return false
             }
             queue.bytes += size
-            queue.items.append(.line(line, priority: LogLevel.priority(level)))
+            queue.items.append(item)
             return queue.items.count == 1
         }
         if mustRing { ring() }
@@ -135,6 +150,15 @@ package final class LogSink: Sendable {
         switch item {
         case .line(let line, let priority):
             return write(line, priority) ? 0 : drop(line)
+        case .lines(let count, let make):
+            var (piece, lost) = ("", 0)
+            for number in 0..<count {
+                piece += make(number)
+                if piece.utf8.count < Self.pieceBytes, number < count - 1 { continue }
+                lost += perform(.line(piece, priority: LogLevel.priority(.info)))
+                piece = ""
+            }
+            return lost
         case .barrier(let descriptor):
             close(descriptor)
             return 0

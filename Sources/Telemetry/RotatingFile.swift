@@ -43,7 +43,16 @@ final class RotatingFile: Sendable {
     private static func open(_ path: String, _ mode: UInt32) -> Current? {
         let descriptor = unsafe Glibc.open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode)
         if descriptor < 0 { return nil }
+        if mode & 0o077 == 0 { makePrivate(descriptor) }
         return Current(descriptor: descriptor, bytes: max(0, Int(lseek(descriptor, 0, SEEK_END))))
+    }
+
+    /// Takes the permissions of others from a file that was there before. Devices and pipes keep theirs, and
+    /// so does a file that the system does not let us change: one of another user, or an append-only one.
+    private static func makePrivate(_ descriptor: Int32) {
+        var status = stat()
+        guard unsafe fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return }
+        _ = fchmod(descriptor, status.st_mode & 0o700)
     }
 
     /// The descriptor for a line of `count` bytes.

@@ -10,6 +10,8 @@ package enum SnapshotExport {
     ) throws(TransferError) -> UInt64 {
         let (disk, part) = (SystemDisk(), path + ".part")
         let file: OpenFile
+        // Others may have a file of that name open.
+        unsafe unlink(part)
         do throws(DiskError) {
             file = try disk.open(part, .create(permissions: 0o600))
         } catch {

@@ -15,8 +15,10 @@ final class SnapshotFile: Sendable {
     init(_ path: String) throws(Exit) {
         self.path = path
         let part = path + ".part"
-        // Readable by its owner only: it holds all keys.
-        descriptor = unsafe creat(part, 0o600)
+        // Readable by its owner only: it holds all keys. A file that is there already would keep its mode,
+        // and others may have it open.
+        unsafe unlink(part)
+        descriptor = unsafe open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         if descriptor < 0 {
             throw Exit(.interrupted, "could not open \(part) (open \(part): \(Self.problem()))")
         }

@@ -81,3 +81,31 @@ def test_a_file_that_cannot_be_made_ends_the_start(tmp_path):
         member.start(wait=False)
         assert member.process.wait(timeout=20) == 1
         assert wait_for(member, "No such file or directory")
+
+
+def test_a_long_key_is_cut_and_its_transaction_is_told(tmp_path):
+    path = tmp_path / "audit.log"
+    with Cluster(f"--audit-log={path}", size=1) as cluster:
+        operation = message("RequestOp")
+        cluster.members[0].client().kv("Txn", message("TxnRequest")(success=[
+            operation(request_put=message("PutRequest")(key=b"short")),
+            operation(request_delete_range=message("DeleteRangeRequest")(key=b"\1" * 900_000))]))
+        put, delete = entries(path, 2)
+        assert put["key"] == "short" and "key_bytes" not in put
+        assert (delete["key"], delete["key_bytes"]) == (r"\x01" * 1024, 900_000)
+
+
+def test_every_key_of_a_large_lease_is_told(tmp_path):
+    path = tmp_path / "audit.log"
+    keys = [b"%d" % number for number in range(40_000)]
+    with Cluster(f"--audit-log={path}", "--max-txn-ops=1000", size=1) as cluster:
+        client = cluster.members[0].client()
+        client.lease("LeaseGrant", message("LeaseGrantRequest")(ID=16, TTL=600))
+        for start in range(0, len(keys), 1000):
+            puts = [message("PutRequest")(key=key, lease=16) for key in keys[start:start + 1000]]
+            client.kv("Txn", message("TxnRequest")(success=[message("RequestOp")(request_put=put) for put in puts]))
+        client.lease("LeaseRevoke", message("LeaseRevokeRequest")(ID=16), timeout=60)
+        client.kv("Put", message("PutRequest")(key=b"last"))
+        lines = entries(path, 2 * len(keys) + 2, seconds=60)
+        assert sorted(line["key"].encode() for line in lines if line["method"].endswith("Revoke")) == sorted(keys)
+        assert lines[-1]["key"] == "last"

@@ -9,10 +9,16 @@ import Wire
 ///     {"time":"2026-11-22T09:05:54.312Z","user":"root","address":"10.0.0.7:40312",
 ///      "method":"/etcdserverpb.KV/Put","key":"config/a","revision":17,"result":"OK"}
 ///
-/// Lines wait in memory for the thread that writes them, 4 MiB at most; what is more is dropped and counted,
-/// in the file, too. A request never waits. The file is set aside at 100 MiB, and ten such files are kept.
+/// Lines wait in memory for the thread that writes them, up to 64 MiB; what comes then is dropped and
+/// counted, in the file, too. A request never waits. The file is set aside at 100 MiB, and ten such files are
+/// kept.
 package final class AuditTrail: Sendable {
     private static let filesMax = 10
+    private static let pendingBytesMax = 64 << 20
+    /// A longer key or name is cut, and a field `NAME_bytes` tells its whole size.
+    private static let fieldBytesMax = 1024
+    /// About what the arrays of one field take beside its bytes.
+    private static let fieldOverhead = 128
 
     private let sink: LogSink
 
@@ -23,13 +29,13 @@ package final class AuditTrail: Sendable {
         var rotation = LogRotation()
         rotation.filesMax = Self.filesMax
         rotation.mode = 0o600
-        sink = try LogSink([path], rotation: rotation) {
+        sink = try LogSink([path], rotation: rotation, pendingBytesMax: Self.pendingBytesMax) {
             "{\"time\":\"\(utcTimestamp())\",\"dropped\":\($0)}\n"
         }
     }
 
-    /// Waits until the lines so far are written, a second at most.
-    package func flush() { sink.flush() }
+    /// Waits until the lines so far are written, five seconds at most.
+    package func flush() { sink.flush(timeoutMilliseconds: 5000) }
 
     /// One line for each change.
     func write(_ request: AuditedRequest, _ status: GRPCStatus, answer: [UInt8]) {
@@ -38,22 +44,27 @@ package final class AuditTrail: Sendable {
         let result = isDone ? "OK" : name.prefix(1).uppercased() + name.dropFirst() + ": " + status.message
         var head = "{\"time\":\"\(utcTimestamp())\""
         for (field, text) in [("user", request.user), ("certificate", request.certificate)] {
-            if let text { head += ",\"\(field)\":\(JSONText.quoted(Self.text(text)))" }
+            if let text { head += Self.json(field, text) }
         }
         let origin = request.address.map { ("address", $0) } ?? ("cause", "expired")
         head += ",\"\(origin.0)\":\(JSONText.quoted(origin.1)),\"method\":\"\(request.method.path)\""
         var tail = ""
         if isDone, let revision = AuditedRequest.revision(of: answer) { tail = ",\"revision\":\(revision)" }
         tail += ",\"result\":\(JSONText.quoted(result))}\n"
-        var lines = ""
-        for change in request.changes(answer: isDone ? answer : nil) {
-            lines += head
-            for (field, bytes) in change.fields {
-                lines += ",\"\(field)\":\(JSONText.quoted(Self.text(bytes)))"
-            }
-            lines += tail
+        // A lease may take a million keys with it. Their lines are made where no request waits for that.
+        let changes = request.changes(answer: isDone ? answer : nil)
+        let size = changes.lazy.flatMap(\.fields).reduce(head.utf8.count + tail.utf8.count) {
+            $0 + $1.1.count + Self.fieldOverhead
         }
-        sink.write(lines, .info)
+        sink.write(count: changes.count, size: size) { [head, tail] place in
+            changes[place].fields.reduce(head) { $0 + Self.json($1.0, $1.1) } + tail
+        }
+    }
+
+    /// A field of a line, with the comma before it.
+    private static func json(_ name: String, _ bytes: [UInt8]) -> String {
+        let field = ",\"\(name)\":\(JSONText.quoted(text(Array(bytes.prefix(fieldBytesMax)))))"
+        return bytes.count > fieldBytesMax ? field + ",\"\(name)_bytes\":\(bytes.count)" : field
     }
 
     /// Bytes as text: what is no printable UTF-8, and a backslash, as Go escapes it.
