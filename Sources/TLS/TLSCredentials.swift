@@ -91,6 +91,10 @@ import Glibc
         if unsafe SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1 {
             throw .material(.key, Self.problem(ofKey: key))
         }
+        // libssl keeps a pair for each algorithm, so it has compared only a key of the certificate's own.
+        if unsafe SSL_CTX_check_private_key(context) != 1 {
+            throw .material(.key, "tls: private key type does not match public key type")
+        }
         if let end = unsafe Self.end(SSL_CTX_get0_certificate(context)) {
             expiries.append(Expiry(part: .certificate, file: certificate, seconds: end))
         }

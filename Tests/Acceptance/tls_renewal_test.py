@@ -165,3 +165,33 @@ def test_token_keys_are_certificates_and_renewed(pki, tmp_path):
         server.start(wait=False)
         assert server.process.wait(timeout=30) == 1
         assert f"priv-key {locked} is encrypted" in json.loads(server.log_text().splitlines()[-1])["msg"]
+
+
+RSA = ("rsa", "rsa_keygen_bits:2048")
+
+
+def test_a_key_of_another_algorithm_than_the_certificate_is_never_used(pki, tmp_path):
+    own = make(tmp_path, "own", pki["authority"], LOCAL, kind=RSA)
+    refusal = "--key-file: tls: private key type does not match public key type"
+    with SecureServer(pki["authority"], own) as server:
+        server.start()
+        make(tmp_path, "elliptic")[1].rename(own[1])
+        assert server.logged(refusal, seconds=10)
+        assert server.get("/health")[0] == 200 and "were renewed" not in server.log_text()
+        server.stop()
+        server.start(wait=False)
+        assert server.process.wait(timeout=30) == 1 and server.log_text().count(refusal) == 2
+
+
+def test_token_keys_that_are_no_pair_are_never_used(tmp_path):
+    public, private = make(tmp_path, "tokens")
+    with Server(OURS, f"--auth-token=jwt,sign-method=ES256,pub-key={public},priv-key={private}") as server:
+        server.start()
+        for command in ("user add root:secret", "auth enable"):
+            assert server.etcdctl(*command.split())[0] == 0
+        make(tmp_path, "other")[1].rename(private)
+        assert server.logged("keys don't match", seconds=10)
+        assert server.etcdctl("--user", "root:secret", "put", "k", "v")[0] == 0
+        server.stop()
+        server.start(wait=False)
+        assert server.process.wait(timeout=30) == 1

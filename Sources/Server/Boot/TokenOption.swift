@@ -75,6 +75,8 @@ struct TokenOption: Sendable {
             throw BootError(
                 "--auth-token: priv-key \(path) is encrypted, and nobody is asked for its password: write it "
                     + "without one (openssl pkey -in \(path) -out NEW)")
+        } catch .keyMismatch {
+            throw BootError("--auth-token: public and private keys don't match: give pub-key of priv-key")
         } catch .badPrivateKey {
             throw BootError("--auth-token: priv-key holds no key for sign-method \(method)")
         } catch {

@@ -9,7 +9,9 @@ import Wire
 /// Nothing of them is kept, so they outlive a restart; every change of users and roles makes them old.
 package final class WebTokens: Sendable {
     /// What is wrong with the keys or options.
-    package enum SetUpError: Error { case noKey, badPrivateKey, encryptedPrivateKey, badPublicKey }
+    package enum SetUpError: Error {
+        case noKey, badPrivateKey, encryptedPrivateKey, badPublicKey, keyMismatch
+    }
 
     private static let rememberedMax = 1024
 
@@ -69,6 +71,11 @@ package final class WebTokens: Sendable {
         }
         if let publicKey, method.family != .hmac {
             guard let key = SigningKey(.publicPEM, publicKey, for: method) else { throw .badPublicKey }
+            // Otherwise every token that this member signs would be refused.
+            let probe = Array("probe".utf8)
+            if let signature = signing?.sign(probe), !key.verify(signature, over: probe) {
+                throw .keyMismatch
+            }
             return Keys(verifying: key, signing: signing)
         }
         guard let signing else { throw .noKey }
