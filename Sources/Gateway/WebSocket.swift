@@ -16,6 +16,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     var observer: (any WebClientObserver)?
     private var receiver: (any WebBodyReceiver)?
     private var source: (any WebStreamSource)?
+    private var isAsked = false
     private var isAnswered = false
 
     /// Frames to be written.
@@ -111,8 +112,9 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         switch message.opcode {
         case .text, .binary, .more:
             if let receiver { return receiver.received(message.payload) }
-            if isAnswered { return }
-            // The first message is the whole request of a call that takes one.
+            // The first message is the whole request of a call that takes one. Others mean nothing.
+            if isAsked || isAnswered { return }
+            isAsked = true
             var request = request
             request.body = message.payload
             application.handle(request, WebResponder(self))

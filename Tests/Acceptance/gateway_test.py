@@ -190,6 +190,25 @@ def test_a_websocket_speaks_as_a_post_does(server):
     assert once.recv() == ""  # closed in order
 
 
+def test_of_many_messages_at_once_a_call_with_one_request_takes_the_first(server):
+    def send_five(path, request):
+        link = websocket.create_connection(f"ws://{server.endpoint}/v3/{path}", timeout=20)
+        frames = [websocket.ABNF.create_frame(json.dumps(request), websocket.ABNF.OPCODE_TEXT) for _ in range(5)]
+        link.sock.sendall(b"".join(frame.format() for frame in frames))
+        answer = json.loads(link.recv())
+        assert link.recv() == ""
+        return answer
+
+    def leases():
+        return {each["ID"] for each in post(server, "/v3/lease/leases", {})[1].get("leases", [])}
+
+    before = leases()
+    granted = send_five("lease/grant", {"TTL": 600})["ID"]
+    send_five("kv/put", {"key": text(b"five")})
+    assert post(server, "/v3/kv/put", {"key": text(b"five"), "prev_kv": True})[1]["prev_kv"]["version"] == "1"
+    assert leases() - before == {granted}
+
+
 def test_a_websocket_brings_its_token_as_a_subprotocol():
     with Server(OURS) as server:
         server.start()
