@@ -29,6 +29,8 @@ import Glibc
     /// Of the tree being walked: nodes of its leaves, and on which level (from 1) the leaves are.
     var entries: UInt64 = 0
     var leafDepth = 0
+    /// A bucket holds no buckets. A file that nests them could exhaust the stack.
+    private var isInBucket = false
     /// Of that tree, too: the last key met, and the least the next one may be (its branch's).
     var previousKey: Range<Int>?
     var leastKey: Range<Int>?
@@ -233,8 +235,10 @@ import Glibc
             if isInFreeList { freeListPages[2] += UInt64(count) }
             content = start + 16
         } else if flags & 2 != 0 {
-            guard size == 48 else { throw .corrupted(path: path, offset: node) }
+            guard size == 48, !isInBucket else { throw .corrupted(path: path, offset: node) }
+            isInBucket = true
             try walk(database: data)
+            isInBucket = false
         }
         if isInFreeList { try walkFreePages(content, size: size) }
     }

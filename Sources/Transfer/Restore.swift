@@ -206,6 +206,8 @@ private func isEmptyOrAbsent(_ path: String) -> Bool {
 /// Makes a directory (0700) and those above it that are missing.
 private func makeDirectory(_ path: String) throws(TransferError) {
     if isDirectory(path) { return }
+    // This also bounds the recursion.
+    guard path.utf8.count < PATH_MAX else { throw .system(call: "mkdir", path: path, errno: ENAMETOOLONG) }
     let above = parentDirectory(of: path)
     if above != path, above != "." { try makeDirectory(above) }
     guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else {

@@ -179,6 +179,28 @@ import Testing
         }
     }
 
+    @Test func `a bucket within a bucket is refused before it is walked`() throws {
+        var (file, _) = try makeFile(isCompact: true)
+        let (first, node) = (file.count / 4096, 4096 - 58)
+        // A tree of one leaf with one entry.
+        func tree(root: Int) -> [UInt8] { [0, 0, 0, 0, 0, 0, 1, 0] + [0, 1, 0, 1, root].flatMap(le) }
+        for page in first..<first + 3 {
+            let upper = Array(le(node).prefix(2))
+            let head = le(page) + [0, 0, 2, 0, 18, 0] + upper + upper
+            file += head + [UInt8](repeating: 0, count: node - head.count)
+            file += [48, 0, 0, 0, 2, 0, 2, 0] + bytes("ab") + tree(root: page + 1)
+        }
+        // The main tree and the last page in use.
+        for meta in [0, 4096] {
+            file.replaceSubrange(meta + 88..<meta + 144, with: tree(root: first) + le(first + 2))
+        }
+        guard case .corrupted(_, let offset) = try open(file) else {
+            Issue.record("it passed")
+            return
+        }
+        #expect(Int(offset) == (first + 1) * 4096 + node)
+    }
+
     private func le(_ number: Int) -> [UInt8] {
         (0..<8).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) }
     }
