@@ -60,12 +60,12 @@ final class Members {
         channel.open(method, metadata: caller.metadata, handler)
     }
 
-    /// Asks in the name of the proxy, and calls `done` once, with the last message of the answer.
+    /// Asks for the proxy itself, and calls `done` once, with the last message of the answer.
     func ask(
-        _ method: Method, _ request: [UInt8], within time: Duration,
+        _ method: Method, _ request: [UInt8], as caller: Caller = .proxy, within time: Duration,
         _ done: @escaping (Result<[UInt8], GRPCStatus>) -> Void
     ) {
-        let call = channel.ask(method, request, OwnQuestion(done))
+        let call = ask(method, request, as: caller, OwnQuestion(done))
         loop.schedule(after: time) { call.fail(.deadlineExceeded) }
     }
 

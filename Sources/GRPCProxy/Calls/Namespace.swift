@@ -4,12 +4,15 @@ import Wire
 /// A prefix that all keys of the clients have, and that they never see (--namespace).
 ///
 /// Requests get it on their way to the cluster, answers lose it on their way back; all other fields pass as
-/// they are. A key that is missing stays missing, and the cluster refuses it. Source: etcd
-/// client/v3/namespace.
+/// they are. A key that is missing stays missing, and the cluster refuses it. A name that is missing
+/// becomes the prefix, because the cluster would accept it. Source: etcd client/v3/namespace.
 struct Namespace: Sendable {
     private let prefix: [UInt8]
     /// The first key behind all of the namespace; `\0` where there is none.
     private let end: [UInt8]
+
+    /// A member refuses transactions that are nested more than 512 deep, and each is two messages.
+    private static let depthMax = 2 * 512
 
     private enum Direction { case inward, outward }
 
@@ -25,6 +28,8 @@ struct Namespace: Sendable {
     /// A client's request, as the cluster is asked.
     func entering(_ shape: Shape, _ message: borrowing RawSpan) throws(WireError) -> [UInt8] {
         var output: [UInt8] = []
+        // Of a field that comes twice the last counts, so this one does only where the client sent none.
+        if shape == .queue { output.appendField(1, always: prefix) }
         try rewrite(shape, message, 0..<message.byteCount, .inward, into: &output)
         return output
     }
@@ -44,8 +49,9 @@ struct Namespace: Sendable {
 
     private func rewrite(
         _ shape: Shape, _ bytes: borrowing RawSpan, _ range: Range<Int>, _ direction: Direction,
-        into output: inout [UInt8]
+        depth: Int = 0, into output: inout [UInt8]
     ) throws(WireError) {
+        guard depth <= Self.depthMax else { throw .malformed(offset: range.lowerBound) }
         var cursor = WireCursor(range: range)
         var start = range.lowerBound
         while let field = try cursor.next(in: bytes) {
@@ -56,7 +62,7 @@ struct Namespace: Sendable {
             }
             if case .message(let inner) = part {
                 var nested: [UInt8] = []
-                try rewrite(inner, bytes, place, direction, into: &nested)
+                try rewrite(inner, bytes, place, direction, depth: depth + 1, into: &nested)
                 output.appendField(field.number, always: nested)
             } else if let text = renamed(part, bytes.extracting(place).copied(), direction) {
                 output.appendField(field.number, always: text)
@@ -71,6 +77,7 @@ struct Namespace: Sendable {
             if case .attachedKey = part { return nil }
             return text
         }
+        if case .name = part { return prefix + text }
         if text.isEmpty { return text }
         if case .rangeEnd = part, text == [0] { return end }
         return prefix + text

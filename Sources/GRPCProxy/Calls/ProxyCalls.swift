@@ -78,6 +78,8 @@ final class ProxyCalls: GRPCApplication {
     func finish(_ call: GRPCCall, _ method: Method, _ status: GRPCStatus) {
         guard call.isOpen else { return }
         streams[call.id] = nil
+        // Who has lost a permission must not be answered from memory.
+        if method.service == .auth, method != .authenticate, status.code == .ok { cache = ReadCache() }
         metrics.ended(method, status.code)
         call.finish(status)
     }

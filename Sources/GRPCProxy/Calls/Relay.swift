@@ -165,7 +165,6 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
 }
 
 extension GRPCStatus {
-    /// As grpc-go says it.
-    static let malformedRequest = GRPCStatus(
-        .internal, "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data")
+    /// As a member says it.
+    static let malformedRequest = GRPCStatus(.internal, "grpc: error unmarshalling request: unexpected EOF")
 }

@@ -4,8 +4,10 @@ import EtcdClient
 /// Where the messages of etcd's API hold keys, for `Namespace`: one shape for all messages that hold them
 /// alike.
 enum Shape: Sendable {
-    /// A key in field 1: a put, a pair, the name of a lock or an election.
+    /// A key in field 1: a put, a pair, the key of a lock.
     case named
+    /// The name of a lock or an election in field 1. Unlike a key it may be empty.
+    case queue
     /// A key, and the end of a range in field 2.
     case interval
     case txn, comparison, operation
@@ -23,6 +25,7 @@ enum Shape: Sendable {
 
     enum Part {
         case key
+        case name
         case rangeEnd
         /// One of the keys of a lease, which may lie outside of the namespace.
         case attachedKey
@@ -34,6 +37,7 @@ enum Shape: Sendable {
     func part(_ field: Int) -> Part? {
         switch (self, field) {
         case (.named, 1), (.interval, 1), (.comparison, 3), (.lockAnswer, 2), (.leader, 1...2): .key
+        case (.queue, 1): .name
         case (.interval, 2), (.comparison, 64): .rangeEnd
         case (.timeToLiveAnswer, 5): .attachedKey
         case (.txn, 1): .message(.comparison)
@@ -65,11 +69,11 @@ extension Method {
         case .txn: (.txn, .txnAnswer)
         case .watch: (.interval, .watchAnswer)
         case .leaseTimeToLive: (.plain, .timeToLiveAnswer)
-        case .lock: (.named, .lockAnswer)
+        case .lock: (.queue, .lockAnswer)
         case .unlock: (.named, .plain)
-        case .campaign: (.named, .leaderSecond)
+        case .campaign: (.queue, .leaderSecond)
         case .proclaim, .resign: (.leaderFirst, .plain)
-        case .leader, .observe: (.named, .pairSecond)
+        case .leader, .observe: (.queue, .pairSecond)
         default: (.plain, .plain)
         }
     }

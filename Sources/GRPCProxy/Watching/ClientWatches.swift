@@ -14,7 +14,9 @@ final class Follower {
     var next: Int64
     /// The client knows that it watches.
     var hasBegun = false
-    /// Nil while the client has to read first.
+    /// The cluster is being asked whether it may watch.
+    var awaitsVerdict = false
+    /// Nil until then, and while the client has to read first.
     var source: SharedWatch?
 
     init(
@@ -101,7 +103,7 @@ final class ClientWatches: GRPCHandler {
             try WatchSubject(caller, request, key: key, rangeEnd: rangeEnd), from: creation.number(3),
             notifiesProgress: creation.number(4) != 0)
         followers[follower.id] = follower
-        calls.watches.join(follower)
+        calls.watches.admit(follower)
     }
 
     private func drawID() -> Int64 {
@@ -124,7 +126,8 @@ final class ClientWatches: GRPCHandler {
     /// No answer comes while a watcher is behind, as from a member: the client asks again.
     private func askProgress() {
         let sources = followers.values.compactMap(\.source)
-        guard parked.isEmpty, sources.allSatisfy(\.hasBegun) else { return }
+        guard parked.isEmpty, followers.values.allSatisfy(\.hasBegun), sources.allSatisfy(\.hasBegun)
+        else { return }
         round = ProgressRound(open: Set(sources.map(ObjectIdentifier.init)))
         var asked: Set<ObjectIdentifier> = []
         for source in sources where asked.insert(ObjectIdentifier(source)).inserted {

@@ -1,3 +1,4 @@
+import EtcdAPI
 import Telemetry
 
 /// Brings watchers together with the watches of the cluster that they can share.
@@ -8,6 +9,8 @@ final class SharedWatches {
     private unowned let calls: ProxyCalls
     private var watches: [WatchSubject: [SharedWatch]] = [:]
 
+    private static let patience: Duration = .seconds(5)
+
     init(_ calls: ProxyCalls) { self.calls = calls }
 
     var members: Members { calls.members }
@@ -17,23 +20,45 @@ final class SharedWatches {
 
     func heard(_ header: AnswerHeader) { calls.heard(header) }
 
-    /// Finds a watch for a watcher, or begins one. `created` is told when the cluster has taken it, once.
-    func join(_ follower: Follower) {
-        let known = watches[follower.subject] ?? []
-        // One that has told no more than the watcher knows; of several, that which is farthest.
-        let fitting = known.filter { follower.next == 0 || $0.next > 0 && $0.next <= follower.next }
-        if let watch = fitting.max(by: { $0.next < $1.next }) {
-            watch.add(follower)
-            calls.metrics.sharedWatchers.add(1)
-        } else {
-            let watch = SharedWatch(self, follower.subject, from: follower.next)
-            watches[follower.subject, default: []].append(watch)
-            watch.add(follower)
-            watch.open()
+    /// Lets the cluster judge a new watcher. An open watch proves nothing: it was judged when it began, and
+    /// its caller may have lost the permission since.
+    func admit(_ follower: Follower) {
+        guard fitting(follower) != nil else { return open(for: follower) }
+        follower.awaitsVerdict = true
+        let subject = follower.subject
+        members.ask(.txn, subject.permissionProbe, as: subject.caller, within: Self.patience) {
+            [self] answer in
+            guard follower.awaitsVerdict else { return }
+            follower.awaitsVerdict = false
+            // A watch of its own brings the refusal in the form that clients know, or waits for a member.
+            if case .success = answer { join(follower) } else { open(for: follower) }
         }
     }
 
+    /// Finds a watch for a watcher that was admitted, or begins one. `created` is told when the cluster has
+    /// taken it, once.
+    func join(_ follower: Follower) {
+        guard let watch = fitting(follower) else { return open(for: follower) }
+        watch.add(follower)
+        calls.metrics.sharedWatchers.add(1)
+    }
+
+    /// A watch that has told no more than the watcher knows; of several, that which is farthest.
+    private func fitting(_ follower: Follower) -> SharedWatch? {
+        (watches[follower.subject] ?? [])
+            .filter { follower.next == 0 || $0.next > 0 && $0.next <= follower.next }
+            .max { $0.next < $1.next }
+    }
+
+    private func open(for follower: Follower) {
+        let watch = SharedWatch(self, follower.subject, from: follower.next)
+        watches[follower.subject, default: []].append(watch)
+        watch.add(follower)
+        watch.open()
+    }
+
     func leave(_ follower: Follower) {
+        follower.awaitsVerdict = false
         guard let watch = follower.source else { return }
         if watch.followers.count > 1 { calls.metrics.sharedWatchers.add(-1) }
         watch.remove(follower)

@@ -6,6 +6,8 @@ struct WatchSubject: Hashable {
     let caller: Caller
     /// Fields of a WatchCreateRequest, as the cluster is asked.
     private let request: [UInt8]
+    /// The keys: fields 1 and 2 of that request, and of a RangeRequest.
+    private let range: [UInt8]
 
     /// From a client's WatchCreateRequest; its keys as the cluster has them.
     init(_ caller: Caller, _ creation: [UInt8], key: [UInt8], rangeEnd: [UInt8]) throws(WireError) {
@@ -13,6 +15,7 @@ struct WatchSubject: Hashable {
         var request: [UInt8] = []
         request.appendField(1, always: key)
         if !rangeEnd.isEmpty { request.appendField(2, always: rangeEnd) }
+        range = request
         var cursor = WireCursor()
         var start = 0
         // The span lives no longer than this call.
@@ -29,6 +32,18 @@ struct WatchSubject: Hashable {
     /// The keys, which are given apart, and what each watcher has for itself: where it starts, whether it
     /// is told of progress, its id.
     private static let ownFields: Set<Int> = [1, 2, 3, 4, 7]
+
+    /// A TxnRequest that needs the same permission as the watch and reads nothing: its serializable Range is
+    /// in the branch that is not taken.
+    var permissionProbe: [UInt8] {
+        var read = range
+        read.appendField(7, true)
+        var operation: [UInt8] = []
+        operation.appendField(1, always: read)
+        var transaction: [UInt8] = []
+        transaction.appendField(3, always: operation)
+        return transaction
+    }
 
     /// The whole WatchRequest; 0: from whatever is new.
     func creation(from start: Int64) -> [UInt8] {
