@@ -127,7 +127,7 @@ package final class LoopServices: GRPCApplication {
     private func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
         if !context.auth.isEnabled {
             dispatch(call, method, bytes)
-        } else if access.isTokenAhead(of: call) {
+        } else if access.needsReadPoint(call, method) {
             requests.reads.gather(.admission(call, method, bytes.copied()))
         } else {
             admit(call, method, bytes)

@@ -90,6 +90,27 @@ private func header(_ revision: Int64) -> ResponseHeader {
         #expect(tokens.all == ["t0", "t1", "t1"])
     }
 
+    @Test func `a snapshot is asked for again with a new token`() async throws {
+        let tokens = Record<String?>()
+        let server = try await FakeServer.start { question in
+            if question.method == Method.authenticate.path {
+                return try .message(AuthenticateResponse.with { $0.token = "t\(tokens.all.count)" })
+            }
+            tokens.append(question.token)
+            if question.token == "t0" {
+                return .end(.invalidArgument, "etcdserver: revision of auth store is old")
+            }
+            return try .message(SnapshotResponse.with { $0.remainingBytes = 7 })
+        }
+        var configuration = Configuration.patient(server.endpoint)
+        configuration.credentials = .init(name: "root", password: "secret")
+        var remaining: [UInt64] = []
+        let client = try Client(configuration)
+        defer { withExtendedLifetime(client) {} }
+        for try await part in try await client.snapshot() { remaining.append(part.remaining) }
+        #expect(remaining == [7] && tokens.all == ["t0", "t1"])
+    }
+
     @Test func `a write that a server has seen is not repeated, a read is`() async throws {
         let asked = Record<String>()
         let server = try await FakeServer.start { question in

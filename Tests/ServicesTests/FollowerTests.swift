@@ -114,7 +114,7 @@ import Testing
         let stream = member.open(.memberRemove)
         try member.send(stream, MemberRemoveRequest.with { $0.id = 9 }, end: true)
         let asked = try #require(member.engine.take(\.asked).first)
-        guard case .change(let request) = asked.request else {
+        guard case .change(let request, _) = asked.request else {
             Issue.record("asked \(asked.request)")
             return
         }

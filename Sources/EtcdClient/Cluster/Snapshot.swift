@@ -37,7 +37,9 @@ public struct Snapshot: AsyncSequence, Sendable {
 /// Reads the call that brings a snapshot.
 actor SnapshotReader {
     private let transport: Transport
-    private let call: Int
+    private var call: Int
+    /// Until the first answer the call may be made again, once, with a new token.
+    private var mayAskAgain = true
     /// What came and was not read yet, the next one last.
     private var waiting: [[UInt8]] = []
 
@@ -53,7 +55,7 @@ actor SnapshotReader {
 
     func next() async throws(EtcdError) -> Snapshot.Part? {
         if waiting.isEmpty {
-            switch await transport.next(call) {
+            switch try await receive() {
             case .messages(let messages): waiting = messages.reversed()
             case .ended(let status):
                 guard status.code == .ok else { throw EtcdError(status) }
@@ -63,5 +65,16 @@ actor SnapshotReader {
         guard let message = waiting.popLast() else { return nil }
         let part: SnapshotResponse = try decoded(message)
         return Snapshot.Part(bytes: Bytes(part.blob), remaining: part.remainingBytes, version: part.version)
+    }
+
+    private func receive() async throws(EtcdError) -> MessageStream.Next {
+        let next = await transport.next(call)
+        defer { mayAskAgain = false }
+        guard mayAskAgain, case .ended(let status) = next, await transport.forgetToken(after: status) else {
+            return next
+        }
+        await transport.release(call)
+        call = try await transport.open(.snapshot, [[]], isWhole: true)
+        return await transport.next(call)
     }
 }

@@ -12,8 +12,11 @@ import Telemetry
 /// The pages of the peer port that make this member do something. `PeerPages` has those that only report
 /// local state. Belongs to the peers thread.
 final class ActionPages: WebApplication {
+    /// It has to be set before the first request.
+    var vouchers: PromotionVouchers?
     private let membership: Membership
     private let keyspace: Keyspace
+    private let auth: AuthStore
     private let engine: any Engine
     private let queries: LeaderQueryHandler
     private let known: PeerPages
@@ -21,9 +24,10 @@ final class ActionPages: WebApplication {
 
     private static let bodyBytesMax = 64 * 1024
 
-    init(membership: Membership, keyspace: Keyspace, engine: any Engine, queries: LeaderQueryHandler) {
-        self.membership = membership
-        self.keyspace = keyspace
+    init(store: MemberStore, engine: any Engine, queries: LeaderQueryHandler) {
+        membership = store.membership
+        keyspace = store.keyspace
+        auth = store.auth
         self.engine = engine
         self.queries = queries
         known = PeerPages(membership: membership, version: Version.etcd)
@@ -43,19 +47,30 @@ final class ActionPages: WebApplication {
     }
 
     private func ask(_ request: WebRequest, _ responder: WebResponder, allow: [WebHeader]) {
+        if let answer = vouchers?.answer(request) { return responder.respond(answer) }
         guard request.method == "POST" else {
             return responder.respond(.text(405, "Method Not Allowed", headers: allow))
         }
         guard request.body.count <= Self.bodyBytesMax else {
             return responder.respond(.text(413, "request body too large"))
         }
-        guard let wanted = LeaderWire.request(path: request.path, body: request.body) else {
+        let token = request.header("Authorization").map { AuthStore.token(ofAuthorization: Array($0.utf8)) }
+        guard let wanted = LeaderWire.request(path: request.path, body: request.body, token: token) else {
             let isPromotion = request.path.hasPrefix(LeaderWire.promotePath)
             return responder.respond(
                 isPromotion
                     ? .text(404, "membership: ID not found") : .text(400, "error unmarshalling request"))
         }
-        queries.handle(wanted) { responder.respond(LeaderWire.encode($0, to: wanted)) }
+        let admit = { [queries] isFromMember in
+            queries.admit(wanted, isFromMember: isFromMember) {
+                responder.respond(LeaderWire.encode($0, to: wanted))
+            }
+        }
+        if request.peerCommonName != nil { return admit(true) }
+        guard auth.isEnabled, case .promote(let learner, nil) = wanted, let vouchers else {
+            return admit(false)
+        }
+        vouchers.ask(about: learner, admit)
     }
 
     // HashKV.

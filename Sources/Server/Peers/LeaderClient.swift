@@ -77,6 +77,11 @@ final class LeaderClient {
         }
     }
 
+    /// Whether a client of this member has asked for that promotion and has no answer yet.
+    func awaitsPromotion(of learner: MemberID) -> Bool {
+        pending.values.contains { if case .promote(learner, _) = $0.request { true } else { false } }
+    }
+
     private func retry(_ id: UInt64) {
         loop.schedule(after: Self.retryPause) { [weak self] in self?.attempt(id) }
     }

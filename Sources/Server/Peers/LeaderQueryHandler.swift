@@ -66,13 +66,43 @@ final class LeaderQueryHandler {
 
     /// Calls `reply` once, at once or later, on this thread.
     func handle(_ request: LeaderQuery, _ reply: @escaping Reply) {
-        if case .change(let change) = request { return membership.handle(change, reply) }
+        if case .change(let change, _) = request { return membership.handle(change, reply) }
         var reply = reply
         if case .promote = request { reply = counting(reply) }
         let waiting = Waiting(
             request: request, committed: links.status.engineStatus.committed,
             deadline: loop.now + Self.applyTimeout, reply: reply)
         if links.status.allowsLocalReads { answer(waiting) } else { gathered.append(waiting) }
+    }
+
+    /// As `handle`, for a request that came over the peer port, which anybody may have sent.
+    func admit(_ request: LeaderQuery, isFromMember: Bool, _ reply: @escaping Reply) {
+        guard store.auth.isEnabled, request.changesMembership else { return handle(request, reply) }
+        // The member that asks may have applied the entry of the token before this one.
+        let committed = links.status.engineStatus.committed
+        attempt(until: loop.now + Self.applyTimeout, late: .applyTooSlow, reply) { [self] in
+            guard links.status.appliedIndex >= committed else { return nil }
+            if let refusal = refusal(of: request, isFromMember) { return .answered(.failed(refusal)) }
+            handle(request, reply)
+            return .underWay
+        }
+    }
+
+    /// Refuses a change of the membership unless root asks for it.
+    ///
+    /// A member has no token to pass on if its client is known by a certificate, or if it is of an earlier
+    /// version. It has checked the client itself. If it cannot be told from a stranger, it is left to propose
+    /// the change itself.
+    private func refusal(of request: LeaderQuery, _ isFromMember: Bool) -> LeaderAnswer.Failure? {
+        guard let token = request.token else {
+            if isFromMember { return nil }
+            guard case .promote = request else { return .notServed }
+            return .refused(GRPCStatus(.userEmpty))
+        }
+        do {
+            try store.auth.checkAdmin(store.auth.identity(token: token, at: leaseTime))
+            return nil
+        } catch { return .refused(GRPCStatus(error)) }
     }
 
     /// Counts how a promotion ended.
@@ -118,7 +148,7 @@ final class LeaderQueryHandler {
             switch waiting.request {
             case .keepAlive(let lease): renew(lease, &resetProposed)
             case .timeToLive(let lease, let wantsKeys): timeToLive(lease, wantsKeys)
-            case .promote(let id): promote(id, waiting.reply)
+            case .promote(let id, _): promote(id, waiting.reply)
             case .change: fatalError("A change of the membership was treated like a read.")
             }
         }

@@ -13,7 +13,8 @@ import Wire
 ///     POST /members/change        the entry's ConfChange {1 id, 2 type, 3 node_id, 4 context} and 5 strict,
 ///                                 6 most learners -> a note as text, or 409 and a gRPC status `CODE TEXT`
 ///
-/// The last is ours alone. A leader that does not know it answers 404.
+/// The last is ours alone. A leader that does not know it answers 404. The last two have the client's token
+/// in the header Authorization, as in etcd server/etcdserver/cluster_util.go.
 enum LeaderWire {
     static let keepAlivePath = "/leases"
     static let timeToLivePath = "/leases/internal"
@@ -26,6 +27,14 @@ enum LeaderWire {
         var path: String
         var headers: [WebHeader] = [WebHeader("Content-Type", "application/protobuf")]
         var body: [UInt8] = []
+
+        func with(token: [UInt8]?) -> Request {
+            var request = self
+            if let token {
+                request.headers.append(WebHeader("Authorization", String(decoding: token, as: UTF8.self)))
+            }
+            return request
+        }
     }
 
     static func encode(_ request: LeaderQuery) -> Request {
@@ -41,19 +50,21 @@ enum LeaderWire {
             var body: [UInt8] = []
             body.appendField(1, always: inner)
             return Request(path: timeToLivePath, body: body)
-        case .promote(let id): return Request(path: promotePath + String(id.rawValue))
-        case .change(let request): return Request(path: changePath, body: request.encoded)
+        case .promote(let id, let token):
+            return Request(path: promotePath + String(id.rawValue)).with(token: token)
+        case .change(let request, let token):
+            return Request(path: changePath, body: request.encoded).with(token: token)
         }
     }
 
     /// The request a page was asked; nil when its body cannot be read. `path` is one of the three.
-    static func request(path: String, body: [UInt8]) -> LeaderQuery? {
+    static func request(path: String, body: [UInt8], token: [UInt8]? = nil) -> LeaderQuery? {
         // The span does not outlive `body`.
         let bytes = unsafe body.span.bytes
         if path.hasPrefix(promotePath) {
-            return UInt64(path.dropFirst(promotePath.count)).map { .promote(MemberID($0)) }
+            return UInt64(path.dropFirst(promotePath.count)).map { .promote(MemberID($0), token: token) }
         }
-        if path == changePath { return MembershipRequest(decoding: bytes).map { .change($0) } }
+        if path == changePath { return MembershipRequest(decoding: bytes).map { .change($0, token: token) } }
         if path == keepAlivePath {
             return (try? TwoNumbers(decoding: bytes)).map { .keepAlive(lease: $0.first) }
         }
@@ -101,7 +112,7 @@ enum LeaderWire {
         case .applyTooSlow: text(408, "waiting for node to catch up its applied index has timed out")
         case .timedOut: text(408, "etcdserver: request timed out")
         case .notLeading: text(503, "not leader")
-        case .notServed: text(404, "404 page not found")
+        case .notServed: text(404, "authentication is on, and the request has no token")
         case .refused(let status):
             if case .change = request {
                 text(409, "\(status.code.rawValue) \(status.message)")

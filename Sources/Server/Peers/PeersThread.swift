@@ -49,8 +49,7 @@ final class PeersThread {
         loop = try EventLoop(doorbell: links.switchboard.peersBell)
         queries = LeaderQueryHandler(
             configuration: configuration, store: store, links: links, metrics: telemetry.metrics, loop: loop)
-        pages = ActionPages(
-            membership: store.membership, keyspace: store.keyspace, engine: links.engine, queries: queries)
+        pages = ActionPages(store: store, engine: links.engine, queries: queries)
         mail = PeerMail(loop: loop, switchboard: links.switchboard, ending: ending)
         transport = PeerTransport(
             loop: loop,
@@ -80,6 +79,8 @@ final class PeersThread {
             findings: findings, logger: telemetry.logger, fatal: telemetry.fatal, client: transport.client,
             pages: pages)
         queries.membership.transport = transport
+        pages.vouchers = PromotionVouchers(
+            membership: store.membership, client: transport.client, requests: requests)
         promotion = AutomaticPromotion(
             membership: store.membership, links: links,
             electionTimeout: configuration.consensus.electionTimeout, logger: telemetry.logger,

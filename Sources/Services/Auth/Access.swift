@@ -18,7 +18,8 @@ final class Access {
 
     // Identity.
 
-    /// The user of a call. Empty when it has neither token nor certificate. Throws `invalidAuthToken`.
+    /// The user of a call. Empty when it has neither token nor certificate. Throws `invalidAuthToken`,
+    /// `authOldRevision`.
     func identity(of call: GRPCCall) throws(StoreError) -> AuthIdentity {
         if let token = Self.token(of: call) {
             return try context.auth.identity(token: token, at: context.leaseTime)
@@ -30,11 +31,9 @@ final class Access {
         return AuthIdentity(user: name, revision: context.auth.revision)
     }
 
-    private static func token(of call: GRPCCall) -> [UInt8]? {
+    static func token(of call: GRPCCall) -> [UInt8]? {
         if let token = call.metadata("token") { return token }
-        guard let value = call.metadata("authorization") else { return nil }
-        let prefix = Array("Bearer ".utf8)
-        return value.starts(with: prefix) ? Array(value.dropFirst(prefix.count)) : value
+        return call.metadata("authorization").map(AuthStore.token(ofAuthorization:))
     }
 
     /// The user in whose name a proposal is made: that of the waiting call, or the member itself.
@@ -63,6 +62,14 @@ final class Access {
             return false
         }
         return index > context.engine.status.applied.rawValue
+    }
+
+    /// Whether the call has to wait for a read point before its token is judged.
+    ///
+    /// The entry of a call about users and roles is judged by its user alone, as in etcd. So a member that
+    /// lags behind must not let it in with a token that has ended meanwhile.
+    func needsReadPoint(_ call: GRPCCall, _ method: Method) -> Bool {
+        method.service == .auth && method != .authenticate || isTokenAhead(of: call)
     }
 
     // Calls.
@@ -94,7 +101,9 @@ final class Access {
     private func status(of refusal: StoreError, _ method: Method) -> GRPCStatus {
         switch method {
         case .defragment, .hash, .hashKV, .snapshot:
-            context.storageVersion == nil ? GRPCStatus(unmapped: refusal) : GRPCStatus(refusal)
+            // Clients know an old token only by the text of the table, and then ask for a new one.
+            context.storageVersion == nil && refusal != .authOldRevision
+                ? GRPCStatus(unmapped: refusal) : GRPCStatus(refusal)
         default: GRPCStatus(refusal)
         }
     }

@@ -61,16 +61,24 @@ final class ClusterService {
         change(.remove(MemberID(request.id)), .memberRemove(call))
     }
 
-    /// The URLs are not checked, as in etcd.
+    /// etcd does not check these URLs. Here they need not be valid either, but each has to be one line.
     private func memberUpdate(_ call: GRPCCall, _ request: MemberUpdateRequest) {
         guard request.id != 0 else {
             return responder.finish(call, .memberUpdate, GRPCStatus(.memberNotFound))
+        }
+        guard !request.peerUrls.contains(where: PeerURLs.hasControlCharacter) else {
+            return responder.finish(call, .memberUpdate, .memberURLsInvalid)
         }
         change(.update(MemberID(request.id), peerURLs: request.peerUrls), .memberUpdate(call))
     }
 
     private func memberPromote(_ call: GRPCCall, _ request: MemberPromoteRequest) {
-        requests.askLeader(.promote(MemberID(request.id)), .promote(call))
+        requests.askLeader(.promote(MemberID(request.id), token: token(of: call)), .promote(call))
+    }
+
+    /// The token that goes to the leader with a change. This member has accepted it.
+    private func token(of call: GRPCCall?) -> [UInt8]? {
+        context.auth.isEnabled ? call.flatMap(Access.token(of:)) : nil
     }
 
     /// Asks the leader to check and propose a change. The call is answered when this member applies the entry
@@ -82,7 +90,7 @@ final class ClusterService {
         let request = MembershipRequest(
             id: requests.drawID(), change: change, rules: context.limits.membershipRules)
         requests.waiters.insert(waiter, id: request.id, deadline: requests.deadline)
-        requests.askLeader(.change(request), .change(request))
+        requests.askLeader(.change(request, token: token(of: waiter.call?.0)), .change(request))
     }
 
     private var guardian: MembershipGuard {
@@ -97,7 +105,7 @@ final class ClusterService {
         if failure == .timedOut { return }
         var refusal = GRPCStatus(leader: failure)
         if failure == .notServed {
-            // The leader has an earlier version, in which the asked member checks the change.
+            // The asked member checks the change, as in etcd.
             switch guardian.judge(request.change, besideEtcd: context.compatibility.hasEtcd) {
             case .propose(let change, _):
                 return context.engine.proposeConfigurationChange(request.id, MembershipProposal(change))

@@ -1,5 +1,5 @@
 /// The peer URLs of a MemberAdd, checked as etcd checks them: at least one, scheme http, https, unix or
-/// unixs, a host with a port (but for unix sockets), and no path.
+/// unixs, a host with a port (but for unix sockets), no path, and no control character.
 struct PeerURLs {
     /// Ascending, white space around them dropped.
     let sorted: [String]
@@ -15,11 +15,16 @@ struct PeerURLs {
         sorted = urls.sorted()
     }
 
+    static func hasControlCharacter(_ url: some StringProtocol) -> Bool {
+        url.utf8.contains { $0 < 0x20 || $0 == 0x7f }
+    }
+
     private static func checked(_ text: String) -> String? {
         let spaces: Set<Character> = [" ", "\t", "\n", "\r", "\r\n", "\u{b}", "\u{c}"]
         var url = Substring(text)
         while let first = url.first, spaces.contains(first) { url.removeFirst() }
         while let last = url.last, spaces.contains(last) { url.removeLast() }
+        if hasControlCharacter(url) { return nil }
         guard let scheme = url.firstRange(of: "://").map({ url[..<$0.lowerBound] }) else { return nil }
         let rest = url.dropFirst(scheme.count + 3)
         switch scheme.lowercased() {
@@ -40,6 +45,8 @@ struct PeerURLs {
         let name = host[..<colon]
         let port = host[host.index(after: colon)...]
         guard port.allSatisfy({ $0.isASCII && $0.isNumber }) else { return false }
+        // Go's URL parser refuses these in a host.
+        if name.utf8.contains(where: " \\^`{|}".utf8.contains) { return false }
         if name.hasPrefix("[") { return name.hasSuffix("]") }
         return !name.contains(":") && !name.contains("[") && !name.contains("]")
     }

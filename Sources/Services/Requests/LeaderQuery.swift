@@ -6,8 +6,23 @@ import Store
 package enum LeaderQuery: Equatable, Sendable {
     case keepAlive(lease: Int64)
     case timeToLive(lease: Int64, wantsKeys: Bool)
-    case promote(MemberID)
-    case change(MembershipRequest)
+    case promote(MemberID, token: [UInt8]? = nil)
+    case change(MembershipRequest, token: [UInt8]? = nil)
+
+    package var changesMembership: Bool {
+        switch self {
+        case .keepAlive, .timeToLive: false
+        case .promote, .change: true
+        }
+    }
+
+    /// The token of the client for which a change of the membership is asked, while authentication is on.
+    package var token: [UInt8]? {
+        switch self {
+        case .keepAlive, .timeToLive: nil
+        case .promote(_, let token), .change(_, let token): token
+        }
+    }
 }
 
 /// A change of the membership that the leader is to judge (`MembershipGuard`) and to propose.
@@ -46,7 +61,8 @@ package enum LeaderAnswer: Equatable, Sendable {
         case timedOut
         /// Who was asked leads no more: the next leader is to be asked.
         case notLeading
-        /// The leader is of an earlier version and does not know the request.
+        /// The leader leaves the change to the member that asks: it is of an earlier version and does not
+        /// know the request, or it cannot tell who the client is.
         case notServed
         /// What the client is to be told.
         case refused(GRPCStatus)
@@ -71,7 +87,9 @@ extension GRPCStatus {
             case .refused(let status): status
             // The page for promotions tells texts alone.
             case .other(GRPCStatus.unhealthyCluster.message): .unhealthyCluster
-            case .other(let text): GRPCStatus(.unknown, text)
+            case .other(let text):
+                [GRPCStatus(.invalidAuthToken), GRPCStatus(.authOldRevision), GRPCStatus(.permissionDenied)]
+                    .first { $0.message == text } ?? GRPCStatus(.unknown, text)
             }
     }
 }

@@ -48,15 +48,23 @@ package final class AuthStore: Sendable {
 
     // For requests.
 
+    /// The token in the value of an Authorization field, with or without `Bearer `.
+    package static func token(ofAuthorization value: [UInt8]) -> [UInt8] {
+        let prefix = "Bearer ".utf8
+        return value.starts(with: prefix) ? Array(value.dropFirst(prefix.count)) : value
+    }
+
     /// Whose token it is. A simple one is as new as this moment; a web token says itself of which revision
-    /// it is. Throws `invalidAuthToken`.
+    /// it is, and has ended with that revision. Throws `invalidAuthToken`, `authOldRevision`.
     package func identity(token: [UInt8], at now: Duration) throws(StoreError) -> AuthIdentity {
         switch provider {
         case .none: break
         case .simple(let tokens):
             if let user = tokens.use(token, at: now) { return AuthIdentity(user: user, revision: revision) }
         case .web(let tokens):
-            if let identity = tokens.verify(token) { return identity }
+            guard let identity = tokens.verify(token) else { break }
+            if identity.revision < revision { throw .authOldRevision }
+            return identity
         }
         throw .invalidAuthToken
     }

@@ -210,14 +210,14 @@ final class TestMember: SessionHost {
                 now: now)
         }
         switch request {
-        case .change(let request):
+        case .change(let request, _):
             switch guardian(request.rules).judge(request.change) {
             case .refuse(let status): return .failed(.refused(status))
             case .propose(let change, let note):
                 engine.proposeConfigurationChange(request.id, MembershipProposal(change))
                 return .proposed(note: note)
             }
-        case .promote(let id):
+        case .promote(let id, _):
             let rules = MembershipRules(isStrict: true, learnersMax: 1)
             if let refusal = guardian(rules).refusalOfPromoting(id, progress: engine.progress) {
                 return .failed(refusal)
