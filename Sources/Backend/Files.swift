@@ -6,7 +6,7 @@ func temporaryPath(for path: String) -> String {
 }
 
 /// Removes what an interrupted defragmentation or restore left beside `path`.
-func removeLeftovers(of path: String) throws(BackendError) {
+package func removeLeftovers(of path: String) throws(BackendError) {
     let (directory, name) = split(path)
     guard let stream = unsafe opendir(directory) else {
         throw .system(call: "opendir", path: directory, errno: errno)

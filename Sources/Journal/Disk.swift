@@ -1,3 +1,5 @@
+import Glibc
+
 /// The operations of a file system that the journal needs.
 ///
 /// The server uses `SystemDisk`. Tests and the simulation use a disk that loses unsynced bytes, tears writes
@@ -40,6 +42,8 @@ package protocol Disk: AnyObject, Sendable {
     /// The bytes given to `startWriteback` since any file was last synced. They may lie in the cache of the
     /// drive, and the next sync of any file waits until the drive has stored them.
     var backlog: UInt64 { get }
+    /// The bytes that this process may still write to the file system of `path`, or nil if that is unknown.
+    func freeBytes(at path: String) -> UInt64?
     /// Locks the file exclusively. Returns false if another open file has the lock.
     func lock(_ file: OpenFile) throws(DiskError) -> Bool
     /// Returns the names in a directory in any order, or nil if there is no such directory.
@@ -55,6 +59,12 @@ package protocol Disk: AnyObject, Sendable {
 }
 
 extension Disk {
+    /// Whether `size` bytes may go to something that a member can do without, such as a reserve or a copy.
+    /// That is so if as many bytes stay free for the log and the database.
+    package func canSpare(_ size: UInt64, at path: String) -> Bool {
+        freeBytes(at: path).map { $0 / 2 >= size } ?? true
+    }
+
     /// Syncs a file that is written in the background if the backlog is large, so that the next write of the
     /// log does not have to wait for it. While the log is synced often, this does nothing.
     func limitBacklog(of file: OpenFile) throws(DiskError) {
@@ -99,6 +109,9 @@ package struct DiskError: Error, Equatable, Sendable {
         self.path = path
         self.errno = errno
     }
+
+    /// Whether the file system is full, or the quota of the user is used up.
+    package var isOutOfSpace: Bool { errno == ENOSPC || errno == EDQUOT }
 }
 
 /// `name` inside `directory`.

@@ -45,8 +45,8 @@ package struct LogRepair: Equatable, Sendable {
     package var path: String
     /// The end of the last valid record. The file was truncated there.
     package var offset: UInt64
-    /// The path of a copy of the whole file before that.
-    package var copyPath: String
+    /// The path of a copy of the whole file before that, or nil if the disk had no space for it.
+    package var copyPath: String?
 }
 
 extension DurableLog {
@@ -80,6 +80,8 @@ extension DurableLog {
         let names = try segments(in: directory, from: snapshot.index, disk: disk)
         let held = try lockAll(names, in: directory, disk: disk)
         do throws(JournalError) {
+            // This comes first, because the repair and the last segment may need the space.
+            try removeLeftOvers(in: directory, disk: disk)
             var replay = start
             let end = try read(held, into: &replay, disk: disk)
             guard let metadata = replay.metadata else {
@@ -95,7 +97,6 @@ extension DurableLog {
             try makeAppendable(last, from: end.offset, options: options, disk: disk)
             let buffer = try buffer(ending: last, at: end.offset, checksum: end.checksum, disk: disk)
             if options.bypassesCache { disk.bypassCache(last) }
-            try removeLeftOvers(in: directory, disk: disk)
             var report = RecoveryReport()
             report.segmentCount = held.count
             report.recordCount = replay.recordCount

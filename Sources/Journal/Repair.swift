@@ -2,38 +2,52 @@ import Glibc
 import Raft
 
 extension DurableLog {
-    /// Copies the file to `<path>.broken` and truncates it at `offset`, both synced.
+    /// Truncates the file at `offset` and syncs it. Before that it is copied to `<path>.broken`, unless the
+    /// disk cannot spare the space: the member does not need the copy, because nothing after `offset` was
+    /// acknowledged.
     static func cutTorn(path: String, offset: UInt64, disk: any Disk) throws(JournalError) -> LogRepair {
-        let copyPath = path + ".broken"
         do throws(DiskError) {
             let file = try disk.open(path, .readWrite)
             defer { disk.close(file) }
             guard try disk.lock(file) else { throw DiskError(.lock, path: path, errno: EWOULDBLOCK) }
-            let copy = try disk.open(copyPath, .create(permissions: 0o600))
+            let copyPath = path + ".broken"
+            let isCopied = try copy(file, to: copyPath, disk: disk)
+            try disk.truncate(file, size: offset)
+            try disk.sync(file)
+            return LogRepair(path: path, offset: offset, copyPath: isCopied ? copyPath : nil)
+        } catch {
+            throw .disk(error)
+        }
+    }
+
+    /// Makes a synced copy. Returns false, and leaves no file at `path`, if there is no space for it.
+    private static func copy(_ file: OpenFile, to path: String, disk: any Disk) throws(DiskError) -> Bool {
+        let size = try disk.size(file)
+        do throws(DiskError) {
+            // This empties what an earlier attempt has left, so that its space counts as free.
+            let copy = try disk.open(path, .create(permissions: 0o600))
             defer { disk.close(copy) }
-            let size = try disk.size(file)
-            var position: UInt64 = 0
+            guard disk.canSpare(size, at: path) else { throw DiskError(.write, path: path, errno: ENOSPC) }
             var bytes: [UInt8] = []
-            while position < size {
+            for position in stride(from: 0, to: size, by: Limits.readChunkSize) {
                 bytes.removeAll(keepingCapacity: true)
                 let count = Int(min(size - position, UInt64(Limits.readChunkSize)))
                 try disk.read(file, at: position, count: count, into: &bytes)
                 try unsafe disk.write(copy, at: position, bytes.span.bytes)
-                position += UInt64(count)
             }
             try disk.sync(copy)
-            try disk.syncDirectory(parent(of: path))
-            try disk.truncate(file, size: offset)
-            try disk.sync(file)
         } catch {
-            throw .disk(error)
+            guard error.isOutOfSpace else { throw error }
+            try? disk.remove(path)  // the file may not have been created
+            return false
         }
-        return LogRepair(path: path, offset: offset, copyPath: copyPath)
+        try disk.syncDirectory(parent(of: path))
+        return true
     }
 
-    /// Fills the file with zeros after `offset`, up to its nominal size, and syncs it. The sync is needed
-    /// because a killed process may have left records in the page cache that were never synced, and recovered
-    /// entries count as durable.
+    /// Fills the file with zeros after `offset`, up to its nominal size if the disk can spare that, and syncs
+    /// it. The sync is needed because a killed process may have left records in the page cache that were
+    /// never synced, and recovered entries count as durable.
     ///
     /// Without the zeros, the rest of a torn write could later be taken for records:
     /// 1. A crash loses the first sector of a batch, but not the second.
@@ -56,7 +70,7 @@ extension DurableLog {
                 }
                 position += count
             }
-            if size < options.segmentSize {
+            if size < options.segmentSize, disk.canSpare(options.segmentSize - size, at: file.path) {
                 try disk.allocate(file, size: options.segmentSize)
                 try SegmentPreparation.zero(disk: disk, file: file, from: size, to: options.segmentSize)
             }

@@ -86,7 +86,7 @@ final class SegmentPreparation: Sendable {
     }
 
     /// Makes a zeroed, synced and locked file of the nominal size, in whole blocks; `pause` is called between
-    /// chunks.
+    /// chunks. On a disk that cannot spare so much, the file is empty and grows with its records.
     static func prepare(
         disk: any Disk, path: String, options: LogOptions,
         pause: (OpenFile) throws(DiskError) -> Void = { _ in }
@@ -97,8 +97,10 @@ final class SegmentPreparation: Sendable {
             if options.bypassesCache { disk.bypassCache(file) }
             let block = UInt64(Limits.blockSize)
             let size = (options.segmentSize + block - 1) / block * block
-            try disk.allocate(file, size: size)
-            try zero(disk: disk, file: file, from: 0, to: size, pause: pause)
+            if disk.canSpare(size, at: path) {
+                try disk.allocate(file, size: size)
+                try zero(disk: disk, file: file, from: 0, to: size, pause: pause)
+            }
             try disk.sync(file)
             return file
         } catch {

@@ -116,6 +116,13 @@ package final class SystemDisk: Disk {
 
     package var backlog: UInt64 { Self.backlog.load(ordering: .relaxed) }
 
+    package func freeBytes(at path: String) -> UInt64? {
+        var status = statvfs()
+        // A file system without a size, such as ramfs, reports no blocks at all.
+        guard unsafe statvfs(path, &status) == 0, status.f_blocks > 0 else { return nil }
+        return UInt64(geteuid() == 0 ? status.f_bfree : status.f_bavail) * UInt64(status.f_frsize)
+    }
+
     package func lock(_ file: OpenFile) throws(DiskError) -> Bool {
         switch platform_lock_exclusively(file.descriptor) {
         case 0: return true

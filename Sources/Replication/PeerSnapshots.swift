@@ -40,6 +40,8 @@ package struct PeerSnapshots {
     package private(set) var newest: SnapshotMetadata?
     private var waiting: [Want] = []
     private var sending: [MemberID: EntryID] = [:]
+    /// The file that each member was given last.
+    private var given: [MemberID: EntryID] = [:]
 
     package init(newest: SnapshotMetadata?) { self.newest = newest }
 
@@ -48,13 +50,17 @@ package struct PeerSnapshots {
 
     package var isAwaited: Bool { !waiting.isEmpty }
 
+    /// Whether `member` was given the newest file before. If it asks again, the transfer has failed, and
+    /// damage in the file may be the reason.
+    package func wasNewestGiven(to member: MemberID) -> Bool { newest != nil && given[member] == newest?.id }
+
     /// Returns the file for the member, or nil when it has to wait for the next one.
     package mutating func take(_ want: Want) -> SnapshotMetadata? {
         // A new request of a member ends the transfer before.
         sending[want.member] = nil
         waiting.removeAll { $0.member == want.member }
         if let newest, want.isServed(by: newest) {
-            sending[want.member] = newest.id
+            give(newest, to: want.member)
             return newest
         }
         waiting.append(want)
@@ -69,7 +75,6 @@ package struct PeerSnapshots {
         guard let newest else { return verdict }
         waiting.removeAll { want in
             if want.isServed(by: newest) {
-                sending[want.member] = newest.id
                 verdict.served.append(want.member)
                 return true
             }
@@ -77,7 +82,13 @@ package struct PeerSnapshots {
             verdict.refused.append(want.member)
             return true
         }
+        for member in verdict.served { give(newest, to: member) }
         return verdict
+    }
+
+    private mutating func give(_ file: SnapshotMetadata, to member: MemberID) {
+        sending[member] = file.id
+        given[member] = file.id
     }
 
     /// Has to be called when the next file cannot be written. Returns the members that waited for it.
@@ -88,6 +99,6 @@ package struct PeerSnapshots {
 
     package mutating func sent(to member: MemberID) { sending[member] = nil }
 
-    /// Has to be called when the newest file is found missing.
+    /// Has to be called when the newest file is found missing or damaged.
     package mutating func forgetNewest() { newest = nil }
 }

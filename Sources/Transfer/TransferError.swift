@@ -70,7 +70,8 @@ extension TransferError: CustomStringConvertible {
             "neither the log nor a .snap file beside \(path) says who was in the cluster at index \(index)"
         case .version2Keys(let path):
             "\(path) holds keys of etcd's v2 API, which this server does not have: start etcd 3.5 with "
-                + "--enable-v2 once more and remove them (ETCDCTL_API=2 etcdctl rm --recursive KEY)"
+                + "`--enable-v2 --snapshot-count=1` once more, remove them with `ETCDCTL_API=2 etcdctl rm "
+                + "--recursive KEY`, and restart it once, so that it saves a snapshot without them"
         case .newerEntry(let index, let target):
             "cannot downgrade storage to \(target): the log holds a newer request at index \(index)"
         case .notOurs(let path): "\(path) is the database of a real etcd: restore it first"

@@ -149,6 +149,34 @@ private func place(_ error: JournalError) -> (path: String, offset: UInt64)? {
         #expect(again.report.repair == nil)
     }
 
+    @Test func `on a disk that is nearly full a log is repaired and continued without copy and reserve`()
+        throws
+    {
+        let disk = SimulatedDisk()
+        let options = LogOptions(segmentSize: 16384, preparation: .onTheSpot)
+        var log = try DurableLog.create(in: "/wal", metadata: someone, options: options, disk: disk)
+        let entries = (1...5).map { entry($0, [UInt8](repeating: 1, count: 5000)) }
+        try log.save(Array(entries[..<2]), hardState: state(term: 1, commit: 0), mustSync: true)
+        try log.close()
+        try write(Array(try contents(segment, on: disk)[..<8192]), to: segment, on: disk)
+        disk.report(freeBytes: 12000)
+        let recovery = try DurableLog.recover(in: "/wal", from: .zero, options: options, disk: disk)
+        #expect(recovery.entries == [entries[0]])
+        #expect(recovery.report.repair?.path == segment)
+        #expect(recovery.report.repair?.copyPath == nil)
+        #expect(disk.list("/wal")?.count == 1)
+        #expect(try contents(segment, on: disk).count < 8192)
+        var reopened = recovery.intoLog()
+        for entry in entries[1...] {
+            try reopened.save([entry], hardState: state(term: 1, commit: 0), mustSync: true)
+        }
+        try reopened.close()
+        let second = try #require(disk.list("/wal")?.max())
+        #expect(try contents("/wal/" + second, on: disk).count == 8192)
+        let again = try DurableLog.recover(in: "/wal", from: .zero, options: options, disk: disk)
+        #expect(again.entries == entries)
+    }
+
     @Test func `a flipped bit is damage in a record with a sector of zeros, too`() throws {
         let disk = SimulatedDisk()
         var log = try DurableLog.create(in: "/wal", metadata: someone, options: options, disk: disk)

@@ -18,6 +18,17 @@ import Testing
         PeerSnapshots.Want(member: member, reaching: LogIndex(reaching), named: LogIndex(named))
     }
 
+    @Test func `a member that asks for the same file again makes that file suspect`() {
+        var peers = PeerSnapshots(newest: file(10))
+        #expect(!peers.wasNewestGiven(to: two))
+        _ = peers.take(want(two, reaching: 10))
+        peers.sent(to: two)
+        #expect(peers.wasNewestGiven(to: two))
+        #expect(!peers.wasNewestGiven(to: three))
+        _ = peers.recorded(file(20))
+        #expect(!peers.wasNewestGiven(to: two))
+    }
+
     @Test func `the newest file serves whoever it reaches, and is held until it is sent`() {
         var peers = PeerSnapshots(newest: file(10))
         #expect(peers.take(want(two, reaching: 10)) == file(10))

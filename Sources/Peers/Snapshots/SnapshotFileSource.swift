@@ -22,18 +22,18 @@ struct SnapshotFileSource: Sendable {
         }
     }
 
-    /// Reads the whole file into `pipe`, and returns the reason if it fails. It blocks, and needs a thread of
-    /// its own.
-    func read(into pipe: BytePipe, pieceBytes: Int, bytesPerSecond: Int) -> String? {
+    /// Reads the whole file, which had `size` bytes, into `pipe`, and returns the reason if it fails. It
+    /// blocks, and needs a thread of its own.
+    func read(_ size: Int, into pipe: BytePipe, pieceBytes: Int, bytesPerSecond: Int) -> String? {
         do throws(DiskError) {
             let file = try disk.open(path, .read)
             defer { disk.close(file) }
             let start = MonotonicTime.now()
             var offset = 0
-            while true {
+            while offset < size {
                 var piece: [UInt8] = []
-                try disk.read(file, at: UInt64(offset), count: pieceBytes, into: &piece)
-                if piece.isEmpty { return nil }
+                try disk.read(file, at: UInt64(offset), count: min(pieceBytes, size - offset), into: &piece)
+                if piece.isEmpty { return "\(path) was cut at offset \(offset) while it was sent" }
                 offset += piece.count
                 guard pipe.writeFromThread(piece) else { return nil }
                 // The earliest time at which so many bytes may have been read.
@@ -41,6 +41,7 @@ struct SnapshotFileSource: Sendable {
                 let early = due - (MonotonicTime.now() - start)
                 if early > .milliseconds(1), !pipe.pauseThread(early) { return nil }
             }
+            return nil
         } catch {
             return "\(error)"
         }

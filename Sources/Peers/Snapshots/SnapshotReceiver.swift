@@ -176,6 +176,9 @@ final class SnapshotDownload: WebBodyReceiver {
                     return nil
                 }
             }
+        } catch .snapshotCorrupt(_, let offset, let fault) {
+            // The temporary file is gone by now, and the damage is in the file of the sender.
+            return "the sender's file is damaged at offset \(offset): \(fault)"
         } catch {
             return "\(error)"
         }

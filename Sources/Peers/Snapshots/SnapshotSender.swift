@@ -29,7 +29,7 @@ final class SnapshotSender {
     func send(_ message: Message, path: String, to id: MemberID, _ peer: Peer?) {
         for upload in uploads.values where upload.id == id { upload.fail("superseded by a newer snapshot") }
         let count = uploads.count
-        let upload = SnapshotUpload(id, context, events) { [weak self] upload, failure in
+        let upload = SnapshotUpload(id, path: path, context, events) { [weak self] upload, failure in
             self?.ended(upload, failure)
         }
         uploads[upload.number] = upload
@@ -38,7 +38,7 @@ final class SnapshotSender {
         guard let url = peer?.urls.current, let target = PeerURL(url) else {
             return upload.fail("no peer URL")
         }
-        upload.begin(message, path: path, target)
+        upload.begin(message, target)
     }
 
     /// Ends the transfer, because the member is no peer any more.
@@ -57,7 +57,8 @@ final class SnapshotSender {
         if let failure {
             metrics.failures.with(id.hex).add()
             context.logger.warning(
-                "snapshot not sent", metadata: ["to": "\(id.hex)", "error": "\(failure)"])
+                "snapshot not sent",
+                metadata: ["to": "\(id.hex)", "path": "\(upload.path)", "error": "\(failure)"])
         } else {
             metrics.successes.with(id.hex).add()
             metrics.duration.with(id.hex).observe(upload.seconds)
@@ -76,6 +77,7 @@ final class SnapshotSender {
 /// what it runs, on the connection that carries the file: its program cannot be swapped in between.
 final class SnapshotUpload: HTTPExchange {
     let id: MemberID
+    let path: String
     let number: UInt64
     private let context: PeerContext
     private let events: TransferEvents
@@ -94,10 +96,11 @@ final class SnapshotUpload: HTTPExchange {
     private static let pieceBytes = 128 << 10
 
     init(
-        _ id: MemberID, _ context: PeerContext, _ events: TransferEvents,
+        _ id: MemberID, path: String, _ context: PeerContext, _ events: TransferEvents,
         _ over: @escaping (SnapshotUpload, String?) -> Void
     ) {
         self.id = id
+        self.path = path
         self.context = context
         self.events = events
         self.over = over
@@ -108,8 +111,8 @@ final class SnapshotUpload: HTTPExchange {
 
     var seconds: Double { Double((context.loop.now - start).saturatedNanoseconds) / 1e9 }
 
-    func begin(_ message: Message, path: String, _ url: PeerURL) {
-        whenIdentified = { [weak self] in self?.send(message, path: path, url) }
+    func begin(_ message: Message, _ url: PeerURL) {
+        whenIdentified = { [weak self] in self?.send(message, url) }
         attempt = context.dialer.connect(url, timeout: context.settings.dialTimeout) { [weak self] result in
             guard let self, over != nil else {
                 if case .success(let connection) = result { connection.close() }
@@ -139,7 +142,7 @@ final class SnapshotUpload: HTTPExchange {
         context.loop.schedule(after: .zero, send)
     }
 
-    private func send(_ message: Message, path: String, _ url: PeerURL) {
+    private func send(_ message: Message, _ url: PeerURL) {
         guard let connection, connection.isIdle else { return fail("connection lost") }
         do throws(NetError) {
             let file = SnapshotFileSource(path: path)
@@ -149,7 +152,7 @@ final class SnapshotUpload: HTTPExchange {
             left = SnapshotEnvelope.encode(message)
             let rate = context.settings.snapshotBytesPerSecond
             try events.start(number, woken: { [weak self] in self?.connection?.requestFlush() }) {
-                file.read(into: pipe, pieceBytes: Self.pieceBytes, bytesPerSecond: rate)
+                file.read(size, into: pipe, pieceBytes: Self.pieceBytes, bytesPerSecond: rate)
             } finished: { [weak self] failure in
                 if let failure { self?.fail(failure) }
             }

@@ -41,6 +41,16 @@ struct Booter {
     var security: TLSIdentity?
 
     func boot() throws(BootError) -> Boot {
+        do throws(BootError) { return try read() } catch {
+            guard error.isLoss else { throw error }
+            // The database is closed by now, so the advice can read it.
+            let advice = LossAdvice(configuration: configuration, directory: directory, security: security)
+            throw BootError(loss: "\(error). \(advice.text)")
+        }
+    }
+
+    private func read() throws(BootError) -> Boot {
+        try refuseFoundingBesideEtcd()
         try directory.prepare()
         // The lock comes before anything is read or removed, because another process may be using the
         // directory.
@@ -51,6 +61,7 @@ struct Booter {
         try journal { () throws(JournalError) in
             try SnapshotDirectory(directory.snapshots).removeTemporaries()
         }
+        try backend { () throws(BackendError) in try removeLeftovers(of: directory.database) }
         let isInitialised = try journal { () throws(JournalError) in
             try DurableLog.exists(in: directory.wal)
         }
@@ -66,6 +77,7 @@ struct Booter {
     private func found(_ opener: DatabaseOpener, _ file: DatabaseFile) throws(BootError) -> Boot {
         try refuseTraces(file)
         let newcomer = try newcomer()
+        if file != .own { try Space(at: directory.snapshots).requireMinimum() }
         let database = try opener.openAsIs()
         let state = database.state
         guard state.consistentIndex == LogIndex(0) else { throw logMissing(beside: directory.database) }
@@ -185,7 +197,9 @@ struct Booter {
         guard state.removed.contains(id), !configuration.cluster.forceNewCluster else { return }
         throw BootError(
             "the member has been permanently removed from the cluster; "
-                + "the data-dir \(directory.root) used by this member must be removed")
+                + "the data-dir \(directory.root) used by this member must be removed. To use this machine "
+                + "again, add it with `etcdctl member add` first, and start it with what that prints"
+        )
     }
 
     private func report(_ report: RecoveryReport) {
@@ -194,7 +208,7 @@ struct Booter {
             "repaired WAL: its last record was torn by a crash",
             metadata: [
                 "path": "\(repair.path)", "offset": .stringConvertible(repair.offset),
-                "copy": "\(repair.copyPath)",
+                "copy": "\(repair.copyPath ?? "none: the disk is nearly full")",
             ])
     }
 
@@ -235,7 +249,7 @@ struct Booter {
             }
             // Nobody has the file open when it is replaced.
             opened = nil
-            try rebuilder.catchUp(from: index)
+            try rebuilder.catchUp(from: index, of: file)
         }
         return (try opener.openAsIs(), log)
     }
@@ -246,11 +260,11 @@ struct Booter {
 
     private func journal<R: ~Copyable>(_ body: () throws(JournalError) -> R) throws(BootError) -> R {
         do throws(JournalError) { return try body() } catch .disk(let error) {
-            throw BootError(error.description)
+            throw BootError(Space.describe(error))
         } catch .locked(let path) {
             throw BootError(describe(JournalError.locked(path: path)))
         } catch {
-            throw BootError("\(describe(error)). \(DatabaseRebuilder.remedy)")
+            throw BootError(loss: describe(error))
         }
     }
 }

@@ -3,8 +3,15 @@ import Glibc
 /// Why a member cannot start; `description` is the sentence for the log.
 struct BootError: Error, Equatable, CustomStringConvertible {
     var description: String
+    /// Whether the member has lost a part of its state. `Booter.boot` then adds the `LossAdvice`.
+    var isLoss = false
 
     init(_ description: String) { self.description = description }
+
+    init(loss description: String) {
+        self.description = description
+        isLoss = true
+    }
 }
 
 /// The folders of one member (docs/formats.md).
@@ -24,6 +31,15 @@ struct DataDirectory: Equatable, Sendable {
     var member: String { root + "/member" }
     var snapshots: String { member + "/snap" }
     var database: String { snapshots + "/db" }
+
+    /// The root as it has to be written in a command that is run in any directory.
+    var absoluteRoot: String {
+        var path = root
+        while path.utf8.count > 1, path.hasSuffix("/") { path.removeLast() }
+        guard !path.hasPrefix("/"), let current = unsafe getcwd(nil, 0) else { return path }
+        defer { unsafe free(current) }
+        return unsafe String(cString: current) + "/" + path.dropFirst(path.hasPrefix("./") ? 2 : 0)
+    }
 
     /// Creates missing folders (mode 0700) and checks that files can be created in them.
     func prepare() throws(BootError) {

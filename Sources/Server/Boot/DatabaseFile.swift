@@ -36,7 +36,8 @@ enum DatabaseFile: Equatable {
             }
             throw BootError(
                 "\(path) is neither a database of this server nor one of etcd, and is left as it is. If the "
-                    + "database is to be made anew from snapshots and log: mv \(path) \(path).unknown")
+                    + "database is to be made anew from snapshots and log: "
+                    + "`mv \(shellWord(path)) \(shellWord(path + ".unknown"))`")
         } catch {
             throw BootError("\(error)")
         }

@@ -22,7 +22,7 @@ struct DatabaseRebuilder {
     }
 
     /// Replaces the database, which must not be open. A damaged file is kept as `db.broken`, in place of an
-    /// earlier one, for an operator who wants to look at it.
+    /// earlier one, for an operator who wants to look at it, unless the disk is nearly full.
     func rebuild(reason: String) throws(BootError) {
         let origin = try origin(reason)
         let path = directory.database
@@ -32,27 +32,31 @@ struct DatabaseRebuilder {
         switch origin {
         case .snapshot(let snapshot):
             report(reason, from: snapshot.path)
-            try load(snapshot)
+            try load(snapshot, replaced: path + ".broken")
         case .etcd(let database):
             report(reason, from: database.source.path)
+            giveUp(path + ".broken", for: database.source.size)
             try EtcdTakeover(directory: directory, log: log, logger: logger).run(database)
-        case .log: report(reason, from: "none: from the log alone")
+        case .log:
+            report(reason, from: "none: from the log alone")
+            giveUp(path + ".broken", for: nil)
+            try Space(at: directory.snapshots).requireMinimum()
         }
     }
 
     /// Replaces a database that ends at `index` by the newest sound snapshot above it, if there is one: the
     /// member has received it, and stopped before it replaced the database. The file must not be open.
-    func catchUp(from index: LogIndex) throws(BootError) {
+    func catchUp(from index: LogIndex, of file: DatabaseFile) throws(BootError) {
         guard index <= log.last.index else {
             throw BootError(
-                "database \(directory.database) is at index \(index.rawValue), ahead of the log in "
-                    + "\(directory.wal), which ends at \(log.last.index.rawValue). "
-                    + Self.restoreItself(directory))
+                loss: "database \(directory.database) is at index \(index.rawValue), ahead of the log in "
+                    + "\(directory.wal), which ends at \(log.last.index.rawValue)")
         }
         if let snapshot = try newestSnapshot(above: index) {
             let reason = "it ends at index \(index.rawValue), before a snapshot the member has received"
             report(reason, from: snapshot.path)
-            try load(snapshot)
+            let isNeedless = file == .own && log.completes(snapshot.metadata.id.index)
+            try load(snapshot, replaced: isNeedless ? directory.database : nil)
         } else if !log.completes(index) {
             throw impossible("it ends at index \(index.rawValue)")
         }
@@ -68,25 +72,13 @@ struct DatabaseRebuilder {
         return .log
     }
 
-    /// The error for a state that cannot be rebuilt. It says what to do.
+    /// The error for a state that cannot be rebuilt.
     func impossible(_ reason: String) -> BootError {
         let newest = log.snapshots.last.map { SnapshotDirectory(directory.snapshots).path(of: $0.id) }
         let recorded = newest.map { " (the newest one recorded is \($0))" } ?? ""
         return BootError(
-            "database \(directory.database) cannot be used: \(reason). The log in \(directory.wal) does not "
-                + "hold everything that is missing, nor does a sound snapshot\(recorded). \(Self.remedy)")
-    }
-
-    /// What an operator can do for a member whose state is lost.
-    static let remedy =
-        "Either put the missing file back, or restore a backup into an empty directory (etcdutl snapshot "
-        + "restore FILE --data-dir DIR) or, where the other members run, replace this one (etcdctl member "
-        + "remove ID, then etcdctl member add)"
-
-    /// What an operator can do when the log or its end is lost and the database exists.
-    static func restoreItself(_ directory: DataDirectory) -> String {
-        "If the log is nowhere else (--wal-dir), make a new member of what the database holds: "
-            + "etcdutl snapshot restore \(directory.database) --skip-hash-check --data-dir DIR"
+            loss: "database \(directory.database) cannot be used: \(reason). The log in \(directory.wal) "
+                + "does not hold everything that is missing, nor does a sound snapshot\(recorded)")
     }
 
     private func newestSnapshot(above index: LogIndex) throws(BootError) -> SnapshotSummary? {
@@ -113,16 +105,30 @@ struct DatabaseRebuilder {
             metadata: ["path": "\(directory.database)", "reason": "\(reason)", "snapshot": "\(origin)"])
     }
 
-    private func load(_ snapshot: SnapshotSummary) throws(BootError) {
-        do throws(SnapshotLoadError) {
-            var load: BulkLoad
-            do throws(BackendError) { load = try BulkLoad(replacing: directory.database) } catch {
-                throw .backend(error)
-            }
-            try load.add(contentsOf: snapshot.path)
-            do throws(BackendError) { try load.finish() } catch { throw .backend(error) }
-        } catch {
-            throw BootError(describe(error))
+    /// `replaced` is a file that the snapshot makes needless. It is removed if its space is needed.
+    private func load(_ snapshot: SnapshotSummary, replaced: String?) throws(BootError) {
+        let source: StateSource
+        do throws(TransferError) { source = try StateSource(path: snapshot.path) } catch {
+            throw BootError("\(error)")
         }
+        if let replaced { giveUp(replaced, for: snapshot.rawSize) }
+        try Space(at: directory.snapshots).makeDatabase(of: source, failure: "cannot rebuild the database") {
+            var load = try BulkLoad(replacing: directory.database)
+            do throws(SnapshotLoadError) { try load.add(contentsOf: snapshot.path) } catch {
+                throw BootError(describe(error))
+            }
+            try load.finish()
+        }
+    }
+
+    /// Removes a database that is no longer needed, unless the disk can hold it beside the new one. That has
+    /// `size` bytes of records or, with nil, is about as large as the old one.
+    private func giveUp(_ path: String, for size: UInt64?) {
+        var status = stat()
+        guard unsafe stat(path, &status) == 0 else { return }
+        let size = (size ?? UInt64(status.st_size)) + Space.minimum
+        guard !SystemDisk().canSpare(size, at: path), unsafe unlink(path) == 0 else { return }
+        logger.warning(
+            "removed the old database to make space for the new one", metadata: ["path": "\(path)"])
     }
 }

@@ -53,10 +53,10 @@ struct EtcdTakeover {
         if let database = try candidates().first { return try run(database) }
         let found: EtcdDatabase
         do throws(TransferError) { found = try EtcdDatabase(path: directory.database) } catch {
-            throw BootError("\(error). \(DatabaseRebuilder.remedy)")
+            throw BootError(loss: "\(error)")
         }
         let rebuilder = DatabaseRebuilder(directory: directory, log: log, logger: logger)
-        try rebuilder.catchUp(from: found.consistentIndex)
+        try rebuilder.catchUp(from: found.consistentIndex, of: .etcd)
     }
 
     /// Makes `db` out of an etcd's database.
@@ -70,12 +70,12 @@ struct EtcdTakeover {
             ])
         let step = max(size / 10, 64 << 20)
         var next = step
-        let report: Takeover.Report
-        do throws(TransferError) {
+        let failure = "cannot take over the database of etcd, which is left as it was"
+        let report = try Space(at: directory.snapshots).makeDatabase(of: database.source, failure: failure) {
             let takeover = Takeover(
                 of: database, log: log, in: SnapshotDirectory(directory.snapshots),
                 newestVersion: Self.ownVersion)
-            report = try takeover.run { done in
+            return try takeover.run { done in
                 guard done >= next else { return }
                 next += step
                 logger.info(
@@ -84,8 +84,6 @@ struct EtcdTakeover {
                         "bytes-read": .stringConvertible(done), "bytes": .stringConvertible(size),
                     ])
             }
-        } catch {
-            throw BootError("cannot take over the database of etcd, which is left as it was: \(error)")
         }
         logger.info(
             "took over the database of etcd, whose file is kept",

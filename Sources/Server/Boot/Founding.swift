@@ -48,8 +48,9 @@ struct Founding {
     func checkFirstStart(_ security: TLSIdentity?) throws(BootError) {
         let urls = founders.filter { $0.id != localID }.flatMap(\.peerURLs)
         let views = ClusterInquiry.views(of: urls, security: security)
-        if views.contains(where: { $0.knowsRun(of: localID) }) {
-            throw BootError("member \(localID.hex) has already been bootstrapped; \(replacement.text)")
-        }
+        guard let view = views.first(where: { $0.knowsRun(of: localID) }) else { return }
+        var replacement = replacement
+        replacement.members = view.members
+        throw BootError("member \(localID.hex) has already been bootstrapped; \(replacement.text)")
     }
 }

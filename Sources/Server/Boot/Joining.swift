@@ -41,7 +41,7 @@ struct Joining {
             throw BootError(
                 "member \(local.hex) has run in this cluster, and there is no log of it in --data-dir: "
                     + "it must not vote again as if it had promised nothing; "
-                    + Replacement(of: local, configuration).text)
+                    + Replacement(of: local, among: members, configuration).text)
         }
         try Self.checkVersions(members.filter { $0.id != local }, security)
     }

@@ -38,10 +38,27 @@ extension Booter {
         }
     }
 
+    /// Throws when a new cluster would be founded beside the data of an etcd, because the two programs were
+    /// installed with different data directories. Clients would find an empty store at the old address.
+    func refuseFoundingBesideEtcd() throws(BootError) {
+        guard configuration.cluster.initialState == .new, (try? DurableLog.exists(in: directory.wal)) == false
+        else { return }
+        for place in directory.usualPlacesOfEtcd {
+            let other = DataDirectory(root: place, wal: "")
+            let databases = [other.database, other.database + ".etcd"]
+            guard databases.contains(where: { (try? StateSource.kind(of: $0)) == .bbolt }) else { continue }
+            let member = shellWord(other.member)
+            throw BootError(
+                "no new cluster is founded in \(directory.root), because \(place) holds the data of an etcd. "
+                    + "To serve that data, start with `--data-dir=\(shellWord(place))` (ETCD_DATA_DIR). "
+                    + "If it is no longer wanted, move it away first: `mv -T \(member) \(member).old`")
+        }
+    }
+
     func logMissing(beside path: String) -> BootError {
         BootError(
-            "there is no log in \(directory.wal), but \(path) is of a member that had one. "
-                + DatabaseRebuilder.restoreItself(directory))
+            loss: "there is no log in \(directory.wal), but \(path) is of a member that had one. "
+                + "If the log is somewhere else, name it with --wal-dir")
     }
 
     /// Throws when the log has lost its end. A sole voter makes snapshots of applied entries only, so its log
@@ -57,8 +74,20 @@ extension Booter {
             return
         }
         throw BootError(
-            "the log in \(directory.wal) ends at index \(log.last.index.rawValue), but there was more: "
-                + "\(snapshots.path(of: newest)) is of index \(newest.index.rawValue). "
-                + DatabaseRebuilder.remedy)
+            loss: "the log in \(directory.wal) ends at index \(log.last.index.rawValue), but there was more: "
+                + "\(snapshots.path(of: newest)) is of index \(newest.index.rawValue)")
+    }
+}
+
+extension DataDirectory {
+    /// The directories around this one in which packages of etcd keep their data: `/var/lib/etcd/default`
+    /// (Debian), `/var/lib/etcd/default.etcd` (Red Hat) and `/var/lib/etcd` itself (kubeadm).
+    fileprivate var usualPlacesOfEtcd: [String] {
+        let own = absoluteRoot
+        let names = own.split(separator: "/")
+        let above = "/" + names.dropLast().joined(separator: "/")
+        let homes = [own, above].filter { $0.hasSuffix("/etcd") }
+        let places = homes.flatMap { [$0 + "/default", $0 + "/default.etcd", $0] }
+        return (places + (names.last == "default.etcd" ? [above + "/default"] : [])).filter { $0 != own }
     }
 }

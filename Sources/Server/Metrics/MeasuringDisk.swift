@@ -106,6 +106,8 @@ final class MeasuringDisk: Disk {
 
     var backlog: UInt64 { disk.backlog }
 
+    func freeBytes(at path: String) -> UInt64? { disk.freeBytes(at: path) }
+
     func lock(_ file: OpenFile) throws(DiskError) -> Bool { try disk.lock(file) }
 
     func list(_ directory: String) throws(DiskError) -> [String]? { try disk.list(directory) }

@@ -56,8 +56,9 @@ struct Journaler: ~Copyable, Sendable {
     }
 
     private func end(for error: JournalError) -> Never {
+        let reason = if case .disk(let failure) = error { Space.describe(failure) } else { describe(error) }
         fatal(
-            "the log could not be written: \(describe(error)). What is on the disk is unknown now, so "
+            "the log could not be written: \(reason). What is on the disk is unknown now, so "
                 + "the member ends. Check the disk and its free space, and start the member again, which "
                 + "checks the log")
     }

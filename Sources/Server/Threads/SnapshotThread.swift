@@ -30,6 +30,8 @@ struct SnapshotThread {
     private var isStopping = false
     /// The time for which the thread has paused while writing the present file.
     private var rested = Duration.zero
+    /// The earliest time at which a whole file is verified again.
+    private var verificationDue = MonotonicTime.now()
 
     /// The largest share of one processor core that a snapshot may use.
     private static let processorShare = 0.1
@@ -165,7 +167,12 @@ struct SnapshotThread {
     }
 
     private mutating func take(_ want: PeerSnapshots.Want) {
-        if let newest = peers.newest, !isThere(newest.id) { peers.forgetNewest() }
+        if let newest = peers.newest, let fault = fault(of: newest.id, for: want.member) {
+            logger.warning(
+                "snapshot cannot be sent; a new one is made",
+                metadata: ["path": "\(directory.path(of: newest.id))", "error": "\(fault)"])
+            peers.forgetNewest()
+        }
         if let file = peers.take(want) { return give(file, to: want.member) }
         switchboard.deliver(.event(.snapshotDemanded), to: switchboard.replica)
     }
@@ -174,8 +181,23 @@ struct SnapshotThread {
         answerPeer(.ready(member, path: directory.path(of: file.id), file))
     }
 
-    private func isThere(_ id: EntryID) -> Bool {
-        do { return try directory.snapshots().contains(id) } catch { return false }
+    /// Returns why a file cannot be sent, or nil if no reason is found. A damaged file is set aside.
+    ///
+    /// The receiver verifies what it gets. So the whole file is read here only after a transfer has failed,
+    /// and for no more than `processorShare` of the time, because transfers can fail many times a second.
+    private mutating func fault(of file: EntryID, for member: MemberID) -> String? {
+        let began = MonotonicTime.now()
+        let isThorough = peers.wasNewestGiven(to: member) && began >= verificationDue
+        defer {
+            if isThorough { verificationDue = began + (MonotonicTime.now() - began) / Self.processorShare }
+        }
+        do throws(JournalError) {
+            let choice = try directory.newest(among: [file], scrutiny: isThorough ? .everything : .ends)
+            if choice.snapshot != nil { return nil }
+            return choice.rejected.first.map { describe($0.reason) } ?? "it is missing"
+        } catch {
+            return describe(error)
+        }
     }
 
     private func purge() {

@@ -39,6 +39,7 @@ package final class SimulatedDisk: Disk {
         var bypassing: Set<Int32> = []
         var backlog: UInt64 = 0
         var syncedBacklogs: [UInt64] = []
+        var freeBytes: UInt64?
         var steps = 0
         var fault = Fault.none
     }
@@ -203,6 +204,11 @@ package final class SimulatedDisk: Disk {
     }
 
     package var backlog: UInt64 { state.withLock { $0.backlog } }
+
+    package func freeBytes(at path: String) -> UInt64? { state.withLock { $0.freeBytes } }
+
+    /// Sets what `freeBytes` answers. Writes do not count against it.
+    package func report(freeBytes: UInt64?) { state.withLock { $0.freeBytes = freeBytes } }
 
     /// The backlog of each sync that had to wait for one.
     package var syncedBacklogs: [UInt64] { state.withLock { $0.syncedBacklogs } }

@@ -1,0 +1,53 @@
+import Journal
+import Transfer
+
+/// The free space of one file system, and what a start says when there is too little.
+struct Space {
+    private let path: String
+
+    /// What a start needs at least: the files of an empty database, and the first records of the log.
+    static let minimum: UInt64 = 1 << 20
+
+    init(at path: String) { self.path = path }
+
+    private var free: UInt64 { SystemDisk().freeBytes(at: path) ?? .max }
+
+    /// Has to be called before a database is created. LMDB writes its table of readers through a map, where a
+    /// full disk ends the process with SIGBUS.
+    func requireMinimum() throws(BootError) {
+        if let shortage = shortage(of: Self.minimum) {
+            throw BootError("no space left on device: \(shortage)")
+        }
+    }
+
+    /// Runs `body`, which writes the state of `source` into a new database. If that fails, the error begins
+    /// with `failure`, and says how much space is missing.
+    func makeDatabase<R>(of source: StateSource, failure: String, _ body: () throws -> R) throws(BootError)
+        -> R
+    {
+        var reason = "no space left on device"
+        if free >= Self.minimum {
+            do { return try body() } catch { reason = "\(error)" }
+        }
+        let needed = ((try? source.databaseSizeMax()) ?? 0) + Self.minimum
+        throw BootError("\(failure): \(reason)" + (shortage(of: needed).map { "; \($0)" } ?? ""))
+    }
+
+    /// The sentence for a failed call. If the disk is full, it says how much space a start needs.
+    static func describe(_ error: DiskError) -> String {
+        let folder = error.path.lastIndex(of: "/").map { String(error.path[..<$0]) } ?? "."
+        guard error.isOutOfSpace, let shortage = Space(at: folder).shortage(of: minimum) else {
+            return error.description
+        }
+        return "\(error); \(shortage)"
+    }
+
+    /// Returns nil if `needed` bytes are free.
+    private func shortage(of needed: UInt64) -> String? {
+        let (free, megabyte) = (free, 1_000_000 as UInt64)
+        guard free < needed else { return nil }
+        return
+            "a start needs \((needed + megabyte - 1) / megabyte) MB of free space in \(path), and there are "
+            + "\(free / megabyte) MB"
+    }
+}
