@@ -111,8 +111,12 @@ let package = Package(
 
         // Floor 4 and the roof.
         module(
+            "MemberCore",
+            ["Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Telemetry", logging]),
+        module(
             "Server",
             [
+                "MemberCore",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "CYAML", logging, protobuf,
@@ -196,7 +200,7 @@ let package = Package(
         // Tests. nghttp2 is their judge of what we write.
         .systemLibrary(name: "CNgHTTP2", providers: [.apt(["libnghttp2-dev"])]),
         .target(
-            name: "TestSupport", dependencies: ["Net", "Raft"], path: "Tests/TestSupport",
+            name: "TestSupport", dependencies: ["Net", "Raft", logging], path: "Tests/TestSupport",
             swiftSettings: common),
         tests("WireTests", ["Wire"]),
         tests("EtcdAPITests", ["EtcdAPI", protobuf]),
@@ -228,8 +232,12 @@ let package = Package(
         tests(
             "SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["Mutations"]),
         tests(
+            "MemberCoreTests",
+            ["MemberCore", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Telemetry"]),
+        tests(
             "ServerTests",
             [
+                "MemberCore",
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
                 "Backend", "EtcdAPI", "Net", "Simulation", logging,
             ]),

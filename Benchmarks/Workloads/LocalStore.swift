@@ -9,10 +9,10 @@ final class LocalStore {
     static let clusterID: UInt64 = 0xcdf8_1818_e327_66
 
     let keyspace: Keyspace
-    let lessor = Lessor(minimumTTL: 2)
-    let membership = Membership(localID: LocalStore.member, clusterID: LocalStore.clusterID)
-    let alarms = Alarms()
-    let auth = AuthStore(provider: .simple(SimpleTokens(timeToLive: .seconds(300))))
+    let lessor: Lessor
+    let membership: Membership
+    let alarms: Alarms
+    let auth: AuthStore
     let boot = RequestIDs.Boot(member: LocalStore.member, microseconds: 1)
     /// Answers of the last `apply`.
     private(set) var results = ApplyResults()
@@ -26,10 +26,11 @@ final class LocalStore {
         directory = try TemporaryDirectory(on: .memory)
         keyspace = try Keyspace(environment: Environment(path: directory.path + "/db"))
         flusher = Flusher(keyspace)
-        machine = StateMachine(
-            keyspace: keyspace, lessor: lessor, membership: membership, alarms: alarms, auth: auth,
-            boot: boot,
-            state: StoredState())
+        let store = try MemberStore(
+            keyspace, StoredState(), localID: Self.member, clusterID: Self.clusterID, minimumTTL: 2,
+            tokens: .simple(SimpleTokens(timeToLive: .seconds(300))))
+        (lessor, membership, alarms, auth) = (store.lessor, store.membership, store.alarms, store.auth)
+        machine = StateMachine(store, StoredState(), boot: boot)
         for number in 0..<keys {
             var write = keyspace.beginWrite()
             write.put(key: Sample.key(number), value: Sample.value, lease: 0)

@@ -5,7 +5,7 @@ import Raft
 /// Files of other names are left alone (the database lies in the same directory).
 package struct SnapshotDirectory: Sendable {
     package let path: String
-    let disk: any Disk
+    package let disk: any Disk
 
     package init(_ path: String, disk: any Disk = SystemDisk()) {
         self.path = withoutTrailingSlashes(path)

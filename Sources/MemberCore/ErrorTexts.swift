@@ -6,7 +6,7 @@ import Store
 
 extension BackendError {
     /// Whether the file itself is damaged, so that it has to be rebuilt.
-    var isDamage: Bool {
+    package var isDamage: Bool {
         switch self {
         case .corrupted, .truncated: true
         case .locked, .system, .database, .full, .tooManyReaders, .sameProcessNumber: false
@@ -15,13 +15,13 @@ extension BackendError {
 }
 
 /// The sentence an operator reads.
-func describe(_ error: BackendError) -> String { error.description }
+package func describe(_ error: BackendError) -> String { error.description }
 
 /// The sentence an operator reads.
-func describe(_ error: MVCCError) -> String { error.description }
+package func describe(_ error: MVCCError) -> String { error.description }
 
 /// The sentence an operator reads.
-func describe(_ error: StoredState.LoadError) -> String {
+package func describe(_ error: StoredState.LoadError) -> String {
     switch error {
     case .backend(let error): describe(error)
     case .keys(let error): describe(error)
@@ -33,4 +33,4 @@ func describe(_ error: StoredState.LoadError) -> String {
 }
 
 /// The sentence an operator reads; a damaged file is named with its offset.
-func describe(_ error: JournalError) -> String { error.description }
+package func describe(_ error: JournalError) -> String { error.description }

@@ -1,24 +1,28 @@
-import Net
 import Raft
-import Services
 import Synchronization
 
 /// What every thread may read about this member's role in the cluster.
 ///
 /// The replica thread writes the status of Raft, before it sends a message that depends on it. The apply
 /// thread writes the applied index.
-final class MemberStatus: Sendable {
+package final class MemberStatus: Sendable {
+    /// The part of Raft's status that others may read.
+    package struct Standing: Sendable {
+        package fileprivate(set) var leader: MemberID?
+        package fileprivate(set) var term = Term(0)
+        package fileprivate(set) var committed = LogIndex(0)
+        /// When this member first heard of this leader; nil while it knows none.
+        package fileprivate(set) var leaderSince: Instant?
+        package fileprivate(set) var hasOfferedLeadership = false
+    }
+
     private struct State {
-        var leader: MemberID?
-        var term = Term(0)
-        var committed = LogIndex(0)
+        var standing = Standing()
         /// True while this member is the only voter, and leads.
         var isSoleLeader = false
         /// The term whose first entry this member has applied as its leader.
         var termReached = Term(0)
         var leaderChanges: UInt64 = 0
-        var leaderSince: MonotonicTime?
-        var hasOfferedLeadership = false
         /// On a leader: the index up to which the log of each member equals its own.
         var progress: [MemberID: LogIndex] = [:]
     }
@@ -31,20 +35,16 @@ final class MemberStatus: Sendable {
     private let readsLocally = Atomic(false)
     private let expiryPassCount = Atomic<UInt64>(0)
 
-    var engineStatus: EngineStatus {
-        state.withLock { now in
-            EngineStatus(
-                leader: now.leader, term: now.term, committed: now.committed, applied: appliedIndex,
-                leaderSince: now.leaderSince, hasOfferedLeadership: now.hasOfferedLeadership)
-        }
-    }
+    package init() {}
+
+    package var standing: Standing { state.withLock { $0.standing } }
 
     /// How often the leader has changed.
-    var leaderChanges: UInt64 { state.withLock { $0.leaderChanges } }
+    package var leaderChanges: UInt64 { state.withLock { $0.leaderChanges } }
 
-    var progress: [MemberID: LogIndex] { state.withLock { $0.progress } }
+    package var progress: [MemberID: LogIndex] { state.withLock { $0.progress } }
 
-    var appliedIndex: LogIndex { LogIndex(applied.load(ordering: .acquiring)) }
+    package var appliedIndex: LogIndex { LogIndex(applied.load(ordering: .acquiring)) }
 
     /// Whether a linearizable read may be answered at once, without asking the other members.
     ///
@@ -52,24 +52,24 @@ final class MemberStatus: Sendable {
     /// after it has applied the first entry of its term, which follows everything that was acknowledged
     /// before. This becomes false before the member sends a vote or counts a second voter, so that no other
     /// leader can have acknowledged a write yet (Raft thesis §6.4).
-    var allowsLocalReads: Bool { readsLocally.load(ordering: .sequentiallyConsistent) }
+    package var allowsLocalReads: Bool { readsLocally.load(ordering: .sequentiallyConsistent) }
 
     private func look(at state: State) {
-        let allows = state.isSoleLeader && state.termReached == state.term
+        let allows = state.isSoleLeader && state.termReached == state.standing.term
         readsLocally.store(allows, ordering: .sequentiallyConsistent)
     }
 
     /// Publishes the status of Raft. True when the known leader has changed.
-    func publish(_ status: Node.Status) -> Bool {
+    func publish(_ status: Node.Status, at now: Instant) -> Bool {
         state.withLock { state in
-            let isChanged = state.leader != status.leader
+            let isChanged = state.standing.leader != status.leader
             if isChanged, status.leader != nil { state.leaderChanges += 1 }
-            if isChanged { state.leaderSince = status.leader == nil ? nil : MonotonicTime.now() }
+            if isChanged { state.standing.leaderSince = status.leader == nil ? nil : now }
             if status.role != .leader { state.progress.removeAll() }
-            state.leader = status.leader
-            state.term = status.term
-            state.committed = status.committed
-            state.hasOfferedLeadership = status.hasOfferedLeadership
+            state.standing.leader = status.leader
+            state.standing.term = status.term
+            state.standing.committed = status.committed
+            state.standing.hasOfferedLeadership = status.hasOfferedLeadership
             state.isSoleLeader = status.isSoleVoter && status.role == .leader
             look(at: state)
             return isChanged
@@ -84,13 +84,13 @@ final class MemberStatus: Sendable {
 
     /// Whether this member leads `term`.
     func leads(_ term: Term, localID: MemberID) -> Bool {
-        state.withLock { $0.leader == localID && $0.term == term }
+        state.withLock { $0.standing.leader == localID && $0.standing.term == term }
     }
 
     /// The number of searches for expired leases since the start.
     var expiryPasses: UInt64 { expiryPassCount.load(ordering: .relaxed) }
 
-    func countExpiryPass() { expiryPassCount.add(1, ordering: .relaxed) }
+    package func countExpiryPass() { expiryPassCount.add(1, ordering: .relaxed) }
 
     func publishApplied(_ index: LogIndex) { applied.store(index.rawValue, ordering: .releasing) }
 
@@ -98,7 +98,7 @@ final class MemberStatus: Sendable {
     /// term.
     func reached(_ term: Term, localID: MemberID) -> Bool {
         state.withLock { state in
-            guard state.leader == localID, state.term == term else { return false }
+            guard state.standing.leader == localID, state.standing.term == term else { return false }
             state.termReached = term
             look(at: state)
             return true

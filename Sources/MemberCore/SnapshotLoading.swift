@@ -4,7 +4,7 @@ import Raft
 import Store
 
 /// The reason for which a snapshot file could not be read into a database.
-enum SnapshotLoadError: Error {
+package enum SnapshotLoadError: Error {
     case journal(JournalError)
     case backend(BackendError)
     /// The contents are not a valid state.
@@ -15,9 +15,11 @@ enum SnapshotLoadError: Error {
 
 extension BulkLoad {
     /// Adds all records of a `.snap` file, and verifies its blocks, counts and digest.
-    mutating func add(contentsOf path: String) throws(SnapshotLoadError) {
+    package mutating func add(contentsOf path: String, on disk: any Disk) throws(SnapshotLoadError) {
         var reader: SnapshotReader
-        do throws(JournalError) { reader = try SnapshotReader(path: path) } catch { throw .journal(error) }
+        do throws(JournalError) { reader = try SnapshotReader(path: path, disk: disk) } catch {
+            throw .journal(error)
+        }
         while true {
             let isAtRecord: Bool
             do throws(JournalError) { isAtRecord = try reader.next() } catch { throw .journal(error) }
@@ -36,13 +38,13 @@ extension BulkLoad {
 extension ReceivedState {
     /// Reads the state of a received snapshot file, which can then replace the one in `environment`.
     static func read(
-        _ path: String, _ metadata: SnapshotMetadata, beside environment: Environment
+        _ path: String, on disk: any Disk, _ metadata: SnapshotMetadata, beside environment: Environment
     ) throws(SnapshotLoadError) -> ReceivedState {
         var load: BulkLoad
         do throws(BackendError) { load = try BulkLoad(replacing: environment.path) } catch {
             throw .backend(error)
         }
-        try load.add(contentsOf: path)
+        try load.add(contentsOf: path, on: disk)
         do throws(StoredState.LoadError) {
             return try ReceivedState.read(load, metadata: metadata, beside: environment)
         } catch {
@@ -57,7 +59,7 @@ private func copy(of bytes: borrowing RawSpan) -> [UInt8] {
 }
 
 /// The text for the log.
-func describe(_ error: SnapshotLoadError) -> String {
+package func describe(_ error: SnapshotLoadError) -> String {
     switch error {
     case .journal(let error): describe(error)
     case .backend(let error): describe(error)

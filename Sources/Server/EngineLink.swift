@@ -1,5 +1,6 @@
 import Backend
 import Journal
+import MemberCore
 import Net
 import Peers
 import Raft
@@ -33,7 +34,7 @@ final class EngineLink: Engine {
     private let memberStatus: MemberStatus
     private let sizes: BackendSizes
     private let links = Mutex<PeerLinks?>(nil)
-    let shortPath = Mutex<ShortPath?>(nil)
+    let shortPath = Mutex<ShortPathDriver?>(nil)
     private let passwordTimeout: Duration
     /// One for each loop number. Only that loop uses it, so that no thread ever waits for the lock.
     private let gathered: [Slot]
@@ -69,7 +70,7 @@ final class EngineLink: Engine {
     func connect(_ links: PeerLinks) { self.links.withLock { $0 = links } }
 
     /// Sets the short path.
-    func connect(_ path: ShortPath) { shortPath.withLock { $0 = path } }
+    func connect(_ path: ShortPathDriver) { shortPath.withLock { $0 = path } }
 
     func propose(_ id: UInt64, _ data: [UInt8], isBrief: Bool) {
         gathered[RequestIDs.loop(of: id)].gathered.withLock {

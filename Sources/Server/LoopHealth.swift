@@ -1,3 +1,4 @@
+import MemberCore
 import Raft
 import Services
 import Store

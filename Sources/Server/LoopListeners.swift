@@ -1,5 +1,6 @@
 import HTTP
 import Logging
+import MemberCore
 import Net
 import Services
 

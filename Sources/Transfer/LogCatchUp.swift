@@ -123,19 +123,14 @@ private struct CatchUpMachine: ~Copyable {
     init(_ environment: Environment, _ state: StoredState) throws(TransferError) {
         let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
         // Nobody waits for an answer, and no lease runs: member, times and limits do not matter.
-        let lessor = Lessor(minimumTTL: Lessor.minimumTTL(electionTicks: 10, heartbeatMilliseconds: 100))
-        let membership = Membership(localID: MemberID(0), clusterID: 0)
-        let alarms = Alarms()
-        let auth = AuthStore(provider: .none)
+        let store: MemberStore
         do throws(StoredState.LoadError) {
-            try state.restore(
-                lessor: lessor, membership: membership, alarms: alarms, auth: auth, keyspace: keyspace)
+            store = try MemberStore(
+                keyspace, state, localID: MemberID(0), clusterID: 0, minimumTTL: 2, tokens: .none)
         } catch {
             throw .state(error)
         }
-        machine = StateMachine(
-            keyspace: keyspace, lessor: lessor, membership: membership, alarms: alarms, auth: auth,
-            boot: RequestIDs.Boot(member: MemberID(0), microseconds: 0), state: state)
+        machine = StateMachine(store, state, boot: RequestIDs.Boot(member: MemberID(0), microseconds: 0))
         flusher = Flusher(keyspace)
     }
 

@@ -1,14 +1,14 @@
-import Net
 import Telemetry
+import TestSupport
 import Testing
 
+@testable import MemberCore
 @testable import Raft
-@testable import Server
 
 /// Member 1 of three tells who leads and why.
 @Suite struct LeadershipLogTests {
     private let lines = LoggedLines()
-    private let start = MonotonicTime.now()
+    private let start = Instant(nanoseconds: 1_000_000_000_000)
     private let late = Counter()
 
     private func makeLog() -> LeadershipLog {

@@ -1,12 +1,12 @@
-import Net
 import Raft
+import TestSupport
 import Testing
 
-@testable import Server
+@testable import MemberCore
 
 @Suite struct StallWatchTests {
     private let lines = LoggedLines()
-    private let start = MonotonicTime.now()
+    private let start = Instant(nanoseconds: 1_000_000_000_000)
 
     private func sight(write: UInt64? = nil, behind: Bool = false, pass: UInt64, leads: Bool = true)
         -> StallWatch.Sight

@@ -1,6 +1,7 @@
 import Net
 import Store
 import Telemetry
+import TestSupport
 import Testing
 
 @testable import Services

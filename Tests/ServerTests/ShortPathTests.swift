@@ -1,5 +1,6 @@
 import EtcdAPI
 import Glibc
+import MemberCore
 import Net
 import Raft
 import Replication
@@ -48,12 +49,12 @@ private final class Loopless {
             bell.wait(timeout: .milliseconds(5))
         }
         // Beside other tests the disk is slow.
-        try path.replica.work { $0.briskWrite = .max }
+        try path.replica.work { $0.worker.shortPath.briskWrite = .max }
     }
 
     deinit { member.stop() }
 
-    var path: ShortPath {
+    var path: ShortPathDriver {
         get throws { try #require(member.links.engine.shortPath.withLock { $0 }) }
     }
 

@@ -20,8 +20,8 @@ final class Machine {
     let keyspace: Keyspace
     let lessor: Lessor
     let membership: Membership
-    let alarms = Alarms()
-    let auth = AuthStore(provider: .simple(SimpleTokens(timeToLive: .seconds(300))))
+    let alarms: Alarms
+    let auth: AuthStore
     let machine: StateMachine
     var flusher: Flusher
     let reader: KeyspaceReader
@@ -38,19 +38,16 @@ final class Machine {
         member: MemberID = Machine.member, minimumTTL: Int64 = 2
     ) throws {
         self.scratch = scratch
-        lessor = Lessor(minimumTTL: minimumTTL)
-        membership = Membership(localID: member, clusterID: 1)
         environment = try Environment(path: scratch.database)
         keyspace = try Keyspace(environment: environment)
         flusher = Flusher(keyspace)
         let state = try StoredState.load(from: environment)
-        try state.restore(
-            lessor: lessor, membership: membership, alarms: alarms, auth: auth, keyspace: keyspace)
+        let store = try MemberStore(
+            keyspace, state, localID: member, clusterID: 1, minimumTTL: minimumTTL,
+            tokens: .simple(SimpleTokens(timeToLive: .seconds(300))))
+        (lessor, membership, alarms, auth) = (store.lessor, store.membership, store.alarms, store.auth)
         let boot = RequestIDs.Boot(member: member, microseconds: microseconds)
-        machine = StateMachine(
-            keyspace: keyspace, lessor: lessor, membership: membership, alarms: alarms, auth: auth,
-            boot: boot,
-            state: state)
+        machine = StateMachine(store, state, boot: boot)
         ids = boot.ids(loop: 3)
         index = machine.consistentIndex.rawValue
         reader = keyspace.makeReader()

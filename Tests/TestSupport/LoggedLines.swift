@@ -2,20 +2,22 @@ import Logging
 import Synchronization
 
 /// Keeps what is logged: the messages, each with its `reason` behind it if it has one.
-final class LoggedLines: Sendable {
+package final class LoggedLines: Sendable {
     private let kept = Mutex<[String]>([])
 
-    var texts: [String] { kept.withLock { $0 } }
+    package init() {}
+
+    package var texts: [String] { kept.withLock { $0 } }
 
     /// What came since the last call.
-    func take() -> [String] {
+    package func take() -> [String] {
         kept.withLock { lines in
             defer { lines = [] }
             return lines
         }
     }
 
-    var logger: Logger { Logger(label: "test") { _ in Handler(lines: self) } }
+    package var logger: Logger { Logger(label: "test") { _ in Handler(lines: self) } }
 
     private struct Handler: LogHandler {
         let lines: LoggedLines

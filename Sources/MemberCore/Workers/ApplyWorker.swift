@@ -1,10 +1,7 @@
 import Journal
-import Logging
 import MVCC
-import Net
 import Raft
 import Replication
-import Services
 import Store
 
 /// The work of the apply thread: applies committed entries to the state machine, and tells the event loops
@@ -12,129 +9,94 @@ import Store
 ///
 /// Each event loop gets one message per turn, after the new state can be read. The applied index is published
 /// in `MemberStatus`. Decisions on changes of the configuration are sent to the replica at once.
-struct ApplyWorker: ~Copyable {
-    private let machine: StateMachine
-    private let lessor: Lessor
+///
+/// In a turn the driver calls `take` for each input and then `endTurn`, and delivers the outbox after each
+/// call.
+package struct ApplyWorker: ~Copyable {
+    package let machine: StateMachine
     private let localID: MemberID
-    private let switchboard: Switchboard
     private let status: MemberStatus
-    private let flushing: FlushDemand
     private let electionTimeout: Duration
-    private let fatal: FatalError
     private let snapshots: SnapshotDirectory
-    private var metrics: ApplyMetrics
-    private let log: StateLog
-    private var results = ApplyResults()
+    /// The results of the last committed entries, for the driver's metrics and log.
+    package private(set) var results = ApplyResults()
     private var batches: [AppliedBatch]
     /// A bit for each element of `batches` that is not empty.
     private var owed: UInt64 = 0
     private var waiting: [ReadState] = []
-    /// When the last entries were applied.
-    private var lastApplied = MonotonicTime(nanoseconds: 0)
+    /// The last index that was applied in the present turn, or nil if there is none yet.
+    private var reached: LogIndex?
     private var told = LogIndex(0)
     private var bytesSinceTold = 0
-    /// The inputs of the present turn. The array is kept so that its memory is reused.
-    private var inputs: [ApplyInput] = []
-    private(set) var isStopping = false
+    private let tellEntries: UInt64
+    private let tellBytes: Int
+    package private(set) var isStopping = false
 
-    private static let tellEntries: UInt64 = 1000
-    private static let tellBytes = 1 << 20
-
-    init(
-        machine: StateMachine, lessor: Lessor, localID: MemberID, switchboard: Switchboard,
-        status: MemberStatus, flushing: FlushDemand, electionTimeout: Duration,
-        fatal: FatalError, snapshots: SnapshotDirectory, metrics: ApplyMetrics,
-        log: StateLog
+    package init(
+        _ settings: MemberSettings, machine: StateMachine, status: MemberStatus, snapshots: SnapshotDirectory
     ) {
         self.machine = machine
-        self.lessor = lessor
-        self.localID = localID
-        self.switchboard = switchboard
+        localID = settings.localID
         self.status = status
-        self.flushing = flushing
-        self.electionTimeout = electionTimeout
-        self.fatal = fatal
+        electionTimeout = settings.electionTimeout
         self.snapshots = snapshots
-        self.metrics = metrics
-        self.log = log
+        tellEntries = settings.replica.limits.applyGapMax / 5
+        tellBytes = settings.replica.node.limits.applyingBytesMax / 4
         batches = Array(repeating: AppliedBatch(), count: RequestIDs.loopsMax)
     }
 
-    /// Drains the mailbox, applies every input, then sends the answers.
-    mutating func turn() {
-        var inputs: [ApplyInput] = []
-        swap(&inputs, &self.inputs)
-        switchboard.apply.drain(into: &inputs)
-        let applied = apply(inputs)
-        inputs.removeAll(keepingCapacity: true)
-        swap(&inputs, &self.inputs)
-        answer()
-        tell(applied)
+    /// Applies one input. The answers wait for the end of the turn.
+    package mutating func take(
+        _ input: ApplyInput, at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) {
+        switch input {
+        case .committed(let entries, let time):
+            try apply(entries, committed: time, at: .nanoseconds(now.nanoseconds), into: &outbox)
+            reached = entries.last?.index ?? reached
+        case .restore(let metadata):
+            try restore(metadata, into: &outbox)
+            reached = metadata.id.index
+        case .readable(let readers): waiting += readers
+        case .stop: isStopping = true
+        }
     }
 
-    /// Applies these inputs directly, without the mailbox. The message for the given event loop is returned;
-    /// those for other loops are sent to their mailboxes.
-    mutating func turn(for inputs: [ApplyInput], answering loop: Int) -> AppliedBatch {
-        let applied = apply(inputs)
-        var batch = AppliedBatch()
-        swap(&batch, &batches[loop])
-        batch.applied = lastApplied
-        owed &= ~(1 << loop)
-        answer()
-        tell(applied)
+    /// Sends the answers. `applied` is the time at which the last entries were applied.
+    package mutating func endTurn(applied: Instant, into outbox: inout Outbox) {
+        releaseReaders()
+        answer(applied: applied, into: &outbox)
+    }
+
+    /// As above for the `ShortPath`: the answers for the event loop of this number are returned, not sent.
+    package mutating func endTurn(
+        applied: Instant, answering loop: Int, into outbox: inout Outbox
+    ) -> AppliedBatch {
+        releaseReaders()
+        let batch = takeBatch(of: loop, applied: applied)
+        answer(applied: applied, into: &outbox)
         return batch
     }
 
-    /// Applies the inputs and returns the last applied index, or nil if no entry was among them.
-    private mutating func apply(_ inputs: [ApplyInput]) -> LogIndex? {
-        var applied: LogIndex?
-        for input in inputs {
-            switch input {
-            case .committed(let entries, let time):
-                apply(entries, committed: time)
-                applied = entries.last?.index ?? applied
-            case .restore(let metadata):
-                restore(metadata)
-                applied = metadata.id.index
-            case .readable(let readers): waiting += readers
-            case .stop: isStopping = true
-            }
-        }
-        releaseReaders()
-        return applied
-    }
-
-    private mutating func tell(_ applied: LogIndex?) {
-        guard let applied else { return }
-        tellReplica(applied)
-        flushing.applied()
-    }
-
     /// The replica reads the published index at every turn and tick. It is woken only when it may wait for
-    /// it: it sends at most 4 MiB of entries ahead of the applied index, and refuses proposals at 5000
-    /// entries.
-    private mutating func tellReplica(_ applied: LogIndex) {
-        let isNews = applied >= told + Self.tellEntries
-        guard isNews || bytesSinceTold >= Self.tellBytes else { return }
+    /// it: it sends at most `applyingBytesMax` of entries ahead of the applied index, and refuses proposals
+    /// at `applyGapMax` entries.
+    private mutating func tellReplica(_ applied: LogIndex, into outbox: inout Outbox) {
+        let isNews = applied >= told + tellEntries
+        guard isNews || bytesSinceTold >= tellBytes else { return }
         told = applied
         bytesSinceTold = 0
-        switchboard.replicaBell.ring()
+        outbox.send(.wakeReplica)
     }
 
-    private mutating func apply(_ entries: [Entry], committed: MonotonicTime) {
-        let now = MonotonicTime.now()
+    private mutating func apply(
+        _ entries: [Entry], committed: Instant, at now: Duration, into outbox: inout Outbox
+    ) throws(MemberFailure) {
         results.removeAll()
         for entry in entries { bytesSinceTold += entry.data.count }
         let before = machine.keyspace.currentRevision
-        do throws(ApplyError) {
-            try machine.apply(entries, at: .nanoseconds(now.nanoseconds), into: &results)
-        } catch {
-            guard case .keyspace(let error) = error else { fatal("\(error)") }
-            // No request and no number of readers causes this error: the disk has failed, or a record is
-            // damaged.
-            fatal(
-                "the database could not be read: \(describe(error)). Check the disk and start the member "
-                    + "again; if the database is damaged, replace the member")
+        do throws(ApplyError) { try machine.apply(entries, at: now, into: &results) } catch {
+            guard case .keyspace(let error) = error else { throw .entryNotApplied(error) }
+            throw .databaseNotRead(error)
         }
         if let last = entries.last { status.publishApplied(last.index) }
         for place in results.replies.indices { results.replies[place].committed = committed.nanoseconds }
@@ -142,61 +104,37 @@ struct ApplyWorker: ~Copyable {
             owe(RequestIDs.loop(of: reply.id)) { $0.replies.append(reply) }
         }
         for decision in results.configurations {
-            let event = Replica.Event.configurationDecided(decision.index, decision.change)
-            switchboard.deliver(.event(event), to: switchboard.replica)
+            outbox.send(.replica(.event(.configurationDecided(decision.index, decision.change))))
         }
-        if results.configurations.contains(where: { $0.change != nil }) {
-            switchboard.deliver(.membershipChanged, to: switchboard.peers)
-        }
+        if results.configurations.contains(where: { $0.change != nil }) { outbox.send(.membershipChanged) }
         for entry in results.leaderEntries where status.reached(entry.term, localID: localID) {
-            lessor.promote(extending: electionTimeout, at: .nanoseconds(now.nanoseconds))
+            machine.lessor.promote(extending: electionTimeout, at: now)
             // 1. The term is reached. 2. The replica steps down and demotes. 3. The promotion above.
-            if !status.leads(entry.term, localID: localID) { lessor.demote() }
+            if !status.leads(entry.term, localID: localID) { machine.lessor.demote() }
         }
         let revision = machine.keyspace.currentRevision
         if revision != before { show(revision) }
-        let machine = machine  // the metrics are changed meanwhile, and are a part of self as it is
-        lastApplied = .now()
-        let nanoseconds = lastApplied.nanoseconds - now.nanoseconds
-        metrics.applied(entries, nanoseconds: nanoseconds, results.replies, &machine.counts)
-        if !results.events.isEmpty { for event in results.events { log.report(event) } }
     }
 
     /// Replaces the state by that of a received snapshot and tells the replica at once, which holds back
     /// later entries until then.
-    private mutating func restore(_ metadata: SnapshotMetadata) {
+    private mutating func restore(
+        _ metadata: SnapshotMetadata, into outbox: inout Outbox
+    ) throws(MemberFailure) {
         let path = snapshots.path(of: metadata.id)
-        let began = MonotonicTime.now()
-        metrics.restores(true)
-        log.logger.info(
-            "applying snapshot",
-            metadata: [
-                "current-applied-index": .stringConvertible(status.appliedIndex.rawValue),
-                "incoming-leader-snapshot-index": .stringConvertible(metadata.id.index.rawValue),
-                "incoming-leader-snapshot-term": .stringConvertible(metadata.id.term.rawValue),
-            ])
         do throws(SnapshotLoadError) {
-            let received = try ReceivedState.read(path, metadata, beside: machine.keyspace.environment)
+            let received = try ReceivedState.read(
+                path, on: snapshots.disk, metadata, beside: machine.keyspace.environment)
             do throws(StoredState.LoadError) { try machine.restore(received) } catch { throw .state(error) }
         } catch {
-            fatal(
-                "snapshot \(path) could not be installed: \(describe(error)). Check the disk and its "
-                    + "free space, and start the member again")
+            throw .snapshotNotInstalled(path: path, error)
         }
-        let time = MonotonicTime.now() - began
-        metrics.restores(false, after: time)
-        log.logger.info(
-            "applied snapshot",
-            metadata: [
-                "incoming-leader-snapshot-index": .stringConvertible(metadata.id.index.rawValue),
-                "took": .stringConvertible(time),
-            ])
         status.publishApplied(metadata.id.index)
         told = metadata.id.index
         bytesSinceTold = 0
-        switchboard.replicaBell.ring()
-        switchboard.deliver(.received(metadata), to: switchboard.snapshot)
-        switchboard.deliver(.restored, to: switchboard.housekeeper)
+        outbox.send(.wakeReplica)
+        outbox.send(.snapshot(.received(metadata)))
+        outbox.send(.restored)
         // Watchers have to switch to the new state even if no key has changed.
         show(machine.keyspace.currentRevision)
     }
@@ -214,9 +152,9 @@ struct ApplyWorker: ~Copyable {
     /// entry received, because the replica sends committed entries in bounded portions.
     private mutating func releaseReaders() {
         if waiting.isEmpty { return }
-        let reached = machine.consistentIndex
+        let applied = machine.consistentIndex
         waiting.removeAll { reader in
-            guard reader.index <= reached else { return false }
+            guard reader.index <= applied else { return false }
             let loop = RequestIDs.loop(of: reader.token)
             batches[loop].readable.append(reader.token)
             owed |= 1 << loop
@@ -229,16 +167,21 @@ struct ApplyWorker: ~Copyable {
         add(&batches[loop])
     }
 
-    private mutating func answer() {
+    private mutating func takeBatch(of loop: Int, applied: Instant) -> AppliedBatch {
+        owed &= ~(1 << loop)
+        var batch = AppliedBatch()
+        swap(&batch, &batches[loop])
+        batch.applied = applied
+        return batch
+    }
+
+    private mutating func answer(applied: Instant, into outbox: inout Outbox) {
         while owed != 0 {
             let loop = owed.trailingZeroBitCount
-            owed &= owed - 1
-            var batch = AppliedBatch()
-            swap(&batch, &batches[loop])
-            batch.applied = lastApplied
-            if let mailbox = switchboard.mailbox(loop: loop) {
-                switchboard.deliver(.applied(batch), to: mailbox)
-            }
+            outbox.send(.answers(takeBatch(of: loop, applied: applied), loop: loop))
         }
+        guard let index = reached.take() else { return }
+        tellReplica(index, into: &outbox)
+        outbox.send(.flushLater)
     }
 }

@@ -1,5 +1,4 @@
 import Logging
-import Net
 import Raft
 import Store
 import Telemetry
@@ -29,10 +28,10 @@ struct LeadershipLog {
     private var vote: MemberID?
     private var sign: Sign?
     private var heard = false
-    private var heardAt: MonotonicTime
+    private var heardAt: Instant
     /// True when the last connection with the leader was lost, and nothing was received from it since.
     private var isCutOff = false
-    private var transferBegan: MonotonicTime?
+    private var transferBegan: Instant?
 
     struct Pace {
         var heartbeatInterval: Duration
@@ -40,7 +39,7 @@ struct LeadershipLog {
     }
 
     init(
-        localID: MemberID, pace: Pace, logger: Logger, lateHeartbeats: Counter, now: MonotonicTime = .now()
+        localID: MemberID, pace: Pace, logger: Logger, lateHeartbeats: Counter, now: Instant
     ) {
         self.localID = localID
         self.pace = pace
@@ -71,7 +70,7 @@ struct LeadershipLog {
         logger.info("\(id) received \(what) from \(message.from.hex) at term \(last.term.rawValue)")
     }
 
-    mutating func tick(at now: MonotonicTime) {
+    mutating func tick(at now: Instant) {
         guard heard else { return }
         heardAt = now
         heard = false
@@ -80,7 +79,7 @@ struct LeadershipLog {
 
     /// Has to be called when this member sends heartbeats as the leader. As in etcd they are late after more
     /// than two intervals.
-    mutating func heartbeatsLeft(late: Duration, isDiskBusy: Bool, at now: MonotonicTime) {
+    mutating func heartbeatsLeft(late: Duration, isDiskBusy: Bool, at now: Instant) {
         if late <= pace.heartbeatInterval { return }
         lateHeartbeats.add()
         guard let untold = lateLines.take(at: now.nanoseconds) else { return }
@@ -96,7 +95,7 @@ struct LeadershipLog {
     }
 
     /// Has to be called when the last connection with the leader is lost.
-    mutating func lostConnection(at now: MonotonicTime) {
+    mutating func lostConnection(at now: Instant) {
         tick(at: now)
         isCutOff = true
     }
@@ -120,7 +119,7 @@ struct LeadershipLog {
     }
 
     /// Logs the changes since the last status. `stall` describes what delays this member, if anything does.
-    mutating func changed(to now: Node.Status, stall: String?, at time: MonotonicTime) {
+    mutating func changed(to now: Node.Status, stall: String?, at time: Instant) {
         let before = last
         last = now
         guard let before else { return report(role: now, reason: nil) }
@@ -165,7 +164,7 @@ struct LeadershipLog {
     }
 
     private mutating func reportTransfer(
-        _ before: Node.Status, _ now: Node.Status, _ stall: String?, _ time: MonotonicTime
+        _ before: Node.Status, _ now: Node.Status, _ stall: String?, _ time: Instant
     ) {
         if before.transferee == now.transferee { return }
         if let old = before.transferee {
@@ -191,7 +190,7 @@ struct LeadershipLog {
     }
 
     private func reason(
-        _ before: Node.Status, _ now: Node.Status, _ stall: String?, _ time: MonotonicTime
+        _ before: Node.Status, _ now: Node.Status, _ stall: String?, _ time: Instant
     ) -> String? {
         guard let old = before.leader else { return nil }
         if old == localID { return reasonOfStepping(before, now, stall) }

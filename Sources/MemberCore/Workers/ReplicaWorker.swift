@@ -1,12 +1,12 @@
 import Invariants
-import Net
+import Logging
 import Raft
 import Replication
-import Services
 import Store
+import Telemetry
 
-/// The work of the replica thread: gives every event to the `Replica`, then carries out its effects or sends
-/// them to the threads that do.
+/// The work of the replica thread: gives every event to the `Replica`, then carries out its effects or
+/// addresses them to the workers that do.
 ///
 /// A member that is alone in its cluster sends no heartbeats. This worker then owns the log and writes it
 /// itself; what arrives during a write is the next batch. Handing each write to a second thread and back
@@ -14,17 +14,16 @@ import Store
 /// moves to the journal thread and stays there. One write is then in flight at a time, and the next one
 /// gathers in `effects`. Either way the batches grow with the load and with the time of a sync, without a
 /// parameter.
-struct ReplicaWorker: ~Copyable {
-    private var replica: Replica
+///
+/// After each call the driver delivers the outbox. Then, while `isWriteDue`, it calls `write` and `written`
+/// and delivers again.
+package struct ReplicaWorker: ~Copyable {
+    package private(set) var replica: Replica
     /// Nil after the log has moved to the journal thread.
     private var journaler: Journaler?
     private let localID: MemberID
     private let lessor: Lessor
-    private let switchboard: Switchboard
     private let status: MemberStatus
-    private let fatal: FatalError
-    /// Says how to replace this member, for the text with which it ends after a `LogLoss`.
-    private let replacement: Replacement
     private var effects = Replica.Effects()
     /// The write that the journal thread is working on. Nil while there is none, or none that needs a sync.
     private var writing: WriteSequence?
@@ -36,49 +35,41 @@ struct ReplicaWorker: ~Copyable {
     private var isLeading = false
     /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
     private var snapshotsAsked: [MemberID: Message] = [:]
-    /// The inputs of the present turn. The array is kept so that its memory is reused.
-    private var batch: [ReplicaInput] = []
-    /// Nanoseconds for a write and sync of the log: a moving mean of the last few.
-    private var writeTime: Int64 = 0
-    /// True while `ShortPath` applies the entries itself: they are then added to `decided`.
-    private var keepsDecided = false
-    /// Committed entries and readers for the apply thread that were not sent to it, in their order.
-    private(set) var decided: [ApplyInput] = []
-    private(set) var isStopping = false
+    package var shortPath = ShortPath()
+    package private(set) var isStopping = false
 
-    init(
-        replica: Replica, journaler: consuming Journaler, localID: MemberID, lessor: Lessor,
-        switchboard: Switchboard, status: MemberStatus, fatal: FatalError, replacement: Replacement,
-        stalls: StallWatch, leadership: LeadershipLog
+    /// `lateHeartbeats` counts the heartbeats that were sent too late.
+    package init(
+        _ settings: MemberSettings, replica: Replica, journaler: consuming Journaler, lessor: Lessor,
+        status: MemberStatus, logger: Logger, lateHeartbeats: Counter, at now: Instant
     ) {
         self.replica = replica
         self.journaler = consume journaler
-        self.localID = localID
+        localID = settings.localID
         self.lessor = lessor
-        self.switchboard = switchboard
         self.status = status
-        self.fatal = fatal
-        self.replacement = replacement
-        self.stalls = stalls
-        self.leadership = leadership
+        stalls = StallWatch(electionTicks: settings.replica.node.electionTicks, logger: logger)
+        let pace = LeadershipLog.Pace(
+            heartbeatInterval: settings.heartbeatInterval, electionTimeout: settings.electionTimeout)
+        leadership = LeadershipLog(
+            localID: settings.localID, pace: pace, logger: logger, lateHeartbeats: lateHeartbeats, now: now)
     }
 
     /// Has to be called once, before the first turn.
-    mutating func begin() {
-        moveLogIfNotAlone()
-        publishStatus(replica.status)
+    package mutating func begin(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
+        moveLogIfNotAlone(into: &outbox)
+        publish(replica.status, at: now, into: &outbox)
         // A member that decides alone disturbs no other by its election: it begins at once.
         if journaler != nil { replica.handle(.campaign, into: &effects) }
-        act()
+        try act(at: now, into: &outbox)
     }
 
     /// Tells the replica that a heartbeat interval has passed; `late`: how long ago the tick was due. `turn`
     /// carries out the effects.
-    mutating func tick(late: Duration) {
+    package mutating func tick(late: Duration, at now: Instant) {
         replica.handle(.tick, into: &effects)
         // A member that is alone has no progress to publish, and no other that could lead in its place.
         guard journaler == nil else { return }
-        let now = MonotonicTime.now()
         leadership.tick(at: now)
         if isLeading {
             status.publish(replica.progress)
@@ -92,50 +83,60 @@ struct ReplicaWorker: ~Copyable {
         }
     }
 
-    /// Drains the mailbox, gives every input to the replica, then carries out the effects.
-    mutating func turn() {
-        switchboard.replica.drain(into: &batch)
+    /// Gives every input to the replica, then carries out the effects.
+    package mutating func turn(
+        _ inputs: [ReplicaInput], at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) {
         if let index = newlyApplied() { replica.handle(.applied(index), into: &effects) }
-        for input in batch { take(input) }
-        batch.removeAll(keepingCapacity: true)
-        act()
+        for input in inputs { try take(input, at: now, into: &outbox) }
+        try act(at: now, into: &outbox)
     }
 
-    /// Proposes these entries directly, without the mailbox. Entries that are committed by it stay in
-    /// `decided`: before the next turn the caller either applies them and calls `forgetDecided`, or calls
-    /// `passDecidedToApply`.
-    mutating func turn(for proposals: [ProposedEntry]) {
-        invariant(
-            decided.isEmpty,
-            "Committed entries of the last proposal were not applied before the next was made.")
+    /// Proposes these entries directly, without the mailbox, if this member decides alone and the last syncs
+    /// were fast. Otherwise it does nothing and returns false. `isMailWaiting`: this worker or the apply
+    /// worker has inputs that it has not taken yet.
+    package mutating func beginShortPath(
+        _ proposals: [ProposedEntry], isMailWaiting: Bool, at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) -> Bool {
+        guard journaler != nil, !isStopping, shortPath.begin(isMailWaiting: isMailWaiting) else {
+            return false
+        }
         if let index = newlyApplied() { replica.applied(index) }
-        keepsDecided = true
         replica.handle(.propose(proposals), into: &effects)
-        act()
-        keepsDecided = false
+        try act(at: now, into: &outbox)
+        return true
     }
 
-    /// Empties `decided` after the caller has applied it.
-    mutating func forgetDecided() { decided.removeAll(keepingCapacity: true) }
-
-    /// Sends the contents of `decided` to the apply thread.
-    mutating func passDecidedToApply() {
-        for input in decided { switchboard.deliver(input, to: switchboard.apply) }
-        forgetDecided()
+    /// `isApplied`: the driver has given `shortPath.decided` to the apply worker. Otherwise it is sent there.
+    package mutating func endShortPath(isApplied: Bool, into outbox: inout Outbox) {
+        shortPath.end(isApplied: isApplied, into: &outbox)
     }
 
-    /// Whether a turn for one small request is likely to be short: this member decides alone, and the last
-    /// syncs were fast. The next sync may still take long, and starting a new segment takes a few
-    /// milliseconds.
-    var isBrisk: Bool { journaler != nil && !isStopping && writeTime < briskWrite }
+    /// Whether this worker owns the log and has something to write. It takes no other call until it has.
+    package var isWriteDue: Bool { journaler != nil && !effects.node.write.isEmpty }
 
-    /// The limit for `isBrisk` in nanoseconds: far above the time of an SSD, and far below what a client
-    /// notices.
-    var briskWrite: Int64 = 1_000_000
+    /// Makes the write that is due, and returns when it is durable. `written` has to follow.
+    package mutating func write() throws(MemberFailure) {
+        invariant(isWriteDue, "The replica worker was told to write the log, but no write is due.")
+        try journaler?.save(effects.node.write)
+    }
+
+    /// Tells the replica of that write, and carries out the effects.
+    package mutating func written(
+        since began: Instant, at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) {
+        let sequence = effects.node.write.sequence
+        if effects.node.write.mustSync {
+            shortPath.synced(inNanoseconds: now.nanoseconds - began.nanoseconds)
+        }
+        effects.node.write.removeAll()
+        replica.handle(.persisted(sequence), into: &effects)
+        try act(at: now, into: &outbox)
+    }
 
     /// Closes the log if this worker still owns it.
-    mutating func end() {
-        if let journaler = journaler.take() { journaler.close() }
+    package mutating func end() throws(MemberFailure) {
+        if let journaler = journaler.take() { try journaler.close() }
     }
 
     /// The applied index if it has grown. The apply thread publishes it, but wakes this thread only now and
@@ -147,13 +148,15 @@ struct ReplicaWorker: ~Copyable {
         return index
     }
 
-    private mutating func take(_ input: ReplicaInput) {
+    private mutating func take(
+        _ input: ReplicaInput, at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) {
         switch input {
         case .proposals(let entries): replica.handle(.propose(entries), into: &effects)
         case .event(let event):
             switch event {
             case .persisted(let sequence): if let last = writing, sequence >= last { writing = nil }
-            case .advanceElection: leadership.lostConnection(at: MonotonicTime.now())
+            case .advanceElection: leadership.lostConnection(at: now)
             default: break
             }
             replica.handle(event, into: &effects)
@@ -162,104 +165,86 @@ struct ReplicaWorker: ~Copyable {
                 leadership.received(message)
                 replica.handle(.message(message), into: &effects)
             }
-        case .snapshotForPeer(let answer): take(answer)
+        case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
             if journaler != nil {
-                journaler?.record(metadata)
+                try journaler?.record(metadata, into: &outbox)
             } else {
-                switchboard.deliver(.snapshot(metadata), to: switchboard.journal)
+                outbox.send(.journal(.snapshot(metadata)))
             }
         case .stop: isStopping = true
         }
     }
 
-    /// Sends every effect to its thread. The status is published first: no thread may see this member as the
-    /// leader after the message that gave the leadership away has been sent.
-    private mutating func act() {
-        if let loss = effects.node.loss { end(for: loss) }
-        publishNews()
+    /// Addresses every effect to its worker. The status is published first: no thread may see this member as
+    /// the leader after the message that gave the leadership away has been sent, and the apply thread must
+    /// see it as the leader when it applies the first entry of the term.
+    private mutating func act(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
+        if let loss = effects.node.loss { throw .logLost(loss) }
+        if let news = effects.status {
+            publish(news, at: now, into: &outbox)
+            effects.status = nil
+        }
         if !effects.refused.isEmpty {
-            for refusal in effects.refused { answer(refusal) }
+            for refusal in effects.refused { outbox.send(.refused(refusal)) }
             effects.refused.removeAll(keepingCapacity: true)
         }
-        sendMessages()
-        handOn()
-        write()
+        sendMessages(into: &outbox)
+        handOn(at: now, into: &outbox)
+        if journaler == nil { startWrite(into: &outbox) }
         if let index = effects.snapshotWanted {
-            switchboard.deliver(.wanted(index), to: switchboard.snapshot)
+            outbox.send(.snapshot(.wanted(index)))
             effects.snapshotWanted = nil
         }
     }
 
     /// Sends committed entries and readers to the apply thread.
-    private mutating func handOn() {
-        // The apply thread must see this member as the leader when it applies the first entry of the term.
-        publishNews()
+    private mutating func handOn(at now: Instant, into outbox: inout Outbox) {
         if let metadata = effects.node.restore {
-            tellApply(.restore(metadata))
+            tellApply(.restore(metadata), into: &outbox)
             effects.node.restore = nil
         }
         if let last = effects.node.committed.last {
             handedOn = last.index
-            tellApply(.committed(effects.node.committed, at: .now()))
+            tellApply(.committed(effects.node.committed, at: now), into: &outbox)
             effects.node.committed.removeAll(keepingCapacity: true)
         }
         if !effects.readable.isEmpty {
-            if keepsDecided {
-                decided.append(.readable(effects.readable))
-            } else if !switchboard.apply.push(.readable(effects.readable), below: Switchboard.readersMax) {
-                effects.droppedReads += effects.readable.map(\.token)
-            }
+            tellApply(.readable(effects.readable), into: &outbox)
             effects.readable.removeAll(keepingCapacity: true)
         }
         if !effects.droppedReads.isEmpty {
-            for token in effects.droppedReads { switchboard.tell(waiterOf: token, .readsDropped([token])) }
+            outbox.send(.readsDropped(effects.droppedReads))
             effects.droppedReads.removeAll(keepingCapacity: true)
         }
         if !effects.node.configurations.isEmpty {
-            moveLogIfNotAlone()
-            publishStatus(replica.status)
+            moveLogIfNotAlone(into: &outbox)
+            publish(replica.status, at: now, into: &outbox)
             effects.node.configurations.removeAll(keepingCapacity: true)
         }
     }
 
-    private mutating func tellApply(_ input: ApplyInput) {
-        if keepsDecided { decided.append(input) } else { switchboard.deliver(input, to: switchboard.apply) }
+    private mutating func tellApply(_ input: consuming ApplyInput, into outbox: inout Outbox) {
+        if shortPath.isUnderWay { shortPath.keep(input) } else { outbox.send(.apply(input)) }
     }
 
-    /// Writes the log, or sends the write to the journal thread.
-    private mutating func write() {
-        if journaler == nil { return startWrite() }
-        while !effects.node.write.isEmpty {
-            let sequence = effects.node.write.sequence
-            let began = MonotonicTime.now()
-            journaler?.save(effects.node.write)
-            if effects.node.write.mustSync {
-                writeTime += (MonotonicTime.now().nanoseconds - began.nanoseconds - writeTime) / 8
-            }
-            effects.node.write.removeAll()
-            replica.handle(.persisted(sequence), into: &effects)
-            handOn()
-        }
-    }
-
-    private mutating func moveLogIfNotAlone() {
+    private mutating func moveLogIfNotAlone(into outbox: inout Outbox) {
         guard replica.configuration.members.contains(where: { $0 != localID }) else { return }
         guard let journaler = journaler.take() else { return }
-        switchboard.deliver(.adopt(OwnershipTransfer(journaler)), to: switchboard.journal)
+        outbox.send(.journal(.adopt(OwnershipTransfer(journaler))))
     }
 
-    private mutating func startWrite() {
+    private mutating func startWrite(into outbox: inout Outbox) {
         guard writing == nil, !effects.node.write.isEmpty else { return }
         if let state = effects.node.write.hardState { leadership.saves(state) }
         if effects.node.write.mustSync { writing = effects.node.write.sequence }
-        switchboard.deliver(.write(effects.node.write), to: switchboard.journal)
+        outbox.send(.journal(.write(effects.node.write)))
         effects.node.write.removeAll()
     }
 
     /// Sends messages at once, while the write goes on. The node holds back those that reveal something not
     /// yet durable. For a snapshot the snapshot thread is asked for a file first.
-    private mutating func sendMessages() {
+    private mutating func sendMessages(into outbox: inout Outbox) {
         if effects.node.messages.isEmpty { return }
         var messages = effects.node.messages
         effects.node.messages.removeAll(keepingCapacity: true)
@@ -268,71 +253,42 @@ struct ReplicaWorker: ~Copyable {
             snapshotsAsked[message.to] = message
             let compacted = LogIndex(replica.status.first.rawValue - 1)
             let want = PeerSnapshots.Want(member: message.to, reaching: compacted, named: named.id.index)
-            switchboard.deliver(.wantedForPeer(want), to: switchboard.snapshot)
+            outbox.send(.snapshot(.wantedForPeer(want)))
         }
         messages.removeAll(where: \.isSnapshot)
-        if messages.isEmpty || switchboard.peers.push(.send(messages)) { return }
-        for member in Set(messages.map(\.to)).sorted() {
-            replica.handle(.unreachable(member), into: &effects)
-        }
+        if !messages.isEmpty { outbox.send(.messages(messages)) }
     }
 
-    private mutating func take(_ answer: PeerSnapshot) {
+    private mutating func take(_ answer: PeerSnapshot, into outbox: inout Outbox) {
         switch answer {
         case .ready(let member, let path, let metadata):
             guard var message = snapshotsAsked.removeValue(forKey: member) else { return }
             // The receiver ignores messages of an earlier term. The present leader sends it what it needs.
             let now = replica.status
-            guard now.role == .leader, now.term == message.term else { return snapshotFailed(for: member) }
+            guard now.role == .leader, now.term == message.term else {
+                return snapshotFailed(for: member, into: &outbox)
+            }
             message.payload = .snapshot(metadata)
-            if !switchboard.peers.push(.sendSnapshot(message, path: path)) { snapshotFailed(for: member) }
+            outbox.send(.snapshotMessage(message, path: path))
         case .failed(let member):
             snapshotsAsked[member] = nil
-            snapshotFailed(for: member)
+            snapshotFailed(for: member, into: &outbox)
         }
     }
 
-    private mutating func snapshotFailed(for member: MemberID) {
+    private mutating func snapshotFailed(for member: MemberID, into outbox: inout Outbox) {
         replica.handle(.snapshotSent(to: member, hasArrived: false), into: &effects)
-        switchboard.deliver(.sent(to: member), to: switchboard.snapshot)
+        outbox.send(.snapshot(.sent(to: member)))
     }
 
-    private func end(for loss: LogLoss) -> Never {
-        fatal(
-            "member \(localID.hex) has acknowledged entries up to index \(loss.acknowledged.rawValue) to "
-                + "the leader \(loss.leader.hex), but its log ends at \(loss.last.rawValue): its --data-dir "
-                + "was emptied or is an old copy. It must not vote any more; \(replacement.text)")
-    }
-
-    private mutating func publishNews() {
-        guard let status = effects.status else { return }
-        publishStatus(status)
-        effects.status = nil
-    }
-
-    private mutating func publishStatus(_ now: Node.Status) {
-        report(now)
-        if status.publish(now) { switchboard.tellLoops(.leaderChanged) }
+    private mutating func publish(_ news: Node.Status, at now: Instant, into outbox: inout Outbox) {
+        // Of a status that says nothing new of the leadership nothing is asked: one comes with every batch.
+        if leadership.isNews(news) { leadership.changed(to: news, stall: stalls.present(at: now), at: now) }
+        if status.publish(news, at: now) { outbox.send(.leaderChanged) }
         // This follows the status, because the apply thread makes the lessor primary and then reads the
         // status again.
-        if isLeading, now.role != .leader { lessor.demote() }
-        isLeading = now.role == .leader
-    }
-
-    /// Of a status that says nothing new of the leadership nothing is asked: one comes with every batch.
-    private mutating func report(_ now: Node.Status) {
-        guard leadership.isNews(now) else { return }
-        let time = MonotonicTime.now()
-        leadership.changed(to: now, stall: stalls.present(at: time), at: time)
-    }
-
-    private func answer(_ refusal: Refusal) {
-        let reason: DropReason =
-            switch refusal.reason {
-            case .tooManyRequests: .tooManyRequests
-            case .dropped: .dropped
-            }
-        switchboard.tell(waiterOf: refusal.tag, .dropped([refusal.tag], reason))
+        if isLeading, news.role != .leader { lessor.demote() }
+        isLeading = news.role == .leader
     }
 }
 

@@ -1,5 +1,4 @@
 import Logging
-import Net
 import Raft
 
 /// Detects what keeps this member from the work of a leader: a write of the log that does not return, an
@@ -25,7 +24,7 @@ struct StallWatch {
     private struct Wait {
         var mark: UInt64?
         var ticks: UInt64 = 0
-        var since = MonotonicTime.now()
+        var since = Instant(nanoseconds: 0)
         var isReported = false
     }
 
@@ -42,7 +41,7 @@ struct StallWatch {
 
     /// Compares the progress with that of the last tick. Returns an impediment that the replica has to be
     /// told, `.some(nil)` when there is none any more, and nil when nothing has changed.
-    mutating func look(_ sight: Sight, at now: MonotonicTime) -> Impediment?? {
+    mutating func look(_ sight: Sight, at now: Instant) -> Impediment?? {
         // A leader may stall for an election timeout, other members for half of it. An entry that takes long
         // to apply does so on every member; without the shorter limit the leadership would move from one to
         // the next for nothing.
@@ -65,7 +64,7 @@ struct StallWatch {
 
     /// Counts the ticks for which `mark` has not changed. Nil means that there is no work.
     private mutating func count(
-        _ mark: UInt64?, at place: Int, _ kind: Impediment, _ isLeading: Bool, _ now: MonotonicTime
+        _ mark: UInt64?, at place: Int, _ kind: Impediment, _ isLeading: Bool, _ now: Instant
     ) {
         if let mark, mark == waits[place].mark {
             waits[place].ticks += 1
@@ -95,7 +94,7 @@ struct StallWatch {
     }
 
     /// What the replica was told last, with the time since it began.
-    func present(at now: MonotonicTime) -> String? {
+    func present(at now: Instant) -> String? {
         guard let told, let place = Impediment.allCases.firstIndex(of: told) else { return nil }
         return Self.text(told, now - waits[place].since)
     }

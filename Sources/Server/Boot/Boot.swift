@@ -2,6 +2,7 @@ import Backend
 import Journal
 import Logging
 import MVCC
+import MemberCore
 import Peers
 import Raft
 import Store

@@ -1,6 +1,7 @@
 import Backend
 import Logging
 import MVCC
+import MemberCore
 import Raft
 import Store
 

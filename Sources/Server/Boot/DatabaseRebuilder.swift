@@ -2,6 +2,7 @@ import Backend
 import Glibc
 import Journal
 import Logging
+import MemberCore
 import Raft
 import Transfer
 
@@ -114,7 +115,7 @@ struct DatabaseRebuilder {
         if let replaced { giveUp(replaced, for: snapshot.rawSize) }
         try Space(at: directory.snapshots).makeDatabase(of: source, failure: "cannot rebuild the database") {
             var load = try BulkLoad(replacing: directory.database)
-            do throws(SnapshotLoadError) { try load.add(contentsOf: snapshot.path) } catch {
+            do throws(SnapshotLoadError) { try load.add(contentsOf: snapshot.path, on: SystemDisk()) } catch {
                 throw BootError(describe(error))
             }
             try load.finish()

@@ -1,5 +1,6 @@
 import Glibc
 import Journal
+import MemberCore
 import Raft
 import Store
 import Transfer

@@ -3,6 +3,7 @@ import HTTP
 import Journal
 import Logging
 import MVCC
+import MemberCore
 import Net
 import Peers
 import Raft
@@ -49,9 +50,14 @@ final class Member: Sendable {
         let tokens = try option.makeProvider(simpleTTL: configuration.security.authTokenTTL)
         tokenKeys = TokenKeys(option, tokens)
         endOfRenewal = try Renewal.StopSignal()
-        store = try MemberStore(booted, configuration.consensus, tokens: tokens)
+        let minimumTTL = Lessor.minimumTTL(
+            electionTicks: configuration.consensus.electionTicks,
+            heartbeatMilliseconds: Int(configuration.consensus.heartbeatInterval / .milliseconds(1)))
+        store = try MemberStore(
+            booted.keyspace, booted.state, localID: booted.metadata.memberID,
+            clusterID: booted.metadata.clusterID, minimumTTL: minimumTTL, tokens: tokens)
         links = try MemberLinks(
-            localID: booted.metadata.memberID, loopCount: loopCount,
+            store: store, loopCount: loopCount, batchLimit: configuration.storage.batchLimit,
             requestTimeout: configuration.requestTimeout)
     }
 
@@ -76,34 +82,29 @@ final class Member: Sendable {
         published: @escaping @Sendable () -> Void
     ) throws {
         try startPeers(sockets: peerSockets, founders: booted.founders, budget: budget)
-        let replica = try makeReplica(start: booted.start, lastSnapshot: booted.lastSnapshot)
+        let settings = settings(lastSnapshot: booted.lastSnapshot)
+        let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
         let (environment, newestFile) = (booted.environment, booted.newestFile)
-        let retention = RetentionLimits(
-            walsMax: Int(configuration.consensus.walsMax),
-            snapshotsMax: Int(configuration.consensus.snapshotsMax))
+        let snapshotsMax = Int(configuration.consensus.snapshotsMax)
+        let fail = FailureEnd(
+            localID: localID, fatal: telemetry.fatal, replacement: Replacement(of: localID, configuration))
+        let journaler = Journaler(
+            log: booted.log, walsMax: Int(configuration.consensus.walsMax),
+            written: telemetry.metrics.disk.walWriteBytes)
         let replicaWorker = SharedWorker(
-            ReplicaWorker(
-                replica: replica,
-                journaler: Journaler(
-                    log: booted.log, switchboard: links.switchboard, limits: retention,
-                    fatal: telemetry.fatal,
-                    written: telemetry.metrics.disk.walWriteBytes),
-                localID: localID, lessor: store.lessor, switchboard: links.switchboard, status: links.status,
-                fatal: telemetry.fatal, replacement: Replacement(of: localID, configuration),
-                stalls: StallWatch(
-                    electionTicks: UInt64(configuration.consensus.electionTicks), logger: telemetry.logger),
-                leadership: LeadershipLog(
-                    localID: localID,
-                    pace: LeadershipLog.Pace(
-                        heartbeatInterval: configuration.consensus.heartbeatInterval,
-                        electionTimeout: configuration.consensus.electionTimeout),
-                    logger: telemetry.logger,
-                    lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures)))
-        try threads.start("journal") { [links] in JournalThread(switchboard: links.switchboard).run() }
-        let applyWorker = try startApplying(state: state, environment: environment)
+            ReplicaDriver(
+                ReplicaWorker(
+                    settings, replica: replica, journaler: journaler, lessor: store.lessor,
+                    status: links.status, logger: telemetry.logger,
+                    lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures, at: .now()),
+                switchboard: links.switchboard, fail: fail))
+        try threads.start("journal") { [links] in
+            JournalThread(switchboard: links.switchboard, fail: fail).run()
+        }
+        let applyWorker = try startApplying(settings, state: state, environment: environment, fail: fail)
         links.engine.connect(
-            ShortPath(
+            ShortPathDriver(
                 switchboard: links.switchboard, replica: replicaWorker, apply: applyWorker,
                 keyspace: store.keyspace))
         let snapshots = SnapshotDirectory(
@@ -111,7 +112,8 @@ final class Member: Sendable {
         try threads.start("snapshot") { [store, links, telemetry] in
             var thread = SnapshotThread(
                 environment: environment, keyspace: store.keyspace,
-                directory: snapshots, newest: newestFile, switchboard: links.switchboard, limits: retention,
+                directory: snapshots, newest: newestFile, switchboard: links.switchboard,
+                snapshotsMax: snapshotsMax,
                 logger: telemetry.logger, metrics: telemetry.metrics.snapshots,
                 answerPeer: { [links] answer in
                     links.switchboard.deliver(.snapshotForPeer(answer), to: links.switchboard.replica)
@@ -173,7 +175,7 @@ final class Member: Sendable {
         }
     }
 
-    private func makeReplica(start: Node.Start, lastSnapshot: LogIndex) throws -> Replica {
+    private func settings(lastSnapshot: LogIndex) -> MemberSettings {
         let consensus = configuration.consensus
         let node = Node.Settings(
             id: localID, electionTicks: UInt64(consensus.electionTicks),
@@ -181,19 +183,19 @@ final class Member: Sendable {
         var limits = Replica.Limits()
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
-        let settings = Replica.Settings(
+        let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
             limits: limits)
-        return try Replica(settings, start: start)
+        return MemberSettings(
+            replica: replica, heartbeatInterval: consensus.heartbeatInterval,
+            electionTimeout: consensus.electionTimeout)
     }
 
     /// Starts the threads that own the state machine and the database.
-    private func startApplying(state: StoredState, environment: Environment) throws -> SharedWorker<
-        ApplyWorker
-    > {
-        let demand = FlushDemand(
-            keyspace: store.keyspace, bell: links.switchboard.flushBell,
-            batchLimit: configuration.storage.batchLimit)
+    private func startApplying(
+        _ settings: MemberSettings, state: StoredState, environment: Environment, fail: FailureEnd
+    ) throws -> SharedWorker<ApplyDriver> {
+        let demand = links.switchboard.flushDemand
         let pace = FlushPace(
             interval: configuration.storage.batchInterval,
             compactionPause: configuration.compaction.sleepInterval)
@@ -213,16 +215,14 @@ final class Member: Sendable {
             links.switchboard.deliver(.defragment(id: 0), to: links.switchboard.flush)
         }
         let machine = StateMachine(
-            keyspace: store.keyspace, lessor: store.lessor, membership: store.membership,
-            alarms: store.alarms, auth: store.auth,
-            boot: links.boot, state: state,
+            store, state, boot: links.boot,
             compacted: { [links] revision in links.switchboard.tellLoops(.compacted(through: revision)) })
         let worker = SharedWorker(
-            ApplyWorker(
-                machine: machine, lessor: store.lessor, localID: localID, switchboard: links.switchboard,
-                status: links.status, flushing: demand,
-                electionTimeout: configuration.consensus.electionTimeout, fatal: telemetry.fatal,
-                snapshots: SnapshotDirectory(directory.snapshots),
+            ApplyDriver(
+                ApplyWorker(
+                    settings, machine: machine, status: links.status,
+                    snapshots: SnapshotDirectory(directory.snapshots)),
+                switchboard: links.switchboard, status: links.status, fail: fail,
                 metrics: ApplyMetrics(
                     telemetry.metrics, telemetry.applied,
                     warningDuration: configuration.diagnostics.warningApplyDuration,

@@ -1,3 +1,4 @@
+import MemberCore
 import Raft
 import Store
 
@@ -10,10 +11,12 @@ struct MemberLinks: Sendable {
     /// The source of request ids. An id names the thread that gets the answer.
     let boot: RequestIDs.Boot
 
-    init(localID: MemberID, loopCount: Int, requestTimeout: Duration) throws {
-        switchboard = try Switchboard(loopCount: loopCount, passwordThreads: Processors.passwordThreads)
+    init(store: MemberStore, loopCount: Int, batchLimit: Int, requestTimeout: Duration) throws {
+        switchboard = try Switchboard(
+            loopCount: loopCount, passwordThreads: Processors.passwordThreads, keyspace: store.keyspace,
+            batchLimit: batchLimit)
         engine = EngineLink(
             switchboard: switchboard, status: status, sizes: sizes, passwordTimeout: requestTimeout)
-        boot = RequestIDs.Boot(member: localID, microseconds: WallTime.microseconds())
+        boot = RequestIDs.Boot(member: store.membership.localID, microseconds: WallTime.microseconds())
     }
 }

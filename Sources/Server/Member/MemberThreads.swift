@@ -1,3 +1,4 @@
+import MemberCore
 import Net
 import Synchronization
 

@@ -3,6 +3,7 @@ import EtcdAPI
 import HTTP
 import Journal
 import MVCC
+import MemberCore
 import Raft
 import Services
 import Store

@@ -1,5 +1,6 @@
 import HTTP
 import Journal
+import MemberCore
 import Net
 import Peers
 import Raft

@@ -2,6 +2,7 @@ import EtcdAPI
 import HTTP
 import Logging
 import MVCC
+import MemberCore
 import Net
 import Peers
 import Raft

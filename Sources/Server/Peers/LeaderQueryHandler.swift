@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import MemberCore
 import Net
 import Raft
 import Replication

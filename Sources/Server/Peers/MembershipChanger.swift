@@ -1,4 +1,5 @@
 import HTTP
+import MemberCore
 import Net
 import Peers
 import Raft

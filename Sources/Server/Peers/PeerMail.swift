@@ -1,3 +1,4 @@
+import MemberCore
 import Net
 import Peers
 import Raft
@@ -29,8 +30,7 @@ final class PeerMail: PeerHost {
     }
 
     func snapshotSent(to id: MemberID, hasArrived: Bool) {
-        switchboard.deliver(.event(.snapshotSent(to: id, hasArrived: hasArrived)), to: switchboard.replica)
-        switchboard.deliver(.sent(to: id), to: switchboard.snapshot)
+        switchboard.snapshotSent(to: id, hasArrived: hasArrived)
     }
 
     func removed(by id: MemberID) { ending.removed(saidBy: id, after: loop) }

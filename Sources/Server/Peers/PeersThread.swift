@@ -1,6 +1,7 @@
 import HTTP
 import Journal
 import Logging
+import MemberCore
 import Net
 import Peers
 import Raft

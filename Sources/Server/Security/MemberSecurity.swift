@@ -1,4 +1,5 @@
 import Logging
+import MemberCore
 import TLS
 
 /// The certificates of a member for each of their uses. They are read once, for all event loops and

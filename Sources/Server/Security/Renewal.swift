@@ -1,4 +1,5 @@
 import Logging
+import MemberCore
 import Net
 import Store
 import Synchronization

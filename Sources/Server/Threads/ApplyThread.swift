@@ -1,9 +1,10 @@
+import MemberCore
 import Net
 
 /// The thread of the `ApplyWorker`. It makes a turn whenever its doorbell rings, and then waits if the flush
 /// thread is too far behind.
 struct ApplyThread {
-    let worker: SharedWorker<ApplyWorker>
+    let worker: SharedWorker<ApplyDriver>
     let bell: Doorbell
     let flushing: FlushDemand
 
@@ -12,9 +13,9 @@ struct ApplyThread {
         var isStopping = false
         while !isStopping {
             bell.wait()
-            isStopping = worker.work { worker in
-                worker.turn()
-                return worker.isStopping
+            isStopping = worker.work { driver in
+                driver.turn()
+                return driver.worker.isStopping
             }
             flushing.awaitRoom()
         }

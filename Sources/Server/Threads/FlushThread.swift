@@ -2,6 +2,7 @@ import Backend
 import Glibc
 import Logging
 import MVCC
+import MemberCore
 import Net
 import Services
 import Telemetry

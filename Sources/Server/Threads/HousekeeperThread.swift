@@ -1,6 +1,7 @@
 import EtcdAPI
 import Glibc
 import MVCC
+import MemberCore
 import Net
 import Raft
 import Replication

@@ -1,5 +1,6 @@
 import HTTP
 import MVCC
+import MemberCore
 import Net
 import Services
 
@@ -97,7 +98,7 @@ final class LoopThread {
     }
 
     private func take(_ batch: AppliedBatch) {
-        if !batch.replies.isEmpty { services.replies(batch.replies, applied: batch.applied) }
+        if !batch.replies.isEmpty { services.replies(batch.replies, applied: batch.applied.monotonic) }
         if let revision = batch.visible { services.visible(revision) }
         if !batch.readable.isEmpty { services.readable(batch.readable) }
     }

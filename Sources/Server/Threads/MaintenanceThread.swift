@@ -1,4 +1,5 @@
 import MVCC
+import MemberCore
 import Net
 import Services
 import Telemetry

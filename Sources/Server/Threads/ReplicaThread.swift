@@ -1,8 +1,9 @@
+import MemberCore
 import Net
 
 /// The thread of the `ReplicaWorker`. It makes a turn whenever its doorbell rings, and at every tick.
 struct ReplicaThread {
-    let worker: SharedWorker<ReplicaWorker>
+    let worker: SharedWorker<ReplicaDriver>
     let bell: Doorbell
     let tickInterval: Duration
 
@@ -22,10 +23,9 @@ struct ReplicaThread {
             } else {
                 bell.wait(timeout: nextTick - now)
             }
-            isStopping = worker.work { worker in
-                if isTick { worker.tick(late: late) }
-                worker.turn()
-                return worker.isStopping
+            isStopping = worker.work { driver in
+                driver.turn(tickLate: isTick ? late : nil)
+                return driver.worker.isStopping
             }
         }
         worker.work { $0.end() }

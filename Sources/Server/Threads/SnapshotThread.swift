@@ -3,6 +3,7 @@ import CPlatform
 import Journal
 import Logging
 import MVCC
+import MemberCore
 import Net
 import Raft
 import Replication
@@ -22,7 +23,8 @@ struct SnapshotThread {
     private let keyspace: Keyspace
     private let directory: SnapshotDirectory
     private let switchboard: Switchboard
-    private let limits: RetentionLimits
+    /// The number of files that are kept; 0 keeps all.
+    private let snapshotsMax: Int
     private let logger: Logger
     private let metrics: SnapshotMetrics
     private let answerPeer: @Sendable (PeerSnapshot) -> Void
@@ -44,14 +46,14 @@ struct SnapshotThread {
     /// `newest` is the newest file the log has recorded. `answerPeer` is called on this thread.
     init(
         environment: Environment, keyspace: Keyspace, directory: SnapshotDirectory,
-        newest: SnapshotMetadata?, switchboard: Switchboard, limits: RetentionLimits, logger: Logger,
+        newest: SnapshotMetadata?, switchboard: Switchboard, snapshotsMax: Int, logger: Logger,
         metrics: SnapshotMetrics, answerPeer: @escaping @Sendable (PeerSnapshot) -> Void
     ) {
         self.environment = environment
         self.keyspace = keyspace
         self.directory = directory
         self.switchboard = switchboard
-        self.limits = limits
+        self.snapshotsMax = snapshotsMax
         self.logger = logger
         self.metrics = metrics
         self.answerPeer = answerPeer
@@ -202,7 +204,7 @@ struct SnapshotThread {
 
     private func purge() {
         do throws(JournalError) {
-            for path in try directory.purge(maxSnapshots: limits.snapshotsMax, held: peers.held) {
+            for path in try directory.purge(maxSnapshots: snapshotsMax, held: peers.held) {
                 logger.info("purged", metadata: ["path": "\(path)"])
             }
         } catch {

@@ -1,45 +1,11 @@
 import Invariants
+import MVCC
+import MemberCore
 import Net
 import Raft
 import Replication
 import Services
 import Store
-
-/// What arrives at the replica thread.
-enum ReplicaInput: Sendable {
-    /// The proposals of one pass of one event loop.
-    case proposals([ProposedEntry])
-    case event(Replica.Event)
-    /// From other members, in the order of arrival.
-    case messages([Message])
-    /// The answer to `SnapshotInput.wantedForPeer`.
-    case snapshotForPeer(PeerSnapshot)
-    /// The snapshot file of this position is complete and has to be recorded in the log.
-    case record(SnapshotMetadata)
-    case stop
-}
-
-/// What arrives at the apply thread, in the order the replica decided it.
-enum ApplyInput: Sendable {
-    /// Entries that this member has learned at that time to be committed.
-    case committed([Entry], at: MonotonicTime)
-    /// The state has to be replaced by the snapshot file of this position, which the log has recorded.
-    case restore(SnapshotMetadata)
-    /// Readers that may go on when their index is applied.
-    case readable([ReadState])
-    case stop
-}
-
-/// What arrives at the journal thread.
-enum JournalInput: Sendable {
-    /// The journal thread owns the log from now on.
-    case adopt(OwnershipTransfer<Journaler>)
-    case write(Write)
-    /// The snapshot file of this position is complete. It has to be recorded, and then older segments may be
-    /// removed.
-    case snapshot(SnapshotMetadata)
-    case stop
-}
 
 /// What arrives at the flush thread besides the passing of time.
 enum FlushInput: Sendable {
@@ -50,32 +16,6 @@ enum FlushInput: Sendable {
     /// The database file has to be rewritten without its free pages. Answered by `performed`.
     case defragment(id: UInt64)
     case stop
-}
-
-/// What arrives at the snapshot thread.
-enum SnapshotInput: Sendable {
-    /// A snapshot is due, of the state at this index or later.
-    case wanted(LogIndex)
-    /// Another member needs a snapshot, because the log no longer has the entries it lacks. Answered once, by
-    /// a `PeerSnapshot`.
-    case wantedForPeer(PeerSnapshots.Want)
-    /// The file that was given for this member is no longer needed.
-    case sent(to: MemberID)
-    /// A snapshot from the leader is recorded and has replaced the state.
-    case received(SnapshotMetadata)
-    /// Everything that was applied at the time of the request is in the database.
-    case flushed
-    /// The log has recorded the snapshot, and older files may be removed.
-    case recorded(SnapshotMetadata)
-    case stop
-}
-
-/// The answer to `SnapshotInput.wantedForPeer`.
-enum PeerSnapshot: Sendable {
-    /// This file is complete and recorded. It is kept until `SnapshotInput.sent`.
-    case ready(MemberID, path: String, SnapshotMetadata)
-    /// No file could be written, or the member was removed.
-    case failed(MemberID)
 }
 
 /// What arrives at the maintenance thread.
@@ -111,16 +51,6 @@ enum LoopInput: Sendable {
     case serve
     /// The event loop has to refuse new calls, finish those in flight, and end.
     case drain
-}
-
-/// What one turn of the apply thread means to one event loop.
-struct AppliedBatch: Sendable {
-    var replies: [Reply] = []
-    /// When the last of their entries was applied.
-    var applied = MonotonicTime(nanoseconds: 0)
-    var readable: [UInt64] = []
-    /// The current revision, if it has changed or the state was replaced, and if the loop has watchers.
-    var visible: Int64?
 }
 
 /// The mailboxes of all threads.
@@ -166,7 +96,10 @@ final class Switchboard: Sendable {
     /// Answers to the peers thread's own requests.
     let peersAnswers: Mailbox<LoopInput>
 
-    init(loopCount: Int, passwordThreads: Int) throws(NetError) {
+    let flushDemand: FlushDemand
+
+    /// `batchLimit` is --backend-batch-limit.
+    init(loopCount: Int, passwordThreads: Int, keyspace: Keyspace, batchLimit: Int) throws(NetError) {
         invariant(
             (1..<Self.peersLoop).contains(loopCount),
             "The number of event loops, \(loopCount), does not fit into the ids of requests.")
@@ -174,6 +107,7 @@ final class Switchboard: Sendable {
         applyBell = try Doorbell()
         journalBell = try Doorbell()
         flushBell = try Doorbell()
+        flushDemand = FlushDemand(keyspace: keyspace, bell: flushBell, batchLimit: batchLimit)
         snapshotBell = try Doorbell()
         maintenanceBell = try Doorbell()
         housekeeperBell = try Doorbell()

@@ -152,18 +152,12 @@ extension Member {
             let environment = try Environment(path: database, options: options, lock: lock)
             let keyspace = try Keyspace(environment: environment)
             let state = try StoredState.load(from: environment)
-            let lessor = Lessor(minimumTTL: cluster.scenario.minimumTTL)
-            let membership = Membership(localID: id, clusterID: Member.clusterID)
-            let alarms = Alarms()
-            let auth = AuthStore(provider: .none)
-            try state.restore(
-                lessor: lessor, membership: membership, alarms: alarms, auth: auth, keyspace: keyspace)
-            let machine = StateMachine(
-                keyspace: keyspace, lessor: lessor, membership: membership, alarms: alarms, auth: auth,
-                boot: ids, state: state)
+            let store = try MemberStore(
+                keyspace, state, localID: id, clusterID: Member.clusterID,
+                minimumTTL: cluster.scenario.minimumTTL, tokens: .none)
             return OpenStore(
-                environment: environment, keyspace: keyspace, machine: machine, lessor: lessor,
-                membership: membership, state: state)
+                environment: environment, keyspace: keyspace, machine: StateMachine(store, state, boot: ids),
+                lessor: store.lessor, membership: store.membership, state: state)
         } catch {
             throw .broken("database: \(error)")
         }

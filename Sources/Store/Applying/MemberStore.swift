@@ -1,25 +1,24 @@
-import Journal
 import MVCC
-import Store
+import Raft
 
-/// The replicated state of a member. The apply thread changes it, and every thread may read it.
-struct MemberStore: Sendable {
-    let keyspace: Keyspace
-    let lessor: Lessor
-    let membership: Membership
-    let alarms = Alarms()
-    let auth: AuthStore
+/// The replicated state of a member. Its `StateMachine` changes it, and every thread may read it.
+package struct MemberStore: Sendable {
+    package let keyspace: Keyspace
+    package let lessor: Lessor
+    package let membership: Membership
+    package let alarms = Alarms()
+    package let auth: AuthStore
 
-    /// Restores the state that `Booter` has read.
-    init(_ booted: borrowing Boot, _ consensus: ServerConfiguration.Consensus, tokens: TokenProvider) throws {
-        keyspace = booted.keyspace
-        lessor = Lessor(
-            minimumTTL: Lessor.minimumTTL(
-                electionTicks: consensus.electionTicks,
-                heartbeatMilliseconds: Int(consensus.heartbeatInterval / .milliseconds(1))))
-        membership = Membership(localID: booted.metadata.memberID, clusterID: booted.metadata.clusterID)
+    /// Restores the state of a database: `state` is what `StoredState.load` has found beside the keys.
+    package init(
+        _ keyspace: Keyspace, _ state: StoredState, localID: MemberID, clusterID: UInt64, minimumTTL: Int64,
+        tokens: TokenProvider
+    ) throws(StoredState.LoadError) {
+        self.keyspace = keyspace
+        lessor = Lessor(minimumTTL: minimumTTL)
+        membership = Membership(localID: localID, clusterID: clusterID)
         auth = AuthStore(provider: tokens)
-        try booted.state.restore(
+        try state.restore(
             lessor: lessor, membership: membership, alarms: alarms, auth: auth, keyspace: keyspace)
     }
 }

@@ -57,18 +57,17 @@ package final class StateMachine {
     /// A write of etcd's v2 API is told once.
     var hasToldOfVersion2 = false
 
-    /// `state` is what `StoredState.load` found; lessor, membership, alarms and auth were filled from it.
+    /// `state` is the one from which `store` was made.
     /// `compacted` is called on the flush thread when the records below a revision are gone for good.
     package init(
-        keyspace: Keyspace, lessor: Lessor, membership: Membership, alarms: Alarms,
-        auth: AuthStore, boot: RequestIDs.Boot, state: StoredState,
+        _ store: MemberStore, _ state: StoredState, boot: RequestIDs.Boot,
         compacted: @escaping @Sendable (Int64) -> Void = { _ in }
     ) {
-        self.keyspace = keyspace
-        self.lessor = lessor
-        self.membership = membership
-        self.alarms = alarms
-        self.auth = auth
+        keyspace = store.keyspace
+        lessor = store.lessor
+        membership = store.membership
+        alarms = store.alarms
+        auth = store.auth
         self.boot = boot
         self.compacted = compacted
         consistentIndex = state.consistentIndex

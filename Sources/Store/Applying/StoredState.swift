@@ -139,7 +139,7 @@ package struct StoredState: Sendable, Equatable {
     }
 
     /// Hands the state to the parts that keep it, and attaches every live key with a lease to it.
-    package func restore(
+    func restore(
         lessor: Lessor, membership: Membership, alarms: Alarms, auth: AuthStore, keyspace: Keyspace
     ) throws(LoadError) {
         membership.restore(

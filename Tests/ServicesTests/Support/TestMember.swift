@@ -24,10 +24,10 @@ final class TestMember: SessionHost {
     let engine = LocalEngine()
     let services: LoopServices
     let keyspace: Keyspace
-    let lessor = Lessor(minimumTTL: 2)
-    let membership = Membership(localID: TestMember.id, clusterID: TestMember.clusterID)
-    let alarms = Alarms()
-    let auth = AuthStore(provider: .simple(SimpleTokens(timeToLive: .seconds(300))))
+    let lessor: Lessor
+    let membership: Membership
+    let alarms: Alarms
+    let auth: AuthStore
     let metrics = CallMetrics(loops: 1)
     let client = WireClient()
     private let machine: StateMachine
@@ -53,9 +53,11 @@ final class TestMember: SessionHost {
     ) throws {
         keyspace = try Keyspace(environment: Environment(path: scratch.database))
         let boot = RequestIDs.Boot(member: TestMember.id, microseconds: 1)
-        machine = StateMachine(
-            keyspace: keyspace, lessor: lessor, membership: membership, alarms: alarms, auth: auth,
-            boot: boot, state: StoredState())
+        let store = try MemberStore(
+            keyspace, StoredState(), localID: TestMember.id, clusterID: TestMember.clusterID, minimumTTL: 2,
+            tokens: .simple(SimpleTokens(timeToLive: .seconds(300))))
+        (lessor, membership, alarms, auth) = (store.lessor, store.membership, store.alarms, store.auth)
+        machine = StateMachine(store, StoredState(), boot: boot)
         let clock = Mutex<MonotonicTime>.Box(MonotonicTime(nanoseconds: 1_000_000_000_000))
         self.clock = clock
         var limits = ServicesLimits()

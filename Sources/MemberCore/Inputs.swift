@@ -1,0 +1,64 @@
+import Raft
+import Replication
+
+/// What arrives at the replica thread.
+package enum ReplicaInput: Sendable {
+    /// The proposals of one pass of one event loop.
+    case proposals([ProposedEntry])
+    case event(Replica.Event)
+    /// From other members, in the order of arrival.
+    case messages([Message])
+    /// The answer to `SnapshotInput.wantedForPeer`.
+    case snapshotForPeer(PeerSnapshot)
+    /// The snapshot file of this position is complete and has to be recorded in the log.
+    case record(SnapshotMetadata)
+    case stop
+}
+
+/// What arrives at the apply thread, in the order the replica decided it.
+package enum ApplyInput: Sendable {
+    /// Entries that this member has learned at that time to be committed.
+    case committed([Entry], at: Instant)
+    /// The state has to be replaced by the snapshot file of this position, which the log has recorded.
+    case restore(SnapshotMetadata)
+    /// Readers that may go on when their index is applied.
+    case readable([ReadState])
+    case stop
+}
+
+/// What arrives at the journal thread.
+package enum JournalInput: Sendable {
+    /// The journal thread owns the log from now on.
+    case adopt(OwnershipTransfer<Journaler>)
+    case write(Write)
+    /// The snapshot file of this position is complete. It has to be recorded, and then older segments may be
+    /// removed.
+    case snapshot(SnapshotMetadata)
+    case stop
+}
+
+/// What arrives at the snapshot thread.
+package enum SnapshotInput: Sendable {
+    /// A snapshot is due, of the state at this index or later.
+    case wanted(LogIndex)
+    /// Another member needs a snapshot, because the log no longer has the entries it lacks. Answered once, by
+    /// a `PeerSnapshot`.
+    case wantedForPeer(PeerSnapshots.Want)
+    /// The file that was given for this member is no longer needed.
+    case sent(to: MemberID)
+    /// A snapshot from the leader is recorded and has replaced the state.
+    case received(SnapshotMetadata)
+    /// Everything that was applied at the time of the request is in the database.
+    case flushed
+    /// The log has recorded the snapshot, and older files may be removed.
+    case recorded(SnapshotMetadata)
+    case stop
+}
+
+/// The answer to `SnapshotInput.wantedForPeer`.
+package enum PeerSnapshot: Sendable {
+    /// This file is complete and recorded. It is kept until `SnapshotInput.sent`.
+    case ready(MemberID, path: String, SnapshotMetadata)
+    /// No file could be written, or the member was removed.
+    case failed(MemberID)
+}

@@ -1,0 +1,10 @@
+/// A moment of the driver's monotonic clock. This module cannot read a clock: every instant is passed in.
+package struct Instant: Sendable {
+    package var nanoseconds: Int64
+
+    package init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
+
+    package static func - (later: Instant, earlier: Instant) -> Duration {
+        .nanoseconds(later.nanoseconds - earlier.nanoseconds)
+    }
+}

@@ -1,0 +1,19 @@
+import Raft
+import Replication
+
+/// What the workers of a member are told at its start: by the flags in the daemon, by the seed in the
+/// simulation.
+package struct MemberSettings: Sendable {
+    package var replica: Replica.Settings
+    /// The time between two ticks.
+    package var heartbeatInterval: Duration
+    package var electionTimeout: Duration
+
+    package init(replica: Replica.Settings, heartbeatInterval: Duration, electionTimeout: Duration) {
+        self.replica = replica
+        self.heartbeatInterval = heartbeatInterval
+        self.electionTimeout = electionTimeout
+    }
+
+    var localID: MemberID { replica.node.id }
+}

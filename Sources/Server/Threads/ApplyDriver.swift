@@ -1,0 +1,91 @@
+import Logging
+import MemberCore
+import Net
+import Raft
+import Store
+
+/// Gives the `ApplyWorker` its mailbox and the time, delivers its outbox, and measures and logs its work.
+struct ApplyDriver: ~Copyable {
+    private(set) var worker: ApplyWorker
+    private let switchboard: Switchboard
+    private let status: MemberStatus
+    private let fail: FailureEnd
+    private var metrics: ApplyMetrics
+    private let log: StateLog
+    private var outbox = Outbox()
+    /// When the last entries were applied.
+    private var lastApplied = Instant(nanoseconds: 0)
+    /// The inputs of the present turn. The array is kept so that its memory is reused.
+    private var inputs: [ApplyInput] = []
+
+    init(
+        _ worker: consuming ApplyWorker, switchboard: Switchboard, status: MemberStatus, fail: FailureEnd,
+        metrics: ApplyMetrics, log: StateLog
+    ) {
+        self.worker = worker
+        self.switchboard = switchboard
+        self.status = status
+        self.fail = fail
+        self.metrics = metrics
+        self.log = log
+    }
+
+    /// Drains the mailbox, applies every input, then sends the answers.
+    mutating func turn() {
+        switchboard.apply.drain(into: &inputs)
+        for input in inputs { take(input) }
+        inputs.removeAll(keepingCapacity: true)
+        worker.endTurn(applied: lastApplied, into: &outbox)
+        switchboard.deliver(&outbox)
+    }
+
+    /// Applies these inputs directly, without the mailbox. The message for the given event loop is returned;
+    /// those for other loops are sent to their mailboxes.
+    mutating func turn(for inputs: [ApplyInput], answering loop: Int) -> AppliedBatch {
+        for input in inputs { take(input) }
+        let batch = worker.endTurn(applied: lastApplied, answering: loop, into: &outbox)
+        switchboard.deliver(&outbox)
+        return batch
+    }
+
+    private mutating func take(_ input: ApplyInput) {
+        if case .restore(let metadata) = input { announce(metadata) }
+        let began = Instant.now()
+        do throws(MemberFailure) { try worker.take(input, at: began, into: &outbox) } catch { fail(error) }
+        switchboard.deliver(&outbox)
+        switch input {
+        case .committed(let entries, _): report(entries, since: began)
+        case .restore(let metadata): report(metadata, took: Instant.now() - began)
+        case .readable, .stop: break
+        }
+    }
+
+    private mutating func report(_ entries: [Entry], since began: Instant) {
+        lastApplied = .now()
+        let machine = worker.machine  // the metrics are changed meanwhile, and are a part of self as it is
+        let nanoseconds = lastApplied.nanoseconds - began.nanoseconds
+        metrics.applied(entries, nanoseconds: nanoseconds, worker.results.replies, &machine.counts)
+        if !worker.results.events.isEmpty { for event in worker.results.events { log.report(event) } }
+    }
+
+    private func announce(_ metadata: SnapshotMetadata) {
+        metrics.restores(true)
+        log.logger.info(
+            "applying snapshot",
+            metadata: [
+                "current-applied-index": .stringConvertible(status.appliedIndex.rawValue),
+                "incoming-leader-snapshot-index": .stringConvertible(metadata.id.index.rawValue),
+                "incoming-leader-snapshot-term": .stringConvertible(metadata.id.term.rawValue),
+            ])
+    }
+
+    private func report(_ metadata: SnapshotMetadata, took time: Duration) {
+        metrics.restores(false, after: time)
+        log.logger.info(
+            "applied snapshot",
+            metadata: [
+                "incoming-leader-snapshot-index": .stringConvertible(metadata.id.index.rawValue),
+                "took": .stringConvertible(time),
+            ])
+    }
+}
