@@ -8,15 +8,15 @@ import tempfile
 
 import pytest
 
-from servers import OURS, REAL, REPOSITORY
+from servers import OURS, REPOSITORY
 
 PAGES = REPOSITORY / "docs/operating"
 
 # A network, mounts and processes that nobody else sees, and that end with the script. Arguments: folder, our etcd,
-# Debian's, settings. Every machine is an address of the loopback device, and has a name and an /etc/etcd.
+# settings. Every machine is an address of the loopback device, and has a name and an /etc/etcd.
 MACHINES = r"""
 set -euo pipefail
-folder=$1 ours=$2 real=$3 settings=$4
+folder=$1 ours=$2 settings=$3
 ip link set lo up
 for number in 11 12 13 14 15; do ip address add "10.0.0.$number/32" dev lo; done
 mkdir "$folder"/{var,upper,work,bin}
@@ -33,7 +33,6 @@ for name in etcd1 etcd2 etcd3; do
   sed 's|,http://127.0.0.1:2379||' "$settings/$name.conf" >"/usr/share/doc/swift-etcd/three-nodes/$name.conf"
 done
 cp "$ours" "$folder/ours"
-cp "$real" "$folder/etcd"
 export FOLDER=$folder OURS=$(dirname "$ours") PATH=$folder/bin:$(dirname "$ours"):$PATH
 
 cat >"$folder/bin/systemctl" <<'END'
@@ -49,7 +48,7 @@ case $1 in
   start | enable)
     set -a
     . /etc/etcd/etcd.conf
-    program=$FOLDER/$(cat /etc/etcd/program 2>/dev/null || echo ours)
+    program=$FOLDER/ours
     export ETCD_LOG_LEVEL=warn
     setpriv --reuid=etcd --regid=etcd --clear-groups "$program" </dev/null &>>"$FOLDER/$ETCD_NAME.log" &
     echo $! >/etc/etcd/pid
@@ -60,17 +59,14 @@ case $1 in
   restart) "$0" stop etcd; "$0" start etcd ;;
 esac
 END
-cat >"$folder/bin/apt-get" <<'END'
-#!/bin/bash
-case $* in *etcd-server*) echo etcd >/etc/etcd/program ;; *) rm -f /etc/etcd/program ;; esac
-END
+# migrate_page_test.py installs the real package.
+echo '#!/bin/sh' >"$folder/bin/apt-get"
 cat >"$folder/bin/etcdctl" <<'END'
 #!/bin/bash
 # The client of the installed package. It asks again while the cluster wants its members to be connected for 5 s
 # before it changes, as the page says.
 set -o pipefail
 client=$OURS/etcdctl
-[ "$(cat /etc/etcd/program 2>/dev/null)" != etcd ] || client=/usr/bin/etcdctl
 for _ in {1..100}; do
   errors=$("$client" "$@" 2>&1 >&3) && exit 0
   [[ $errors == *"unhealthy cluster"* ]] || break
@@ -115,21 +111,12 @@ def blocks(page):
             everywhere = found[2]
 
 
-# A cluster of Debian's etcd, for the page that ends it.
-ETCD = """on etcd1 etcd2 etcd3 <<'BLOCK'
-cp "/usr/share/doc/swift-etcd/three-nodes/$(hostname).conf" /etc/etcd/etcd.conf
-apt-get install etcd-server
-systemctl start etcd
-BLOCK
-"""
-
-
-def script(before, pages):
+def script(pages):
     """The pages as one script: every block, and a key that was written after the first start is still there."""
     ask = "ETCDCTL_API=3 etcdctl --endpoints=10.0.0.11:2379"
     keep, check = f"{ask} put kept value\n", f"[ \"$({ask} get kept --print-value-only)\" = value ]\n"
-    yield MACHINES + before + (keep if before else "")
-    is_kept = bool(before)
+    yield MACHINES
+    is_kept = False
     for page in pages:
         for heading, place, commands in blocks(page):
             for machines in PLACES.get(place, [place.removeprefix("on ")]):
@@ -141,18 +128,15 @@ def script(before, pages):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="machines of their own need root")
-@pytest.mark.parametrize("before, pages", [
-    ("", ["install", "monitoring", "backup", "upgrade", "space", "members"]),
-    (ETCD, ["migrate"]),
-], ids=["from the installation on", "from etcd and back"])
-def test_every_command_of_the_pages_on_operations_works_in_its_order(before, pages):
+def test_every_command_of_the_pages_on_operations_works_in_its_order():
+    pages = ["install", "monitoring", "backup", "upgrade", "space", "members"]
     with tempfile.TemporaryDirectory(prefix="etcd-page-") as folder:
         os.chmod(folder, 0o755)
         program = pathlib.Path(folder, "script")
-        program.write_text("".join(script(before, pages)))
+        program.write_text("".join(script(pages)))
         done = subprocess.run(
             ["unshare", "--net", "--mount", "--propagation=private", "--pid", "--fork", "--kill-child", "--mount-proc",
-             "bash", program, folder, OURS, REAL, REPOSITORY / "conf/three-nodes"],
+             "bash", program, folder, OURS, REPOSITORY / "conf/three-nodes"],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200,
             cwd=folder)
     assert done.returncode == 0 and done.stdout.endswith("== the end\n"), done.stdout[-4000:]
