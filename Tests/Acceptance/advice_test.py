@@ -24,14 +24,14 @@ def refusal(server):
 
 
 def commands(text):
-    return re.findall(r"`(.*?)`", text, re.S)
+    return re.findall(r"`(.*?)`", text, re.DOTALL)
 
 
 def shell(*lines):
     """Runs the lines with our tools, again while the cluster is not ready for the change. Returns their output."""
     def attempt():
         done = subprocess.run(
-            ["bash", "-ec", "\n".join(lines)], capture_output=True, text=True, timeout=60,
+            ["bash", "-ec", "\n".join(lines)], capture_output=True, text=True, timeout=60, check=False,
             env={"PATH": f"{PROGRAMS}:{os.environ['PATH']}"})
         assert done.returncode == 0 or "unhealthy cluster" in done.stderr, done.stdout + done.stderr
         return done.returncode == 0 and [done.stdout]
