@@ -55,7 +55,7 @@ struct Allocations: ParsableCommand {
         if names.isEmpty { differences += expected.missing(in: counted) }
         for difference in differences { print("differs: \(difference)") }
         if !differences.isEmpty {
-            print("If that is meant: .build/release/allocations --record, and commit the table.")
+            print("If that is meant: tools/test allocations --record, and commit the table.")
             throw ExitCode(1)
         }
     }

@@ -1,8 +1,4 @@
-"""Authentication on our server and on a real etcd, through Debian's etcdctl and through random requests.
-
-The oracle is etcd 3.4, ours behaves as 3.5: what 3.4 lets anybody do (lists of members, leases, compactions) and
-3.5 does not is tested apart, on ours alone.
-"""
+"""Authentication on our server and on a real etcd, through etcd's etcdctl and through random requests."""
 
 import os
 import random
@@ -69,7 +65,8 @@ ENABLED = [
 
 @pytest.fixture()
 def pair():
-    with Server(OURS, *FLAGS) as ours, Server(REAL, *FLAGS) as real:
+    # etcd 3.5.30 was seen to find a user just after deleting it. With batches of one, no timer decides what it reads.
+    with Server(OURS, *FLAGS) as ours, Server(REAL, *FLAGS, "--backend-batch-limit=1") as real:
         ours.start()
         real.start()
         yield ours, real

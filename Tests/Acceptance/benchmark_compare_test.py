@@ -7,8 +7,9 @@ import time
 
 import pytest
 
+from benchmark_watch_test import revision
 from clusters import Cluster
-from servers import OURS, Server, free_ports
+from servers import OURS, Server, eventually, free_ports
 from tools import PROGRAMS, run
 
 SIDES = ["--a", "127.0.0.1:1", "--b", "127.0.0.1:2"]
@@ -87,13 +88,16 @@ def test_the_processor_time_of_short_turns_of_whole_clusters_is_told():
         assert figures["Server memory"]["median"] > 1.5
 
 
+@pytest.mark.timed
 def test_an_interrupted_comparison_says_so():
     with Server(OURS) as server:
         server.start()
         process = subprocess.Popen(
             [str(PROGRAMS / "benchmark"), "compare", "--a", server.endpoint, "--b", server.endpoint, "--rounds",
              "100", "--duration", "200ms", "--quiet"], stdout=subprocess.PIPE, text=True)
-        time.sleep(4)  # some rounds, on a busy machine too
+        # Some rounds are over once both sides have written for a while.
+        eventually(lambda: revision(server) > 1)
+        time.sleep(2)
         process.send_signal(signal.SIGINT)
         output, _ = process.communicate(timeout=20)
         assert process.returncode == 0

@@ -254,6 +254,7 @@ def test_a_plain_server_is_not_reached_by_tls(server):
     assert f"https://{server.endpoint} cannot be reached" in errors
 
 
+@pytest.mark.timed
 def test_what_a_stalled_server_kept_from_being_asked_counts():
     with Server(OURS) as server:
         server.start()
@@ -315,6 +316,7 @@ def test_a_password_is_asked_for_on_the_terminal_without_an_echo(guarded):
     os.close(theirs)
 
 
+@pytest.mark.timed
 def test_a_token_that_a_restarted_server_has_forgotten_is_renewed(guarded):
     arguments = ["--endpoints", guarded.endpoint, "--user", "root:secret", "--quiet"]
     load = subprocess.Popen(

@@ -11,6 +11,8 @@ import re
 import shutil
 import subprocess
 
+import pytest
+
 from servers import OURS, REPOSITORY, Server
 
 PACKAGE = REPOSITORY / ".build/client-package"
@@ -75,6 +77,7 @@ def build():
     return pathlib.Path(PACKAGE / ".build/debug/greeter")
 
 
+@pytest.mark.release
 def test_a_package_that_depends_on_ours_by_git_puts_gets_and_watches():
     program = build()
     with Server(OURS) as server:

@@ -1,4 +1,4 @@
-"""Debian's etcdctl on a cluster of three of ours and on three real etcds: the same output and exit status."""
+"""etcd's etcdctl on a cluster of three of ours and on three real etcds: the same output and exit status."""
 
 import json
 import re
@@ -161,10 +161,10 @@ def test_an_election_is_seen_through_another_member(pair):
 
 def test_a_watch_on_one_member_sees_what_is_written_through_another(pair):
     for cluster in pair:
+        start = json.loads(cluster.etcdctl("get", "w/", "-w", "json")[1])["header"]["revision"] + 1
         watch = subprocess.Popen(
-            [ETCDCTL, "--endpoints", cluster.members[2].endpoint, "watch", "w/", "--prefix"],
+            [ETCDCTL, "--endpoints", cluster.members[2].endpoint, "watch", "w/", "--prefix", f"--rev={start}"],
             stdout=subprocess.PIPE, text=True, env={"ETCDCTL_API": "3"})
-        time.sleep(0.5)
         for number in range(3):
             assert cluster.members[number].etcdctl("put", f"w/{number}", f"v{number}")[0] == 0
         lines = [watch.stdout.readline() for _ in range(9)]

@@ -14,7 +14,7 @@ import grpc
 import pytest
 
 from rpc import Client, message
-from servers import OURS, REPOSITORY, Server, free_ports
+from servers import OURS, REPOSITORY, Server
 
 
 class Member(Server):
@@ -207,7 +207,7 @@ class NamespaceCluster(Cluster):
     member_class = Member
 
     def __init__(self, *flags, size=3, **options):
-        self.tag = f"e{free_ports(1)[0]}"
+        self.tag = f"e{os.getpid()}"
         self.count = 0
         ip("link", "add", "br0", "type", "bridge")
         ip("addr", "add", "10.77.0.254/24", "dev", "br0")

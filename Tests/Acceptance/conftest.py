@@ -1,10 +1,53 @@
-"""Makes the modules beside the tests importable, whatever folder pytest runs in, and names the markers."""
+"""What holds for all acceptance tests: their markers, their order, and which of them CI may skip."""
 
+import os
 import pathlib
 import sys
 
+import pytest
+
+# Makes the modules beside the tests importable, whatever folder pytest runs in.
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
+
+# The files that take longest, by `--durations`. They begin first, so that no worker is left with one at the end.
+LONGEST = [
+    "differential", "etcdctl_commands", "membership", "operations_members", "benchmark_watch", "failover", "benchmark",
+    "cluster_etcdctl", "takeover", "auth", "round_trip", "bad_input", "lifecycle", "proxy", "damaged_files",
+    "operations_space", "operations_page", "tls_cluster", "moving_metrics", "snapshot",
+]
+
+# With CI=true a test that is skipped for any other reason fails.
+MAY_SKIP = {
+    "one core has one loop",
+    "the disk is too slow for the short way",
+    "there is no pwsh",
+}
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "timed: asserts how long something takes, and so runs alone after the others")
+    config.addinivalue_line("markers", "timed: fails on a busy machine, and so runs alone after the others")
+    config.addinivalue_line("markers", "release: has a long build of its own, and so runs only before a release")
+
+
+def pytest_collection_modifyitems(items):
+    places = {f"{name}_test.py": place for place, name in enumerate(LONGEST)}
+    items.sort(key=lambda item: places.get(item.path.name, len(places)))
+
+
+def refuse_skip(report):
+    if os.environ.get("CI") == "true" and report.skipped and not hasattr(report, "wasxfail"):
+        reason = report.longrepr[2].removeprefix("Skipped: ")
+        if reason not in MAY_SKIP:
+            report.outcome = "failed"
+            report.longrepr = f"skipped with CI=true for a reason that conftest.py does not list: {reason}"
+    return report
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport():
+    return refuse_skip((yield))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report():
+    return refuse_skip((yield))

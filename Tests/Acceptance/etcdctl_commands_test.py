@@ -1,10 +1,8 @@
-"""Every command of our etcdctl beside Debian's (3.4) and, where there is one, that of a later release.
+"""Every command of our etcdctl beside the judge's and that of etcd 3.4.
 
 Each tool takes the same steps on a server of its own, once on our daemon and once on a real etcd: output, errors and
 exit status must be the same. Ours is the tool of etcd 3.7. Where an older one has other words, the step names the
 reason (`DIFFERS`) and says what ours prints.
-
-ETCD_RELEASE names a folder with `etcd` and `etcdctl` of a later release than Debian's (3.5 or 3.6).
 """
 
 import os
@@ -15,12 +13,13 @@ import pytest
 
 from etcdctl_steps import DIFFERS, SCRIPTS, STEPS
 from rpc import Client, message
-from servers import ETCDCTL, OURS, REAL, Server
+from servers import ETCDCTL, ETCDCTL_3_4, OURS, REAL, REAL_3_4, Server
 from tools import PROGRAMS
 
-RELEASE = os.environ.get("ETCD_RELEASE")
-SERVERS = {"ours": OURS, "debian": REAL} | ({"release": f"{RELEASE}/etcd"} if RELEASE else {})
-TOOLS = {"debian": ETCDCTL} | ({"release": f"{RELEASE}/etcdctl"} if RELEASE else {})
+SERVERS = {"ours": OURS, "judge": REAL, "3.4": REAL_3_4}
+TOOLS = {"judge": ETCDCTL, "3.4": ETCDCTL_3_4}
+each_pair = pytest.mark.parametrize(
+    "kind, name", [("ours", "judge"), ("judge", "judge"), ("ours", "3.4"), ("3.4", "3.4")])
 
 
 class Session:
@@ -61,7 +60,7 @@ class Session:
     def plain(self, text):
         """The text without what no two runs have in common."""
         text = re.sub(r'^(\{"level"|.* W \|).*\n', "", text, flags=re.M)
-        text = text.replace(self.server.endpoint, "ENDPOINT").replace(str(self.server.peer_port), "PEER")
+        text = text.replace(self.server.endpoint, "ENDPOINT").replace(f":{self.server.peer_port}", ":PEER")
         text = text.replace(str(self.server.data), "FOLDER")
         text = re.sub(r"\b([0-9a-f]{12,16}|\d{12,20})\b", "ID", text)
         text = re.sub(r"\b(\d+m)?\d+(\.\d+)?[mµ]?s\b", "T", text)
@@ -80,8 +79,7 @@ def pieces(answer):
     return status, sorted(re.split(r"[\n,\[\]\"]+", output)), errors
 
 
-@pytest.mark.parametrize("kind", SERVERS)
-@pytest.mark.parametrize("name", TOOLS)
+@each_pair
 def test_every_command_says_what_that_of_etcd_says(kind, name):
     with Server(SERVERS[kind]) as first, Server(SERVERS[kind]) as second:
         ours = Session(str(PROGRAMS / "etcdctl"), first.start())
@@ -89,7 +87,7 @@ def test_every_command_says_what_that_of_etcd_says(kind, name):
         wrong = []
         for step in STEPS:
             mine, other = ours.run(step.line, step.stdin), theirs.run(step.line, step.stdin)
-            if kind == "debian" and "code = Unimplemented" in mine[2]:
+            if kind == "3.4" and "code = Unimplemented" in mine[2]:
                 continue  # a call that came after 3.4
             reason = step.differs.get(name, step.differs.get("all"))
             if reason is None:
@@ -104,8 +102,8 @@ def test_every_command_says_what_that_of_etcd_says(kind, name):
         assert not wrong, "\n".join(wrong)
 
 
-@pytest.mark.parametrize("kind", SERVERS)
-@pytest.mark.parametrize("name", TOOLS)
+@pytest.mark.timed
+@each_pair
 def test_what_takes_a_shell_goes_as_with_that_of_etcd(kind, name):
     with Server(SERVERS[kind]) as first, Server(SERVERS[kind]) as second:
         sessions = [Session(str(PROGRAMS / "etcdctl"), first.start()), Session(TOOLS[name], second.start())]

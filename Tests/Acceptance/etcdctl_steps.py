@@ -32,8 +32,8 @@ class Step:
 
 
 def old(line, reason, status=0, prints=None, stdin=""):
-    """Differs from Debian's only."""
-    return Step(line, stdin, {"debian": reason}, status, prints)
+    """Differs from 3.4 only."""
+    return Step(line, stdin, {"3.4": reason}, status, prints)
 
 
 def new(line, reason, status=0, prints=None, stdin=""):

@@ -1,4 +1,4 @@
-"""Debian's etcdctl on our server and on a real etcd: the same output and the same exit status.
+"""etcd's etcdctl on our server and on a real etcd: the same output and the same exit status.
 
 Ids, times and sizes are replaced by what they are; everything else must agree to the letter.
 """
@@ -197,7 +197,7 @@ def test_a_watch_from_a_compacted_revision_is_canceled_alike(pair):
 def test_lock_runs_a_command_under_the_lock(pair):
     for server in pair:
         status, output, errors = server.etcdctl("lock", "mutex", "--", "sh", "-c", "echo held $ETCD_LOCK_KEY; exit 7")
-        assert (status, output.split("/")[0], errors) == (1, "held mutex", "Error: exit status 7\n")
+        assert (status, output.split("/")[0], errors) == (7, "held mutex", "Error: exit status 7\n")
 
 
 def test_elect_wins_and_is_seen_by_listeners(pair):

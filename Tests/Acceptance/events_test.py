@@ -4,6 +4,8 @@ import json
 import re
 import time
 
+import pytest
+
 from clusters import Cluster
 from load import Writers
 from rpc import message
@@ -28,6 +30,7 @@ def wait_for(member, text, seconds=15, **fields):
     return found
 
 
+@pytest.mark.timed
 def test_a_lost_leader_a_learner_and_a_moved_leadership_are_in_the_logs():
     with Cluster() as cluster:
         ids = cluster.ids()

@@ -33,6 +33,7 @@ def watched(cluster, seed=1):
         assert_nothing_lost(writers, watchers, cluster)
 
 
+@pytest.mark.timed
 def test_killing_the_leader_loses_nothing_and_interrupts_little():
     with Cluster(*FLAGS) as cluster:
         gaps = []
@@ -155,6 +156,7 @@ int fdatasync(int descriptor) {
 """
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("victim_leads", [False, True])
 def test_a_member_with_a_slow_disk_slows_nobody_but_itself(victim_leads):
     with tempfile.TemporaryDirectory(prefix="etcd-shim-") as folder:

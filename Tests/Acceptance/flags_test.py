@@ -135,6 +135,7 @@ def fields(data):
         yield tag >> 3, value
 
 
+@pytest.mark.timed
 def test_a_profile_names_what_the_processors_do():
     with Server(OURS, "--enable-pprof") as server:
         url = f"http://{server.start().endpoint}/debug/pprof"

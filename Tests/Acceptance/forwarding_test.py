@@ -2,7 +2,6 @@
 
 import signal
 import subprocess
-import time
 
 import pytest
 
@@ -37,9 +36,8 @@ def test_clients_reach_whichever_member_is_there():
         large = "x" * 1_000_000
         gateway.etcdctl("put", "a", stdin=large)
         watch = subprocess.Popen(
-            [ETCDCTL, "--endpoints", gateway.address, "watch", "b"], stdout=subprocess.PIPE, text=True,
+            [ETCDCTL, "--endpoints", gateway.address, "watch", "b", "--rev=1"], stdout=subprocess.PIPE, text=True,
             env={"ETCDCTL_API": "3"})
-        time.sleep(1)
         gateway.etcdctl("put", "b", "1")
         assert [watch.stdout.readline().strip() for _ in range(3)] == ["PUT", "b", "1"]
         watch.kill()

@@ -264,6 +264,7 @@ def test_who_no_longer_waits_for_a_lock_does_not_get_it(server):
     assert post(server, "/v3/lock/lock", {"name": name, "lease": leases[2]})[0] == 200
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("body", [b"[" * 1_000_000, b'{"a":' * 500_000, b"\x00" * 1000, b'{"key":"' + b"A" * 100])
 def test_what_is_no_request_is_refused_at_once(server, body):
     begun = time.monotonic()

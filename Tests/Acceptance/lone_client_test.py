@@ -43,6 +43,7 @@ def sync_seconds(server):
     return total / count
 
 
+@pytest.mark.timed
 def test_one_client_has_no_need_of_the_apply_thread(server):
     client = Client(server.endpoint)
     first = put(client, b"k")
@@ -82,7 +83,8 @@ def test_what_goes_the_short_way_is_seen_by_watchers_and_txns(server):
 
 def test_kill_9_loses_nothing_acknowledged_to_a_lone_client(server):
     for round in range(3):
-        client, acknowledged = Client(server.endpoint), 0
+        client, acknowledged = Client(server.endpoint), 1
+        put(client, b"k%d" % round, b"1")
         threading.Timer(0.3, os.kill, (server.process.pid, signal.SIGKILL)).start()
         with pytest.raises(grpc.RpcError):
             while True:
@@ -90,7 +92,6 @@ def test_kill_9_loses_nothing_acknowledged_to_a_lone_client(server):
                 acknowledged += 1
         client.close()
         server.process.wait()
-        assert acknowledged > 0
         server.start()
         client = Client(server.endpoint)
         # The write that was under way may be there or not.

@@ -1,4 +1,4 @@
-"""Members added, promoted, updated, removed and replaced by Debian's etcdctl, under load."""
+"""Members added, promoted, updated, removed and replaced by etcd's etcdctl, under load."""
 
 import re
 import shutil
@@ -17,9 +17,13 @@ FLAGS = ["--snapshot-count=500", "--experimental-snapshot-catchup-entries=100", 
 def cluster():
     with Cluster(*FLAGS) as cluster:
         cluster.leader()
-        # Until then --strict-reconfig-check takes nobody's word that a quorum is connected.
-        time.sleep(5.5)
         yield cluster
+
+
+@pytest.fixture()
+def settled(cluster):
+    """--strict-reconfig-check relies only on members that have been connected for 5 s."""
+    time.sleep(5.5)
 
 
 def retried(what, seconds=30):
@@ -41,7 +45,7 @@ def remove(cluster, member):
     retried(once)
 
 
-def test_a_voter_is_added_and_another_removed(cluster):
+def test_a_voter_is_added_and_another_removed(cluster, settled):
     with Writers(cluster.members) as writers:
         writers.wait_for_more(1500)
         added = cluster.add("m4")
@@ -92,7 +96,7 @@ def test_a_learner_catches_up_and_is_promoted(cluster):
     cluster.assert_equal_hashes()
 
 
-def test_the_leader_is_removed_and_another_takes_over(cluster):
+def test_the_leader_is_removed_and_another_takes_over(cluster, settled):
     with Writers(cluster.members) as writers:
         writers.wait_for_more(200)
         leader = cluster.leader()
@@ -120,7 +124,7 @@ def test_a_member_moves_to_another_address(cluster):
     assert mover.peer_url in cluster.etcdctl("member", "list")[1]
 
 
-def test_a_dead_member_is_replaced_by_an_empty_one(cluster):
+def test_a_dead_member_is_replaced_by_an_empty_one(cluster, settled):
     """What the log no longer holds comes to the new one as a snapshot."""
     with Writers(cluster.members) as writers:
         writers.wait_for_more(1500)
@@ -154,7 +158,7 @@ def test_a_member_that_does_not_fit_is_told_so(cluster):
     assert stranger.process.wait(timeout=20) == 1
     assert "member count is unequal" in stranger.log_text()
     added = cluster.add("m4")
-    added.peer_port += 1
+    added.peer_port = free_ports(1)[0]
     added.initial = cluster.initial_of(cluster.members)
     added.start(wait=False)
     assert added.process.wait(timeout=20) == 1

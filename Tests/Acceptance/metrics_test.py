@@ -1,6 +1,5 @@
 """/metrics: the families etcd exports, and that they tell what happens."""
 
-import pathlib
 import re
 import time
 
@@ -199,7 +198,6 @@ def test_watches_that_are_open_are_counted(ours):
     until(ours, lambda m: (m[streams], m[watchers]) == (0, 0))
 
 
-@pytest.mark.skipif(not pathlib.Path(REAL).exists(), reason="no real etcd here")
 def test_families_of_real_etcd_exist_with_the_same_type():
     with Server(OURS).start() as ours, Server(REAL).start() as real:
         for server in (ours, real):

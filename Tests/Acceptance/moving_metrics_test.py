@@ -12,7 +12,7 @@ import pytest
 
 from clusters import Cluster
 from load import Writers
-from metrics_test import FOREIGN, Metrics, make_every_call
+from metrics_test import FOREIGN, Metrics, grpc_name, make_every_call, until
 from rpc import message
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources/Telemetry"
@@ -131,9 +131,8 @@ def test_requests_of_ordinary_clients_and_living_keys_are_counted():
         for number in range(10):
             client.kv("Put", message("PutRequest")(key=b"%d" % number))
         client.kv("DeleteRange", message("DeleteRangeRequest")(key=b"0", range_end=b"4"))
-        time.sleep(1.5)
-        metrics = Metrics(member)
-        assert metrics["etcd_debugging_mvcc_keys_total"] == 6
+        deletions = grpc_name("grpc_server_handled_total", "KV", "DeleteRange", code="OK")
+        metrics = until(member, lambda each: each[deletions] and each["etcd_debugging_mvcc_keys_total"] == 6)
         requests = 'etcd_server_client_requests_total{client_api_version="unknown",type="unary"}'
         assert metrics[requests] >= 11
         put = 'etcd_server_request_duration_seconds_count{success="true",type="Put"}'

@@ -1,4 +1,4 @@
-"""Backing up and restoring, by Debian's etcdctl and by our etcdutl, while clients write and watch."""
+"""Backing up and restoring, by etcd's etcdctl and by our etcdutl, while clients write and watch."""
 
 import shutil
 

@@ -1,4 +1,4 @@
-"""Growing, shrinking, replacing, moving and restarting members, by Debian's etcdctl, while clients write."""
+"""Growing, shrinking, replacing, moving and restarting members, by etcd's etcdctl, while clients write."""
 
 import shutil
 

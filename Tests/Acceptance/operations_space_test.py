@@ -1,4 +1,4 @@
-"""No space: the quota is used up, or the disk is full; by Debian's etcdctl, while clients write."""
+"""No space: the quota is used up, or the disk is full; by etcd's etcdctl, while clients write."""
 
 import json
 import os

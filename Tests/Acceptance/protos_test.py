@@ -1,7 +1,7 @@
 """Our .proto files beside the descriptors a real etcd carries in its program: nothing missing, nothing different.
 
-Go programs keep the descriptor of every .proto file they were built from, gzipped. ETCD_ORACLE chooses another
-etcd than Debian's; what newer releases added is ours alone, so the comparison is one of subsets.
+Go programs keep the descriptor of every .proto file they were built from, gzipped. What releases after
+the judge added is ours alone, so the comparison is one of subsets.
 """
 
 import pathlib

@@ -17,7 +17,7 @@ import pytest
 from certificates import LOCAL, SecureServer, flags, make
 from clusters import Cluster
 from rpc import Client, message, outcome
-from servers import ETCDCTL, OURS, REAL, Server, free_ports
+from servers import ETCDCTL, OURS, REAL, Server, eventually, free_ports
 
 
 class Proxy:
@@ -147,8 +147,7 @@ def watchers(server):
 def test_watchers_of_the_same_keys_share_one_watch(binary):
     with Server(binary) as server, Proxy(server.start().endpoint) as proxy:
         watches = [Watch(proxy.address, creation(b"k"), creation(b"k")) for _ in range(10)]
-        time.sleep(1.5)  # the member counts its watchers now and then
-        assert watchers(server) == 1
+        eventually(lambda: watchers(server) == 1)  # The member counts its watchers now and then.
         assert proxy.metric("etcd_grpc_proxy_watchers_coalescing_total") == 19
         expected = []
         for number in range(20):
@@ -164,12 +163,10 @@ def test_watchers_of_the_same_keys_share_one_watch(binary):
         server.etcdctl("put", "k", "end")
         for watch in [*watches, late]:
             assert watch.events(1 if watch is late else 2)[0][2] == b"end"
-        time.sleep(1.5)
-        assert watchers(server) == 1
+        eventually(lambda: proxy.metric("etcd_grpc_proxy_watchers_coalescing_total") == 20 and watchers(server) == 1)
         for watch in [*watches, late]:
             watch.close()
-        time.sleep(1.5)
-        assert watchers(server) == 0
+        eventually(lambda: watchers(server) == 0)
         assert proxy.metric("etcd_grpc_proxy_watchers_coalescing_total") == 0
 
 
@@ -226,6 +223,7 @@ def count(page, name):
     return int(float(re.search(rf"^{re.escape(name)} (\S+)$", page, re.M).group(1)))
 
 
+@pytest.mark.timed
 def test_a_proxy_that_stops_says_so_to_its_streams():
     with Server(OURS) as server, Proxy(server.start().endpoint) as proxy:
         watch = Watch(proxy.address, creation(b"k"))
@@ -238,6 +236,7 @@ def test_a_proxy_that_stops_says_so_to_its_streams():
         assert time.monotonic() - begun < 4
 
 
+@pytest.mark.timed
 def test_renewals_of_a_lease_are_shared_and_keep_it_alive():
     with Server(OURS) as server, Proxy(server.start().endpoint) as proxy:
         client = Client(proxy.address)

@@ -6,6 +6,8 @@ import shlex
 import signal
 import time
 
+import pytest
+
 from clusters import Cluster, Member
 from load import Writers
 from rpc import message
@@ -49,6 +51,7 @@ def test_no_voter_that_works_goes_while_others_are_down():
             hanging.process.send_signal(signal.SIGCONT)
 
 
+@pytest.mark.timed
 def test_a_dead_member_of_three_is_replaced_and_no_write_waits():
     """The replacement is added before the dead one is removed, and started only then."""
     with Cluster("--snapshot-count=500", "--experimental-snapshot-catchup-entries=100") as cluster:

@@ -1,4 +1,4 @@
-"""Starts our etcd and Debian's on ephemeral loopback ports, and talks to them as their users do."""
+"""Starts our etcd and real ones on ephemeral loopback ports, and talks to them as their users do."""
 
 import collections
 import os
@@ -17,7 +17,7 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 OURS = os.environ.get("ETCD_UNDER_TEST", str(REPOSITORY / ".build/debug/etcd"))
 # The release of etcd whose behaviour counts as right: the 3.5 that tools/get-etcd unpacks.
 JUDGE = pathlib.Path(os.environ.get("JUDGE_ETCD", REPOSITORY / ".build-etcd"))
-REAL = os.environ.get("ETCD_ORACLE", str(JUDGE / "etcd"))
+REAL = str(JUDGE / "etcd")
 ETCDCTL = os.environ.get("ETCDCTL", str(JUDGE / "etcdctl"))
 ETCDUTL = str(JUDGE / "etcdutl")
 # Debian 12's, for the tests that are about that release.
@@ -121,7 +121,8 @@ class Server:
                 if self.get("/health", timeout=2)[0] == 200:
                     return
             except OSError:
-                time.sleep(0.02)
+                pass
+            time.sleep(0.02)
         raise AssertionError(f"{self.binary} is not healthy after {seconds} s:\n{self.log_text()[-3000:]}")
 
     def get(self, path, timeout=10):
@@ -133,7 +134,7 @@ class Server:
             return error.code, error.read().decode(), dict(error.headers)
 
     def etcdctl(self, *arguments, stdin=None, timeout=30):
-        """Exit status, standard output and standard error of Debian's etcdctl on this server."""
+        """Exit status, standard output and standard error of the judge's etcdctl on this server."""
         endpoint = self.endpoint if self.scheme == "http" else f"https://{self.endpoint}"
         done = subprocess.run(
             [ETCDCTL, "--endpoints", endpoint, *self.credentials, *arguments],

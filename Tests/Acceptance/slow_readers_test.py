@@ -67,6 +67,7 @@ def server():
         yield one.start()
 
 
+@pytest.mark.timed
 def test_1500_slow_readers_of_large_values_hinder_no_writer(server):
     client = Client(server.endpoint)
     for number in range(10):

@@ -52,6 +52,7 @@ def put(server, **options):
     return Client(server.endpoint).kv("Put", message("PutRequest")(key=b"a", value=b"b"), **options)
 
 
+@pytest.mark.timed
 def test_a_slow_disk_shows_in_commit(shim, tmp_path):  # noqa: F811
     hangs = tmp_path / "hangs"
     with Server(OURS, environment={"LD_PRELOAD": str(shim), "HANG_WHILE": str(hangs)}) as server:
@@ -62,6 +63,7 @@ def test_a_slow_disk_shows_in_commit(shim, tmp_path):  # noqa: F811
         assert slow_stage(server, "Put") == "commit"
 
 
+@pytest.mark.timed
 def test_paused_followers_show_in_commit_and_read_point():
     with Cluster() as cluster:
         leader = cluster.leader()
@@ -84,6 +86,7 @@ def test_paused_followers_show_in_commit_and_read_point():
             followers = cluster.followers()
 
 
+@pytest.mark.timed
 def test_a_slow_reader_shows_in_send():
     value = b"v" * 1_000_000
     with Server(OURS) as server:

@@ -101,6 +101,7 @@ def wait_until_gone(member, key, seconds=30):
     client.close()
 
 
+@pytest.mark.timed
 def test_a_leader_whose_disk_hangs_is_replaced_and_leases_end_or_are_kept(shim):
     with HangingCluster(shim) as cluster:
         leader = cluster.leader()
@@ -126,6 +127,7 @@ def test_a_leader_whose_disk_hangs_is_replaced_and_leases_end_or_are_kept(shim):
         assert cluster.leader() is successor
 
 
+@pytest.mark.timed
 def test_a_hiccup_of_the_disk_changes_no_leader_and_a_member_alone_waits(shim):
     with HangingCluster(shim) as cluster:
         leader = cluster.leader()
@@ -189,6 +191,7 @@ def paused_thread(member, name):
         assert ptrace(detach, thread, 0, 0) == 0
 
 
+@pytest.mark.timed
 def test_a_leader_that_applies_late_answers_for_a_lease_when_it_knows_it():
     with Cluster("--log-level=warn") as cluster:
         leader = cluster.leader()

@@ -17,7 +17,7 @@ import pytest
 
 from clusters import Member, NamespaceCluster, in_own_network, ip
 from damage import count_keys, put_many, refused
-from servers import OURS, Server
+from servers import OURS, Server, eventually
 
 SHIM = r"""
 #define _GNU_SOURCE
@@ -128,7 +128,7 @@ def test_syncs_that_signals_interrupt_are_made_again(faults):
         for count in (200, 300, 400):
             put_many(server, count)
             time.sleep(0.3)  # the database is written every 0.1 s
-        assert list((server.data / "d/member/snap").glob("0*.snap"))
+        eventually(lambda: list((server.data / "d/member/snap").glob("0*.snap")))
         server.kill()
         faults.end("interrupted syncs")
         server.start()

@@ -17,7 +17,7 @@ from clusters import Cluster
 from damage import refused
 from operations import both_ways, served, start_together
 from rpc import Client, message
-from servers import ETCDCTL, OURS, REAL, Server
+from servers import ETCDCTL, OURS, REAL, REAL_3_4, Server
 
 FORMATS = pathlib.Path(__file__).parent / "Formats"
 ROOT = ["--user", "root:secret"]
@@ -100,10 +100,10 @@ def take_over(server):
     assert server.logged("took over the database of etcd")
 
 
-@pytest.fixture(scope="module")
-def left(tmp_path_factory):
+@pytest.fixture(scope="module", params=[REAL, REAL_3_4], ids=["judge", "3.4"])
+def left(request, tmp_path_factory):
     """The folder of a real etcd that was killed after its second snapshot, and what it had shown."""
-    with Server(REAL, "--snapshot-count=40") as server:
+    with Server(request.param, "--snapshot-count=40") as server:
         server.start()
         fill(server)
         before = [*seen(server, *ROOT), server.etcdctl(*ROOT, "member", "list")]
@@ -167,18 +167,19 @@ def test_kill_at_any_point_of_a_takeover_loses_nothing(server, left):
 def test_a_full_disk_leaves_etcds_database_in_use(server, left, tmp_path):
     mount = tmp_path / "small"
     mount.mkdir()
-    mounted = ["mount", "-t", "tmpfs", "-o", "size=80k", "tmpfs", str(mount)]
+    snapshots = server.data / "d/member/snap"
+    pages = sum(each.stat().st_size // 4096 + 1 for each in snapshots.iterdir())
+    mounted = ["mount", "-t", "tmpfs", "-o", f"size={(pages + 2) * 4096}", "tmpfs", str(mount)]
     if subprocess.run(mounted, capture_output=True).returncode:
         pytest.skip("no right to mount a small file system")
     try:
-        snapshots = server.data / "d/member/snap"
         shutil.copytree(snapshots, mount, dirs_exist_ok=True)
         shutil.rmtree(snapshots)
         snapshots.symlink_to(mount)
         refused(server, "no space left on device", "left as it was")
         subprocess.run(["mount", "-o", "remount,size=99m", str(mount)], check=True)
         # etcd can go on from it, and so can we.
-        server.binary = REAL
+        server.binary = left[0].binary
         start(server)
         assert hash_of(server, *ROOT) == left[2][0]
         server.kill()

@@ -22,7 +22,7 @@ def run(program, *arguments, timeout=120, stdin=None):
 
 
 def etcdctl(*arguments, timeout=120):
-    """Exit status, standard output and standard error of Debian's etcdctl, which needs no server here."""
+    """Exit status, standard output and standard error of the judge's etcdctl, which needs no server here."""
     done = subprocess.run(
         [ETCDCTL, *map(str, arguments)], capture_output=True, text=True, timeout=timeout,
         env={"PATH": os.environ["PATH"], "ETCDCTL_API": "3"})

@@ -1,8 +1,6 @@
 """--enable-distributed-tracing: the spans of calls that a collector gets, beside those of a real etcd."""
 
 import contextlib
-import os
-import pathlib
 import time
 import urllib.request
 
@@ -12,10 +10,8 @@ import pytest
 from collector import Collector, attributes
 from metrics_test import Metrics
 from rpc import Client, message
-from servers import OURS, Server, free_ports
+from servers import OURS, REAL, Server, free_ports
 
-# An etcd 3.5 or later; those before cannot do it.
-ETCD_WITH_TRACES = os.environ.get("ETCD_WITH_TRACES", "/tmp/etcd35/etcd")
 TRACE, CALLER = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 KV, STAGES = "etcdserverpb.KV", {"queue", "commit", "apply", "read-point", "read", "work", "send"}
 
@@ -82,10 +78,9 @@ def has_all(spans):
     return CALLS <= {span.name for span in spans}
 
 
-@pytest.mark.skipif(not pathlib.Path(ETCD_WITH_TRACES).exists(), reason="no etcd that sends traces is here")
 def test_spans_are_those_of_etcd():
     shapes = []
-    for binary in (OURS, ETCD_WITH_TRACES):
+    for binary in (OURS, REAL):
         with contextlib.closing(Collector()) as collector, traced(
             collector.address, "--experimental-distributed-tracing-instance-id=one", binary=binary) as server:
             make_calls(server.start())
@@ -142,12 +137,14 @@ def test_a_missing_collector_is_logged_once_and_gets_the_traces_when_it_is_there
     port, = free_ports(1)
     with traced(f"127.0.0.1:{port}") as server:
         put(server.start())
-        time.sleep(4)
+        server.logged("traces cannot be sent")
+        time.sleep(2.5)  # It tries again after a second.
         assert len(failures(server)) == 1
         with contextlib.closing(Collector(port=port)) as collector:
             collector.wait_for(lambda spans: any(span.name == f"{KV}/Put" for span in spans))
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("options", [{"delay": 30}, {"refusal": grpc.StatusCode.PERMISSION_DENIED}])
 def test_calls_do_not_wait_for_a_collector_and_lost_traces_are_counted(options):
     with contextlib.closing(Collector(**options)) as collector, traced(collector.address) as server:

@@ -53,6 +53,7 @@ def revisions(client, seconds):
     return created.header.revision, seen
 
 
+@pytest.mark.timed
 def test_a_loops_first_watcher_misses_nothing_though_all_is_compacted_at_once(server):
     end, failures, watches = time.monotonic() + 4, queue.Queue(), queue.Queue()
 
@@ -96,6 +97,7 @@ def turns(server):
     return found
 
 
+@pytest.mark.timed
 @pytest.mark.skipif(len(os.sched_getaffinity(0)) < 2, reason="one core has one loop")
 def test_a_write_wakes_no_loop_that_has_nothing_to_show(server):
     client = Client(server.endpoint)

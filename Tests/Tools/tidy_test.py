@@ -22,7 +22,7 @@ def breaches(path, text):
     ("Sources/Net/A.swift", "package import HTTP", "Net may not import HTTP"),
     ("Sources/Store/A.swift", "import struct Foundation.Data", "Store may not import Foundation"),
     ("Sources/New/A.swift", "import Glibc", "module New has no row in the import table of tools/tidy"),
-    ("Sources/Net/A.swift", "let a = try! b()", "banned: `try!`: throw, or say why it cannot fail with a precondition"),
+    ("Sources/Net/A.swift", "let a = try! b()", "banned: `try!`: throw, or say why it cannot fail with an invariant"),
     ("Sources/Net/A.swift", "fatalError()", "banned: fatalError() without a message"),
     ("Sources/Net/A.swift", "nonisolated(unsafe) var a = 1", "banned: nonisolated(unsafe)"),
     ("Tests/NetTests/A.swift", "usleep(100)", "banned: sleeping"),
@@ -74,5 +74,5 @@ def test_lengths_of_files_and_functions_are_bounded():
 def test_a_name_that_points_up_is_refused_in_every_module():
     order = list(tidy.IMPORTS)
     for module, allowed in tidy.IMPORTS.items():
-        for name in allowed & set(order):
+        for name in allowed & set(order) - {module}:
             assert order.index(name) < order.index(module), f"{module} imports {name}"
