@@ -1,6 +1,7 @@
 import Glibc
 import Journal
 import Transfer
+import Wire
 
 /// The kind of the file at the path of the database, recognised by its first bytes.
 enum DatabaseFile: Equatable {
@@ -37,7 +38,7 @@ enum DatabaseFile: Equatable {
             throw BootError(
                 "\(path) is neither a database of this server nor one of etcd, and is left as it is. If the "
                     + "database is to be made anew from snapshots and log: "
-                    + "`mv \(shellWord(path)) \(shellWord(path + ".unknown"))`")
+                    + "`mv \(path.shellWord) \((path + ".unknown").shellWord)`")
         } catch {
             throw BootError("\(error)")
         }

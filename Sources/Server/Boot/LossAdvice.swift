@@ -47,7 +47,7 @@ struct LossAdvice {
         let isSoleVoter = voters.count == 1 && (members.count == 1 || voters[0].id == own)
         if isSoleVoter, let remnant, !mayHaveGrown(remnant) {
             return begin + "restore what is left of this member, the only voter of its cluster: "
-                + restore(shellWord(remnant.path) + " --skip-hash-check")
+                + restore(remnant.path.shellWord + " --skip-hash-check")
                 + ". That keeps the state up to index \(remnant.index). If a backup is newer, restore that"
         }
         if members.isEmpty ? !namedPeers.isEmpty : !isSoleVoter {
@@ -61,13 +61,13 @@ struct LossAdvice {
     /// The restored member goes into a folder of the data directory, because that may be a mount point, and
     /// the only place where the member may write. Nothing is moved or removed.
     private func restore(_ source: String) -> String {
-        let target = shellWord(directory.absoluteRoot + "/restored")
+        let target = (directory.absoluteRoot + "/restored").shellWord
         let name = configuration.member.name
         let cluster = ownURLs.map { "\(name)=\($0)" }.joined(separator: ",")
         let hasOwnLogDirectory = directory != DataDirectory(root: directory.root, wal: "")
-        return "`etcdutl snapshot restore \(source) --data-dir=\(target) --name=\(shellWord(name)) "
-            + "--initial-cluster=\(shellWord(cluster)) "
-            + "--initial-advertise-peer-urls=\(shellWord(ownURLs.joined(separator: ","))) "
+        return "`etcdutl snapshot restore \(source) --data-dir=\(target) --name=\(name.shellWord) "
+            + "--initial-cluster=\(cluster.shellWord) "
+            + "--initial-advertise-peer-urls=\(ownURLs.joined(separator: ",").shellWord) "
             + "--bump-revision=1000000000 --mark-compacted && chown -R \(geteuid()):\(getegid()) \(target)`, "
             + "then start with `--data-dir=\(target)`" + (hasOwnLogDirectory ? " and without --wal-dir" : "")
     }

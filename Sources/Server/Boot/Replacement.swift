@@ -21,12 +21,12 @@ struct Replacement {
     var text: String {
         let others = members.filter { $0.id != member && !$0.isLearner }
         let isLearner = members.contains { $0.id == member && $0.isLearner }
-        let urls = shellWord(peerURLs.joined(separator: ","))
+        let urls = peerURLs.joined(separator: ",").shellWord
         let add =
-            "`etcdctl member add \(shellWord(name)) --peer-urls=\(urls)\(isLearner ? " --learner" : "")`"
+            "`etcdctl member add \(name.shellWord) --peer-urls=\(urls)\(isLearner ? " --learner" : "")`"
         // Without this, etcdctl would ask the member on its own machine, which is the one that is down.
         let endpoints = others.flatMap(\.clientURLs).joined(separator: ",")
-        let export = endpoints.isEmpty ? "" : "`export ETCDCTL_ENDPOINTS=\(shellWord(endpoints))`, then "
+        let export = endpoints.isEmpty ? "" : "`export ETCDCTL_ENDPOINTS=\(endpoints.shellWord)`, then "
         let start =
             "start that with an empty --data-dir (and --wal-dir) and the variables that `member add` prints, "
             + "such as --initial-cluster-state=existing"
@@ -40,19 +40,4 @@ struct Replacement {
             + (member == nil ? "`etcdctl member list` shows the ID. " : "")
             + "If the others are no majority any more, see docs/operating/members.md"
     }
-}
-
-/// The text as one word of a POSIX shell.
-func shellWord(_ text: String) -> String {
-    let isPlain = text.utf8.allSatisfy { byte in
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"):
-            true
-        default: "-_./:,@%+=".utf8.contains(byte)
-        }
-    }
-    if isPlain, !text.isEmpty { return text }
-    let parts = text.split(separator: "'", omittingEmptySubsequences: false)
-    return "'" + parts.joined(separator: #"'\''"#) + "'"
 }

@@ -4,6 +4,7 @@ import MemberCore
 import Raft
 import Store
 import Transfer
+import Wire
 
 /// Refuses a start when files of the data directory prove that there was a later state, which is lost.
 extension Booter {
@@ -48,10 +49,10 @@ extension Booter {
             let other = DataDirectory(root: place, wal: "")
             let databases = [other.database, other.database + ".etcd"]
             guard databases.contains(where: { (try? StateSource.kind(of: $0)) == .bbolt }) else { continue }
-            let member = shellWord(other.member)
+            let member = other.member.shellWord
             throw BootError(
                 "no new cluster is founded in \(directory.root), because \(place) holds the data of an etcd. "
-                    + "To serve that data, start with `--data-dir=\(shellWord(place))` (ETCD_DATA_DIR). "
+                    + "To serve that data, start with `--data-dir=\(place.shellWord)` (ETCD_DATA_DIR). "
                     + "If it is no longer wanted, move it away first: `mv -T \(member) \(member).old`")
         }
     }
