@@ -11,9 +11,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 
 # The files that take longest, by `--durations`. They begin first, so that no worker is left with one at the end.
 LONGEST = [
-    "differential", "etcdctl_commands", "membership", "operations_members", "benchmark_watch", "failover", "benchmark",
-    "cluster_etcdctl", "takeover", "auth", "round_trip", "bad_input", "lifecycle", "proxy", "damaged_files",
-    "operations_space", "operations_page", "tls_cluster", "moving_metrics", "snapshot",
+    "write_once", "differential", "etcdctl_commands", "migrate_page", "membership", "operations_members",
+    "benchmark_watch", "failover", "takeover", "benchmark", "cluster_etcdctl", "advice", "auth", "round_trip",
+    "bad_input", "lifecycle", "proxy", "damaged_files", "operations_space", "operations_page", "tls_cluster",
 ]
 
 # With CI=true a test that is skipped for any other reason fails.

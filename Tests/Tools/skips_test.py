@@ -1,6 +1,5 @@
 """With CI=true an acceptance test may be skipped only for a reason that Tests/Acceptance/conftest.py lists."""
 
-import os
 import pathlib
 import shutil
 import subprocess
@@ -23,6 +22,6 @@ def test_a_skip_fails_the_run_in_ci_unless_its_reason_is_listed(tmp_path, source
     (tmp_path / "a_test.py").write_text("def test_a(): pass\n")
     (tmp_path / "b_test.py").write_text(f"import pytest\n{source.format(reason)}\n")
     done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-ra"], cwd=tmp_path, env={**os.environ, "CI": ci}, capture_output=True,
+        [sys.executable, "-m", "pytest", "-ra"], cwd=tmp_path, env={"CI": ci}, capture_output=True,
         text=True, check=False)
     assert (done.returncode == 0) == passes and reason in done.stdout, done.stdout
