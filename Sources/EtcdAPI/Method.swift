@@ -183,6 +183,10 @@ extension Method {
     /// Asking twice does what asking once does, so that a call whose answer was lost may be asked again.
     package var isRepeatable: Bool { row.effect != .changes && kind != .serverStream }
 
+    /// Whether a call that has ended without its answer may still change something. Lock and Campaign
+    /// withdraw what they have written.
+    package var outlastsCall: Bool { row.effect == .changes && !waitsForOthers }
+
     /// The paths of the JSON gateway, below `/v3/`. Source: the google.api.http options of etcd's rpc.proto,
     /// v3lock.proto and v3election.proto.
     package var webPaths: [String] { [row.webPath, row.olderWebPath].compactMap(\.self) }

@@ -83,7 +83,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
             route: question.route.route, metadata: question.metadata, peer: question.peer, reader: self)
         self.call = call
         if let timeout = question.timeout, call.outcome == nil {
-            timer = gateway.loop.schedule(after: timeout) { call.expire() }
+            timer = gateway.loop.schedule(at: .now() + timeout) { call.expire() }
         }
         if call.outcome != nil || !call.isRead { spoke(call) }
         return call

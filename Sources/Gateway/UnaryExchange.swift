@@ -34,7 +34,7 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
         unsafe call.deliver(message.span.bytes)
         call.endInput()
         if let timeout = question.timeout, responder != nil {
-            timer = gateway.loop.schedule(after: timeout) { call.expire() }
+            timer = gateway.loop.schedule(at: .now() + timeout) { call.expire() }
         }
     }
 

@@ -32,6 +32,9 @@ package final class GRPCCall: HTTP2Stream {
     package var times = CallTimes()
     /// If true, the application is told when the answer is sent (`GRPCApplication.sent`).
     package var tellsSent = false
+    /// The application sets it when it has the request of a write, which may take effect however the call
+    /// ends. The server then ends the call with no status on which clients repeat it.
+    package var mayTakeEffect = false
     /// Set if the request is plain HTTP and not a call.
     var page: HTTP2Page?
     /// The reason of the end, set before `GRPCHandler.cancelled` is called.
@@ -178,12 +181,16 @@ package final class GRPCCall: HTTP2Stream {
 
     /// Ends the call with an error of the server and calls the handler.
     override func abort(_ status: GRPCStatus) {
+        abort(status, because: status.code == .cancelled ? .cancelledByClient : .malformed)
+    }
+
+    func endAtDeadline() {
+        abort(mayTakeEffect ? .requestTimedOut : .deadlineExceeded, because: .deadlinePassed)
+    }
+
+    private func abort(_ status: GRPCStatus, because reason: EndReason) {
         let handler = handler
-        switch status.code {
-        case .deadlineExceeded: endReason = .deadlinePassed
-        case .cancelled: endReason = .cancelledByClient
-        default: endReason = .malformed
-        }
+        endReason = reason
         finish(status)
         handler?.cancelled(self)
     }

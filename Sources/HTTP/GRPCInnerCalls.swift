@@ -96,7 +96,7 @@ extension GRPCCall {
     /// Its client has stopped waiting.
     package func expire() {
         outbound.removeAll()
-        abort(.deadlineExceeded)
+        endAtDeadline()
     }
 
     /// Releases the call, whose reader gets no more events. A call that is still open is cancelled.

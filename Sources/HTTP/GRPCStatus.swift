@@ -38,6 +38,12 @@ package struct GRPCStatus: Error, Sendable, Hashable {
 
     /// What a client reads when its grpc-timeout has passed.
     package static let deadlineExceeded = GRPCStatus(.deadlineExceeded, "context deadline exceeded")
+    /// The time is over, and a write may still take effect.
+    package static let requestTimedOut = GRPCStatus(.unavailable, "etcdserver: request timed out")
+
+    /// Whether etcd's Go client repeats a call after this status, even a write, while its own deadline has
+    /// not passed. It takes the status for the end of one attempt (client/v3/retry_interceptor.go).
+    package var invitesRepetition: Bool { code == .deadlineExceeded || code == .cancelled }
 
     /// The message as a header value: bytes outside 0x20...0x7e, and `%`, as `%XX` (gRPC over HTTP/2,
     /// "Status-Message").

@@ -163,13 +163,15 @@ import Synchronization
             return appendReset(streamID, .refusedStream)
         }
         if let pages { return openPage(streamID, pages, endsStream: endsStream) }
+        // The pass may have begun long before the client has sent this, and no call may end before its time.
         let call = GRPCCall(
             session: self, streamID: streamID, request: headers,
             metadata: headers.metadata(sharing: &sharedMetadata),
-            deadline: headers.timeout.map { host.now + $0 })
+            deadline: headers.timeout.map { host.readClock() + $0 })
         if case .response(let httpStatus, let status) = refusal {
             return refuse(call, httpStatus, status, hasEnded: endsStream)
         }
+        if headers.timeout == .zero { return refuse(call, 200, .deadlineExceeded, hasEnded: endsStream) }
         if unsentBytes > limits.unsentBytesMax {
             let text = "too many bytes of replies are not read by the client"
             return refuse(call, 200, GRPCStatus(.resourceExhausted, text), hasEnded: endsStream)
@@ -258,7 +260,7 @@ import Synchronization
         guard call.isOpen, let deadline = call.deadline else { return nil }
         if now < deadline { return deadline }
         dropOutput(call)
-        call.abort(.deadlineExceeded)
+        call.endAtDeadline()
         return nil
     }
 
@@ -270,7 +272,8 @@ import Synchronization
         if now < deadline { return deadline }
         call.endReason = .clientTooSlow
         dropOutput(call)  // releases the source now, because RST_STREAM waits until the client reads
-        reset(call, .cancel)  // the handler is called when the stream is closed
+        // The handler is called when the stream is closed. Clients take CANCEL for the status Canceled.
+        reset(call, call.mayTakeEffect ? .internalError : .cancel)
         return nil
     }
 }

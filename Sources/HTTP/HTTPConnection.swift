@@ -145,6 +145,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
     // Calls from the session.
 
     var now: MonotonicTime { connection.loop.now }
+    func readClock() -> MonotonicTime { .now() }
     var peerDescription: String { connection.peer.description }
     var peerCommonName: [UInt8]? { connection.peerCommonName }
     var localAddress: SocketAddress? { connection.localAddress }

@@ -2,7 +2,10 @@ import Net
 
 /// The connection as a protocol session sees it. Tests and micro benchmarks implement it without a socket.
 package protocol SessionHost: AnyObject {
+    /// When the present pass of the event loop began.
     var now: MonotonicTime { get }
+    /// Reads the clock, which is ahead of `now` by what the pass has taken so far.
+    func readClock() -> MonotonicTime
     var peerDescription: String { get }
     /// The common name of the peer's certificate, if one was required.
     var peerCommonName: [UInt8]? { get }
@@ -23,6 +26,7 @@ package protocol SessionHost: AnyObject {
 }
 
 extension SessionHost {
+    package func readClock() -> MonotonicTime { now }
     package var peerCommonName: [UInt8]? { nil }
     package var localAddress: SocketAddress? { nil }
 }

@@ -3,7 +3,7 @@ package struct Message: Equatable, Sendable {
     package var from: MemberID
     package var to: MemberID
     /// The sender's term; of a pre-vote and its grant, the term that would begin. It is 0 for what is
-    /// forwarded to the leader of any term: proposals, reads and transfers.
+    /// forwarded to the leader of any term: reads, transfers, and proposals that are not bound to a term.
     package var term: Term
     package var payload: Payload
 

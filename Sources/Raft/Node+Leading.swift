@@ -66,15 +66,24 @@ extension Node {
         case changeRefused(ConfigurationChangeError)
     }
 
+    /// The terms in which a proposal that is sent to the leader may enter the log.
+    package enum Binding: Sendable {
+        /// A leader that no longer leads sends it on to the next.
+        case anyTerm
+        /// It is dropped unless its receiver still leads the present term.
+        case presentTerm
+    }
+
     /// Proposes `count` normal entries, which are accepted or dropped together.
     package mutating func propose(
-        count: Int, data: (Int) -> [UInt8], into effects: inout Effects
+        count: Int, data: (Int) -> [UInt8], boundTo binding: Binding = .anyTerm, into effects: inout Effects
     ) -> Proposal {
         let outcome: Proposal
         if role == .leader {
             outcome = appendProposal(count: count, data: data)
         } else if let leader {
-            send(.proposal((0..<count).map(data)), to: leader, term: Term(0), revealing: .ballot)
+            let bound = binding == .presentTerm ? term : Term(0)
+            send(.proposal((0..<count).map(data)), to: leader, term: bound, revealing: .ballot)
             outcome = .forwarded
         } else {
             outcome = .dropped(.noLeader)

@@ -84,12 +84,12 @@ extension Node {
         }
     }
 
-    /// Handles what members forward to the leader of any term.
+    /// Handles what members forward to the leader: of any term, or of the present one if it names that.
     private mutating func receiveHandedOn(_ message: Message) {
         guard role == .leader else {
             // The message is not sent back to where it came from, or two members that take each other for the
             // leader would send it back and forth for ever.
-            if let leader, leader != message.from, leader != settings.id {
+            if message.term == Term(0), let leader, leader != message.from, leader != settings.id {
                 let onward = Message(
                     from: message.from, to: leader, term: Term(0), payload: message.payload)
                 outbox.stage(onward, revealing: .ballot)

@@ -60,6 +60,9 @@ extension Replica {
         case transferLeadership(to: MemberID)
         /// A message could not be delivered.
         case unreachable(MemberID)
+        /// The program of another member is known. One that does not respect the term of a proposal may send
+        /// it on to a later leader. This event has to come before the messages of such a member.
+        case met(MemberID, respectsTerms: Bool)
         /// The transfer of a snapshot has ended.
         case snapshotSent(to: MemberID, hasArrived: Bool)
         /// A snapshot of the state at this position is on disk.

@@ -5,9 +5,15 @@ import Raft
 struct ProposalBacklog {
     struct Batch {
         var entries: [ProposedEntry]
-        /// True for proposals of another member, which gets no answer.
-        var isForwarded: Bool
+        var origin: Origin
         var arrival: UInt64
+    }
+
+    enum Origin: Equatable {
+        case local
+        /// Another member, which gets no answer. `term` is the only one in which its proposals may enter the
+        /// log, or nil for any.
+        case forwarded(term: Term?)
     }
 
     private let limits: Replica.Limits
@@ -24,18 +30,20 @@ struct ProposalBacklog {
             for entry in entries { refused.append(Refusal(tag: entry.tag, reason: .tooManyRequests)) }
             return
         }
-        keep(entries, isForwarded: false, at: tick)
+        keep(entries, .local, at: tick)
     }
 
     /// Keeps proposals that another member has sent to this one as its leader. Drops them when too many wait.
-    mutating func add(forwarded data: [[UInt8]], at tick: UInt64) {
+    mutating func add(forwarded data: [[UInt8]], term: Term?, at tick: UInt64) {
         if count + data.count > limits.backlogMax { return }
-        keep(data.map { ProposedEntry(tag: 0, data: $0) }, isForwarded: true, at: tick)
+        keep(data.map { ProposedEntry(tag: 0, data: $0) }, .forwarded(term: term), at: tick)
     }
 
-    private mutating func keep(_ entries: [ProposedEntry], isForwarded: Bool, at tick: UInt64) {
+    private mutating func keep(_ entries: [ProposedEntry], _ origin: Origin, at tick: UInt64) {
         count += entries.count
-        batches.append(Batch(entries: entries, isForwarded: isForwarded, arrival: tick))
+        // A proposal that is made again is older than those that wait.
+        let place = batches.lastIndex { $0.arrival <= tick }.map { $0 + 1 } ?? 0
+        batches.insert(Batch(entries: entries, origin: origin, arrival: tick), at: place)
     }
 
     /// Returns all batches, the oldest first, and forgets them.
@@ -48,8 +56,8 @@ struct ProposalBacklog {
 
     /// Refuses proposals that have waited too long: their clients have given up.
     mutating func expire(at tick: UInt64, refused: inout [Refusal]) {
-        while let oldest = batches.first, tick - oldest.arrival >= limits.backlogTicksMax {
-            for entry in oldest.entries where !oldest.isForwarded {
+        while let oldest = batches.first, tick - oldest.arrival >= limits.requestTicks {
+            for entry in oldest.entries where oldest.origin == .local {
                 refused.append(Refusal(tag: entry.tag, reason: .dropped(.noLeader)))
             }
             count -= oldest.entries.count

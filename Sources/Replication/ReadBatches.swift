@@ -83,11 +83,11 @@ struct ReadBatches {
     /// Drops readers that have waited too long.
     mutating func expire(at tick: UInt64, dropped: inout [UInt64]) {
         now = tick
-        for reader in batch + waiting where tick - reader.arrival >= limits.readTicksMax {
+        for reader in batch + waiting where tick - reader.arrival >= limits.requestTicks {
             dropped.append(reader.token)
         }
-        batch.removeAll { tick - $0.arrival >= limits.readTicksMax }
-        waiting.removeAll { tick - $0.arrival >= limits.readTicksMax }
+        batch.removeAll { tick - $0.arrival >= limits.requestTicks }
+        waiting.removeAll { tick - $0.arrival >= limits.requestTicks }
         if batch.isEmpty { asked.removeAll(keepingCapacity: true) }
     }
 }

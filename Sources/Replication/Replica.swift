@@ -1,8 +1,9 @@
 import Invariants
 import Raft
 
-/// Decides for one member: a Raft node with what a server adds to it. Proposals wait for a leader, read
-/// rounds are repeated, too many proposals are refused, snapshots are taken, and old entries are forgotten.
+/// Decides for one member: a Raft node with what a server adds to it. Proposals wait for a leader, lost
+/// ones and read rounds are repeated, too many proposals are refused, snapshots are taken, and old entries
+/// are forgotten.
 ///
 /// It is pure: events come in by `handle`, and `Effects` come out. The time is counted in ticks. Every effect
 /// that takes time is answered by exactly one event: a write by `persisted`, a configuration change by
@@ -10,14 +11,17 @@ import Raft
 /// `snapshotFailed`, a snapshot message by `snapshotSent`.
 ///
 /// Invariants:
-/// 1. A proposal is either refused once or enters the log, never both. One that was forwarded or appended may
-///    still be lost with its leader.
+/// 1. A proposal is committed at most once, and never after it was refused. One that is proved to be lost
+///    with its leader goes to the next (`OpenProposals`).
 /// 2. Each read token is returned once, as readable or as dropped.
 /// 3. Each committed entry is returned once per start, in order, and is durable.
 package struct Replica: Sendable {
     private var node: Node
     private let settings: Settings
     private var backlog: ProposalBacklog
+    private var open: OpenProposals
+    /// The members that may send a proposal on to the leader of another term than it names.
+    private var unbound: Set<MemberID> = []
     private var reading: ReadBatches
     private var snapshots: SnapshotPolicy
     private var lastStatus: Node.Status?
@@ -27,6 +31,8 @@ package struct Replica: Sendable {
         node = try Node(settings.node, start: start)
         self.settings = settings
         backlog = ProposalBacklog(limits: settings.limits)
+        open = OpenProposals(
+            after: node.status.applied, limits: settings.limits, requestID: settings.requestID)
         // The ids of read rounds must differ between starts, because an old answer would name an old index.
         reading = ReadBatches(seed: ~settings.node.seed, limits: settings.limits)
         snapshots = SnapshotPolicy(
@@ -50,6 +56,8 @@ package struct Replica: Sendable {
             node.configurationDecided(index, change, into: &effects.node)
         case .transferLeadership(let member): node.transferLeadership(to: member, into: &effects.node)
         case .unreachable(let member): node.unreachable(member, into: &effects.node)
+        case .met(let member, let respectsTerms):
+            if respectsTerms { unbound.remove(member) } else { unbound.insert(member) }
         case .snapshotSent(let member, let hasArrived):
             node.snapshotSent(to: member, hasArrived: hasArrived, into: &effects.node)
         case .snapshotted(let id): snapshots.taken(id.index)
@@ -77,30 +85,28 @@ package struct Replica: Sendable {
         ticks += 1
         node.tick(into: &effects.node)
         backlog.expire(at: ticks, refused: &effects.refused)
+        open.expire(at: ticks)
         reading.expire(at: ticks, dropped: &effects.droppedReads)
     }
 
-    private mutating func propose(
-        _ entries: [ProposedEntry], isUrgent: Bool = false, into effects: inout Effects
-    ) {
+    private mutating func propose(_ entries: [ProposedEntry], into effects: inout Effects) {
         invariant(!entries.isEmpty, "A proposal without entries was made.")
-        let status = node.status
-        if !isUrgent, status.committed - status.applied > settings.limits.applyGapMax {
-            return effects.refuse(entries, .tooManyRequests)
-        }
-        if status.leader == nil || status.transferee != nil {
-            return backlog.add(entries, at: ticks, refused: &effects.refused)
-        }
-        offer(entries, into: &effects)
+        if isApplyingTooSlowly { return effects.refuse(entries, .tooManyRequests) }
+        offer(entries, arrival: ticks, into: &effects)
     }
 
-    /// Keeps proposals of another member when this one no longer leads or is handing over its leadership, and
-    /// sends them to the next leader. The other member is not told of refused proposals, and its client would
-    /// wait for the whole timeout.
+    private var isApplyingTooSlowly: Bool {
+        let status = node.status
+        return status.committed - status.applied > settings.limits.applyGapMax
+    }
+
+    /// Keeps proposals of another member when this one no longer leads or is handing over its leadership. The
+    /// other member is not told of refused proposals, and its client would wait for the whole timeout.
     private mutating func step(_ message: Message, into effects: inout Effects) {
         let status = node.status
         if case .proposal(let data) = message.payload, status.role != .leader || status.transferee != nil {
-            return backlog.add(forwarded: data, at: ticks)
+            let bound = message.term == Term(0) ? nil : message.term
+            return backlog.add(forwarded: data, term: bound, at: ticks)
         }
         node.step(message, into: &effects.node)
     }
@@ -117,12 +123,40 @@ package struct Replica: Sendable {
         guard status.role == .leader, status.term == term, status.transferee == nil else {
             return effects.refuse(entries, .dropped(.noLeader))
         }
-        propose(entries, isUrgent: settings.limits.isLeaderFirst, into: &effects)
-    }
-
-    private mutating func offer(_ entries: [ProposedEntry], into effects: inout Effects) {
+        if !settings.limits.isLeaderFirst, isApplyingTooSlowly {
+            return effects.refuse(entries, .tooManyRequests)
+        }
         let outcome = node.propose(count: entries.count, data: { entries[$0].data }, into: &effects.node)
         if case .dropped(let drop) = outcome { effects.refuse(entries, .dropped(drop)) }
+    }
+
+    /// Gives proposals of this member to the leader, or keeps them until there is one.
+    private mutating func offer(_ entries: [ProposedEntry], arrival: UInt64, into effects: inout Effects) {
+        let status = node.status
+        guard let leader = status.leader, status.transferee == nil else {
+            return backlog.add(entries, at: arrival, refused: &effects.refused)
+        }
+        let isBound = unbound.isEmpty || !unbound.contains(leader)
+        let outcome = node.propose(
+            count: entries.count, data: { entries[$0].data }, boundTo: isBound ? .presentTerm : .anyTerm,
+            into: &effects.node)
+        if case .dropped(let drop) = outcome { return effects.refuse(entries, .dropped(drop)) }
+        // A sole voter has no leader to lose.
+        if isBound, !status.isSoleVoter { open.add(entries, term: status.term, arrival: arrival) }
+    }
+
+    /// Gives the leader what has waited for one. A proposal of another member that is bound to a term which
+    /// this member does not lead is dropped: that member finds it lost, and makes it again.
+    private mutating func offerBacklog(_ status: Node.Status, into effects: inout Effects) {
+        for batch in backlog.take() {
+            switch batch.origin {
+            case .local: offer(batch.entries, arrival: batch.arrival, into: &effects)
+            case .forwarded(let term?) where term != status.term || status.role != .leader: continue
+            case .forwarded:
+                _ = node.propose(
+                    count: batch.entries.count, data: { batch.entries[$0].data }, into: &effects.node)
+            }
+        }
     }
 
     private mutating func propose(_ change: ConfigurationProposal, tag: UInt64, into effects: inout Effects) {
@@ -131,22 +165,18 @@ package struct Replica: Sendable {
         }
     }
 
-    /// Does what any event may have made possible: proposes waiting entries, begins read rounds, asks for a
-    /// snapshot, forgets old entries, and reports a new status.
+    /// Does what any event may have made possible: proposes waiting and lost entries, begins read rounds,
+    /// asks for a snapshot, forgets old entries, and reports a new status.
     private mutating func settle(into effects: inout Effects) {
         if let restore = effects.node.restore { snapshots.received(restore.id.index) }
         let status = node.status
         if status.leader != nil, status.transferee == nil, !backlog.isEmpty {
-            for batch in backlog.take() {
-                if batch.isForwarded {
-                    _ = node.propose(
-                        count: batch.entries.count, data: { batch.entries[$0].data }, into: &effects.node)
-                } else {
-                    offer(batch.entries, into: &effects)
-                }
-            }
+            offerBacklog(status, into: &effects)
         }
         readOn(status, into: &effects)
+        for lost in open.lost(by: effects.node.committed) {
+            offer(lost.entries, arrival: lost.arrival, into: &effects)
+        }
         if snapshots.isDue(applied: status.applied, at: ticks) {
             effects.snapshotWanted = status.applied
         }

@@ -3,21 +3,28 @@ import Raft
 
 extension Replica {
     package struct Settings: Sendable {
+        /// Reads the id of the request in the data of a normal entry. Nil for data without one.
+        package typealias RequestID = @Sendable ([UInt8]) -> UInt64?
+
         package var node: Node.Settings
         /// Applied entries between two snapshots (flag snapshot-count).
         package var snapshotCount: UInt64
         /// The index of the newest snapshot on disk, or 0 if there is none.
         package var lastSnapshot: LogIndex
         package var limits: Limits
+        /// By it a member recognises its proposals among the committed entries (`OpenProposals`).
+        package var requestID: RequestID
 
         package init(
-            node: Node.Settings, snapshotCount: UInt64, lastSnapshot: LogIndex, limits: Limits = Limits()
+            node: Node.Settings, snapshotCount: UInt64, lastSnapshot: LogIndex, limits: Limits = Limits(),
+            requestID: @escaping RequestID = { _ in nil }
         ) {
             invariant(snapshotCount > 0, "The number of entries between two snapshots must be above 0.")
             self.node = node
             self.snapshotCount = snapshotCount
             self.lastSnapshot = lastSnapshot
             self.limits = limits
+            self.requestID = requestID
         }
     }
 
@@ -32,15 +39,16 @@ extension Replica {
         package var isLeaderFirst = false
         /// Proposals that wait for a leader. Further ones are refused as too many.
         package var backlogMax = 5000
-        /// Ticks that a proposal waits for a leader before it is refused: etcd's request timeout,
-        /// 5 s and two election timeouts, in ticks of 100 ms.
-        package var backlogTicksMax: UInt64 = 70
+        /// The ticks of the request timeout. A proposal that has waited so long for a leader is refused, a
+        /// reader is dropped, and a proposal that was lost is no longer made again.
+        package var requestTicks: UInt64
+        /// The bytes of proposals that are kept until they are committed. Further ones are not made again if
+        /// they are lost, and their clients wait for the request timeout.
+        package var openBytesMax = 64 << 20
         /// Readers that wait for a read point. Further ones are dropped.
         package var readersMax = 65_536
-        /// Ticks for which a reader waits before it is dropped: the same time.
-        package var readTicksMax: UInt64 = 70
         /// Ticks after which an unanswered read round is repeated.
-        package var readRetryTicks: UInt64 = 5
+        package var readRetryTicks: UInt64
         /// Applied entries kept for followers that lag (flag snapshot-catchup-entries).
         package var catchUpEntries: UInt64 = 5000
         /// The number of entries that are forgotten at a time.
@@ -54,8 +62,14 @@ extension Replica {
         /// The same for a member without others, which keeps entries only for those that join.
         package var soleBytesMax = 64 << 20
         /// Ticks between a failed snapshot and the next attempt.
-        package var snapshotRetryTicks: UInt64 = 100
+        package var snapshotRetryTicks: UInt64
 
-        package init() {}
+        /// `tick` is the heartbeat interval. The defaults are those of etcd.
+        package init(tick: Duration = .milliseconds(100), requestTimeout: Duration = .seconds(7)) {
+            func ticks(_ time: Duration) -> UInt64 { UInt64((time / tick).rounded(.up)) }
+            requestTicks = ticks(requestTimeout)
+            readRetryTicks = ticks(.milliseconds(500))
+            snapshotRetryTicks = ticks(.seconds(10))
+        }
     }
 }

@@ -97,7 +97,6 @@ extension GRPCStatus {
 
     static let requestTooLarge = etcd(.invalidArgument, "request is too large")
     static let invalidClientVersion = etcd(.invalidArgument, "invalid client api version")
-    static let requestTimedOut = etcd(.unavailable, "request timed out")
     static let timedOutOverLeader = etcd(
         .unavailable, "request timed out, possibly due to previous leader failure")
     static let timedOutOverConnection = etcd(

@@ -109,6 +109,7 @@ package final class LoopServices: GRPCApplication {
     func received(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
         responder.countReceived(method, size: bytes.byteCount)
         call.handler = unary?.answering[method.rawValue]
+        call.mayTakeEffect = method.outlastsCall
         if context.audit != nil { responder.beginAudit(call, method, bytes, access) }
         let schema = RequestSchema(method)
         let isPlain: Bool

@@ -41,7 +41,7 @@ extension Cluster {
         if let running = member.running {
             member.take(request, in: running)
         } else if let client = request.client {
-            answer(client, request.call, .dropped, after: 200)
+            answer(client, request.call, .unsent, after: 200)
         }
     }
 

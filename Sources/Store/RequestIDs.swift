@@ -59,6 +59,13 @@ package struct RequestIDs: Sendable {
         return id == 0 ? 16 : id
     }
 
+    /// The id of the request in the data of a normal entry. Nil if there is none.
+    package static func id(in data: [UInt8]) -> UInt64? {
+        // The span does not outlive `data`.
+        guard let id = unsafe (try? EntryRequest(decoding: data.span.bytes))?.id, id != 0 else { return nil }
+        return id
+    }
+
     /// Returns the event loop that waits for the answer to `id`.
     package static func loop(of id: UInt64) -> Int { Int(id & 15) }
 }

@@ -19,6 +19,33 @@ import Testing
         #expect(harness.application.cancelled.count == 1)
     }
 
+    @Test func `the time of a call counts from its arrival, however long the pass has taken`() {
+        let harness = SessionHarness.connected()
+        harness.passTime = .milliseconds(243)
+        let fields = Frames.request("/test.Echo/Silent", [("grpc-timeout", "250m")])
+        harness.exchange(Frames.headers(1, fields, end: true))
+        #expect(harness.application.opened[0].deadline == harness.now + .milliseconds(493))
+    }
+
+    @Test func `a call that may take effect is ended with code 14 at its deadline`() {
+        let harness = SessionHarness.connected()
+        let fields = Frames.request("/test.Echo/Silent", [("grpc-timeout", "250m")])
+        harness.exchange(Frames.headers(1, fields, end: true))
+        harness.application.opened[0].mayTakeEffect = true
+        harness.advance(.seconds(1))
+        harness.flush()
+        #expect(harness.reader.status(1) == 14)
+        #expect(harness.application.opened[0].endReason == .deadlinePassed)
+    }
+
+    @Test func `a call that comes with no time left is not begun`() {
+        let harness = SessionHarness.connected()
+        let fields = Frames.request("/test.Echo/Silent", [("grpc-timeout", "0n")])
+        harness.exchange(Frames.headers(1, fields, end: true))
+        #expect(harness.reader.status(1) == 4)
+        #expect(harness.application.opened.isEmpty)
+    }
+
     @Test func `deadlines of many calls are met by one wake-up`() {
         let harness = SessionHarness.connected()
         for index: UInt32 in 0..<100 {

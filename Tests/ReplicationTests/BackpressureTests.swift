@@ -32,7 +32,7 @@ import Testing
 
     @Test func `proposals that wait too long for a leader are refused as dropped`() throws {
         var limits = Replica.Limits()
-        limits.backlogTicksMax = 5
+        limits.requestTicks = 5
         var pair = try Pair(limits: limits)
         pair.handle(.propose([ProposedEntry(tag: 8, data: [])]))
         for _ in 0..<4 { pair.handle(.tick) }

@@ -18,7 +18,7 @@ struct Pair {
         let restart = Node.Restart(hardState: HardState(term: id.term), entries: [], snapshot: snapshot)
         let settings = Replica.Settings(
             node: Node.Settings(id: Self.id, seed: 5), snapshotCount: 1000, lastSnapshot: LogIndex(0),
-            limits: limits)
+            limits: limits, requestID: { $0.first.map(UInt64.init) })
         replica = try Replica(settings, start: .restart(restart))
     }
 

@@ -71,7 +71,7 @@ import Testing
 
     @Test func `readers wait for a leader, and not for ever`() throws {
         var limits = Replica.Limits()
-        limits.readTicksMax = 8
+        limits.requestTicks = 8
         var pair = try Pair(limits: limits)
         pair.handle(.readIndex(token: 1))
         for _ in 0..<7 { pair.handle(.tick) }

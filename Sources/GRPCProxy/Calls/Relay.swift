@@ -111,6 +111,7 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
                 "trying to send message larger than max (\(request.count) vs. \(calls.requestBytesMax))"
             return calls.finish(call, method, GRPCStatus(.resourceExhausted, text))
         }
+        call.mayTakeEffect = method.outlastsCall
         asked = nil  // the call may end before it is returned
         asked = calls.members.ask(method, request, as: caller, self)
         dial = calls.members.dialCount
@@ -150,6 +151,8 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
             if asked.wasSent { calls.members.leave(dial) }
             calls.members.loop.schedule(after: pause) { [self] in ask() }
             pause = min(pause * 2, Self.pauseMax)
+        } else if call.mayTakeEffect, asked.wasSent, status.invitesRepetition {
+            calls.finish(call, method, .requestTimedOut)
         } else {
             calls.finish(call, method, status)
         }

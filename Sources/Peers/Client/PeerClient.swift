@@ -26,13 +26,14 @@ package final class PeerClient {
 
     /// Makes a request. `url` is scheme and authority (`http://10.0.0.1:2380`), `path` begins with a slash
     /// and may hold a query. `answer` is called once on the loop, never from within this call.
+    @discardableResult
     package func request(
         _ method: String, url: String, path: String, headers: [WebHeader] = [], body: [UInt8] = [],
         timeout: Duration, _ answer: @escaping (Result<WebResponse, PeerRequestError>) -> Void
-    ) {
+    ) -> PeerRequest {
         guard let target = PeerURL(url) else {
             loop.schedule(after: .zero) { answer(.failure(.badURL(url))) }
-            return
+            return PeerRequest(exchange: nil)
         }
         let request = HTTP1Request(
             method: method, target: path, host: target.authority, headers: headers,
@@ -40,6 +41,7 @@ package final class PeerClient {
         let exchange = Exchange(self, target, request, answer)
         open[ObjectIdentifier(exchange)] = exchange
         exchange.begin(timeout: timeout)
+        return PeerRequest(exchange: exchange)
     }
 
     /// Closes every connection and drops every request without an answer.
@@ -85,6 +87,14 @@ package final class PeerClient {
     }
 
     fileprivate func forget(_ exchange: Exchange) { open[ObjectIdentifier(exchange)] = nil }
+}
+
+/// A request that was made.
+package struct PeerRequest {
+    fileprivate weak var exchange: Exchange?
+
+    /// Closes its connection if it is on its way. It then gets no answer.
+    package func abandon() { exchange?.abandon() }
 }
 
 /// One request on its way: connecting ──▶ asking ──▶ answered.

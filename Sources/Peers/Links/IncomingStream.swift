@@ -133,6 +133,7 @@ final class IncomingStream: HTTPExchange {
             return
         }
         state = .streaming(connection)
+        context.host?.met(peer.id, respectsTerms: PeerHeaders.respectsTerms(head.headers))
         peer.incomingChanged(kind, nil)
     }
 

@@ -16,6 +16,9 @@ enum PeerHeaders {
     /// bbolt file.
     static let snapshotFormat = "X-Snapshot-Format"
     static let ownSnapshotFormat = "swift-etcd.snap"
+    /// Says that the member appends a proposal that names a term in that term or never. etcd does not have
+    /// this header.
+    static let respectsTerms = WebHeader("X-Proposal-Terms", "respected")
     /// A page that etcd does not have.
     static let programPath = "/raft/program"
 
@@ -41,13 +44,17 @@ enum PeerHeaders {
             WebHeader(from, identity.member.hex), WebHeader(version, identity.version),
             WebHeader(minimumVersion, identity.minimumVersion),
             WebHeader(cluster, String(identity.cluster, radix: 16)),
-            WebHeader(urls, identity.peerURLs.joined(separator: ",")),
+            WebHeader(urls, identity.peerURLs.joined(separator: ",")), respectsTerms,
         ]
     }
 
     /// The member that sent a request, when it says so.
     static func sender(_ request: WebRequest) -> MemberID? {
         request.header(from).flatMap { MemberID(hex: $0) }
+    }
+
+    static func respectsTerms(_ headers: [WebHeader]) -> Bool {
+        headers.contains { $0.isNamed(respectsTerms.name) }
     }
 
     /// Where the sender can be reached, when it says so.

@@ -61,6 +61,7 @@ final class RaftPages: WebApplication {
         }
         if context.removed.contains(message.from) { return removedMember() }
         guard message.to == context.identity.member else { return text(412, "to field mismatch") }
+        if let sender { context.host?.met(sender, respectsTerms: PeerHeaders.respectsTerms(request.headers)) }
         context.deliver(message)
         return WebResponse(status: 204, headers: clusterHeader)
     }
@@ -92,7 +93,7 @@ final class RaftPages: WebApplication {
         }
         peer.accept(
             kind, of: PeerHeaders.program(request), responder,
-            WebResponse(status: 200, headers: clusterHeader + [versionHeader]))
+            WebResponse(status: 200, headers: clusterHeader + [versionHeader, PeerHeaders.respectsTerms]))
     }
 
     private func respond(_ responder: WebResponder, _ response: WebResponse) {

@@ -180,12 +180,13 @@ final class Member: Sendable {
         let node = Node.Settings(
             id: localID, electionTicks: UInt64(consensus.electionTicks),
             isPreVoting: consensus.preVote, quietTicks: 2, seed: UInt64.random(in: .min ... .max))
-        var limits = Replica.Limits()
+        var limits = Replica.Limits(
+            tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
         let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
-            limits: limits)
+            limits: limits, requestID: RequestIDs.id(in:))
         return MemberSettings(
             replica: replica, heartbeatInterval: consensus.heartbeatInterval,
             electionTimeout: consensus.electionTimeout)

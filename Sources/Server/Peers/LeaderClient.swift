@@ -6,14 +6,18 @@ import Raft
 import Services
 import Store
 
-/// Sends requests of this member's clients to the leader, and to the next one if the leader changes, until
+/// Sends requests of this member's clients to the leader, and to the next one as soon as it is known, until
 /// there is an answer or the request timeout has passed. Belongs to the peers thread.
 final class LeaderClient {
     private struct Pending {
         let request: LeaderQuery
         let deadline: MonotonicTime
-        /// Selects the next URL of the leader.
+        /// Of a promotion: its member was a learner when it was asked for.
+        let wasLearner: Bool
+        /// How often a leader was asked. It also selects the next URL of the leader.
         var attempts = 0
+        /// The request that is on its way to another member, and the term that this member led.
+        var sent: (request: PeerRequest, term: Term)?
     }
 
     private let membership: Membership
@@ -24,6 +28,8 @@ final class LeaderClient {
     private let client: PeerClient
     private let queries: LeaderQueryHandler
     private var pending: [UInt64: Pending] = [:]
+    /// The last term whose leader `endOfPass` has seen.
+    private var followed = Term(0)
 
     private static let retryPause: Duration = .milliseconds(50)
 
@@ -42,14 +48,35 @@ final class LeaderClient {
 
     /// The answer is sent as `leaderAnswered` to the event loop that made the id.
     func ask(_ id: UInt64, _ request: LeaderQuery) {
-        pending[id] = Pending(request: request, deadline: loop.now + requestTimeout)
+        var wasLearner = false
+        if case .promote(let member, _) = request {
+            wasLearner = membership.member(member)?.isLearner == true
+        }
+        pending[id] = Pending(request: request, deadline: loop.now + requestTimeout, wasLearner: wasLearner)
         attempt(id)
     }
 
+    /// Has to be called at the end of every pass. A leader that has gone silent closes no connection, so the
+    /// requests that wait for it are given up when another one is known.
+    func endOfPass() {
+        if pending.isEmpty { return }
+        let status = links.status.engineStatus
+        guard status.leader != nil, status.term > followed else { return }
+        followed = status.term
+        for (id, waiting) in pending {
+            guard let sent = waiting.sent, sent.term < status.term else { continue }
+            sent.request.abandon()
+            attempt(id)
+        }
+    }
+
     private func attempt(_ id: UInt64) {
-        guard var current = pending[id] else { return }
+        pending[id]?.sent = nil
+        guard let current = pending[id] else { return }
         if loop.now >= current.deadline { return end(id, .failed(.timedOut)) }
-        guard let leader = links.status.engineStatus.leader else { return retry(id) }
+        let status = links.status.engineStatus
+        guard let leader = status.leader else { return retry(id) }
+        pending[id]?.attempts += 1
         if leader == membership.localID {
             return queries.handle(current.request) { [weak self] answer in
                 // Another member may lead now.
@@ -59,10 +86,8 @@ final class LeaderClient {
         }
         guard let urls = membership.member(leader)?.peerURLs, !urls.isEmpty else { return retry(id) }
         let url = urls[current.attempts % urls.count]
-        current.attempts += 1
-        pending[id] = current
         let wire = LeaderWire.encode(current.request)
-        client.request(
+        let request = client.request(
             wire.method, url: url, path: wire.path, headers: wire.headers, body: wire.body,
             timeout: current.deadline - loop.now
         ) { [weak self] result in
@@ -75,6 +100,7 @@ final class LeaderClient {
                 retry(id)
             }
         }
+        pending[id]?.sent = (request, status.term)
     }
 
     /// Whether a client of this member has asked for that promotion and has no answer yet.
@@ -83,12 +109,26 @@ final class LeaderClient {
     }
 
     private func retry(_ id: UInt64) {
+        pending[id]?.sent = nil
         loop.schedule(after: Self.retryPause) { [weak self] in self?.attempt(id) }
     }
 
     private func end(_ id: UInt64, _ answer: LeaderAnswer) {
-        guard pending.removeValue(forKey: id) != nil else { return }
+        guard let ended = pending.removeValue(forKey: id) else { return }
         if case .proposed(let note?) = answer { logger.warning("\(note)") }
-        links.switchboard.tell(waiterOf: id, .leaderAnswered(id, answer))
+        let tell = { [links] answer in links.switchboard.tell(waiterOf: id, .leaderAnswered(id, answer)) }
+        // An earlier attempt may have made the change, which is then refused as made already. This member
+        // knows that when it has applied what is committed.
+        switch (ended.request, answer) {
+        case (.change, .failed(.refused)) where ended.attempts > 1:
+            // Its entry has answered the call by then, and the refusal is ignored.
+            queries.whenUpToDate { tell(answer) }
+        case (.promote(let member, _), .failed(.memberNotLearner))
+        where ended.attempts > 1 && ended.wasLearner:
+            queries.whenUpToDate { [membership] in
+                tell(membership.member(member)?.isLearner == false ? .members(membership.members) : answer)
+            }
+        default: tell(answer)
+        }
     }
 }

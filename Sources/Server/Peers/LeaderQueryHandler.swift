@@ -20,7 +20,8 @@ final class LeaderQueryHandler {
     typealias Reply = (LeaderAnswer) -> Void
 
     private struct Waiting {
-        var request: LeaderQuery
+        /// Nil for one that waits for the read point alone.
+        var request: LeaderQuery?
         /// The commit index at the time of the request.
         var committed: LogIndex
         var deadline: MonotonicTime
@@ -106,6 +107,12 @@ final class LeaderQueryHandler {
         } catch { return .refused(GRPCStatus(error)) }
     }
 
+    /// Calls `proceed` when this member, leader or not, has applied what is committed now, or after a second.
+    func whenUpToDate(_ proceed: @escaping () -> Void) {
+        gathered.append(
+            Waiting(request: nil, committed: LogIndex(0), deadline: loop.now) { _ in proceed() })
+    }
+
     /// Counts how a promotion ended.
     private func counting(_ reply: @escaping Reply) -> Reply {
         { [metrics = metrics.member] answer in
@@ -150,6 +157,7 @@ final class LeaderQueryHandler {
             case .keepAlive(let lease): renew(lease, &resetProposed)
             case .timeToLive(let lease, let wantsKeys): timeToLive(lease, wantsKeys)
             case .promote(let id, _): promote(id, waiting.reply)
+            case nil: .answered(Self.notPrimary)
             case .change: fatalError("A change of the membership was treated like a read.")
             }
         }

@@ -12,11 +12,18 @@ final class PeerMail: PeerHost {
     private let ending: Ending
     private let loop: EventLoop
     private var messages: [Message] = []
+    /// What the replica was told last of each member.
+    private var respectsTerms: [MemberID: Bool] = [:]
 
     init(loop: EventLoop, switchboard: Switchboard, ending: Ending) {
         self.loop = loop
         self.switchboard = switchboard
         self.ending = ending
+    }
+
+    func met(_ id: MemberID, respectsTerms: Bool) {
+        if self.respectsTerms.updateValue(respectsTerms, forKey: id) == respectsTerms { return }
+        switchboard.deliver(.event(.met(id, respectsTerms: respectsTerms)), to: switchboard.replica)
     }
 
     func received(_ message: Message) { messages.append(message) }

@@ -102,6 +102,7 @@ final class PeersThread {
         loop.onWake { [unowned self] in takeInboxes() }
         loop.atEndOfPass { [unowned self] in
             mail.endOfPass()
+            requests.endOfPass()
             queries.endOfPass()
             earlyElection.look(at: loop.now)
         }

@@ -37,7 +37,7 @@ struct CallChecker {
         case .unknown:
             unknown += 1
             return nil
-        case .dropped: return nil
+        case .dropped, .unsent: return nil
         default: break
         }
         answered += 1
@@ -63,7 +63,7 @@ struct CallChecker {
         on answer: Answer, to query: Operation.Query, begunAt begun: Horizon, model: Model
     ) -> String? {
         switch answer {
-        case .unknown, .dropped:
+        case .unknown, .dropped, .unsent:
             unknown += 1
             return nil
         case .refused(.compacted):

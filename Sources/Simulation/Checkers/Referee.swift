@@ -24,6 +24,8 @@ final class Referee {
     var leases: LeaseChecker
     var calls = CallChecker()
     private(set) var proposals: [UInt64: Proposal] = [:]
+    /// The calls that have an entry in the log. Only those about leases may have several.
+    private var written: Set<CallID> = []
     /// Committed entries from index 1 on.
     private(set) var log: [Entry] = []
     /// Digest of the state after each index, from index 0 on.
@@ -94,6 +96,9 @@ final class Referee {
         if let earlier = proposal.decided {
             return fail("request \(id) is at \(earlier.index.rawValue) and again at \(entry.index.rawValue)")
         }
+        if let call = proposal.call, !proposal.operation.isAboutLease {
+            expect(written.insert(call).inserted, "call \(call) is again at \(entry.index.rawValue)")
+        }
         expect(!proposal.isDropped, "request \(id) was refused, but stands at \(entry.index.rawValue)")
         if case .revoke(let lease) = proposal.operation, proposal.isExpiry, model.ttl(of: lease) != nil {
             if let early = leases.verdict(onExpiryOf: lease, at: now) { fail(early) }
@@ -135,6 +140,15 @@ final class Referee {
             expect(hash == state.hash, "HashKV differs between members at index \(index.rawValue)")
         } else {
             hashes[index] = state.hash
+        }
+    }
+}
+
+extension Operation {
+    fileprivate var isAboutLease: Bool {
+        switch self {
+        case .grant, .revoke: true
+        default: false
         }
     }
 }

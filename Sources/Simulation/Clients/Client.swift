@@ -1,10 +1,9 @@
-/// A client that makes one call after the other, as etcd's clients do. No call is repeated with the same id.
-/// When an answer does not come, the result of the call is unknown.
+/// A client that makes one call after the other, and repeats calls as etcd's Go client does
+/// (`Workload.repetition`). When an answer does not come, the result of the call is unknown.
 struct Client {
     private struct Call {
         var number: Int
         var operation: Operation
-        var member: Int
         var began: Moment
         var horizon: CallChecker.Horizon
         /// The request for the call; nil for reads, and before a member has received it.
@@ -22,6 +21,8 @@ struct Client {
     private(set) var answeredInCalm = 0
 
     static let timeout: UInt64 = 3_000_000
+    /// The pause between two attempts.
+    private static let backoff: UInt64 = 25_000
 
     init(number: Int, scenario: Scenario, chance: Chance) {
         self.number = number
@@ -39,7 +40,7 @@ struct Client {
         // Another member may have lost its leadership without knowing it, and still take the lease for alive.
         if chance.happens(workload.isOfEndedLease(operation) ? 500 : 50) { changeMember(in: cluster) }
         call = Call(
-            number: calls, operation: operation, member: member, began: cluster.now,
+            number: calls, operation: operation, began: cluster.now,
             horizon: cluster.referee.calls.horizon)
         cluster.trace.event(cluster.now, 20, number, UInt64(calls))
         cluster.note("client \(number) call \(calls) to \(member): \(operation)")
@@ -63,13 +64,23 @@ struct Client {
         guard let call, call.number == number else { return false }
         cluster.trace.event(cluster.now, 21, self.number, UInt64(bitPattern: answer.revision ?? 0))
         cluster.note("client \(self.number) call \(number) hears \(answer)")
+        if cluster.now - call.began <= Client.timeout,
+            let operation = workload.repetition(of: call.operation, after: answer)
+        {
+            changeMember(in: cluster)
+            self.call?.operation = operation
+            self.call?.request = nil
+            let request = Request(client: self.number, call: number, member: member, operation: operation)
+            cluster.queue.add(.request(request), at: cluster.now + Client.backoff)
+            return true
+        }
         self.call = nil
         let verdict = judge(answer, call, cluster.referee)
         if let verdict {
             cluster.referee.fail("client \(self.number) call \(number) \(call.operation) \(verdict)")
         }
         workload.finished(call.operation, answer)
-        if answer == .unknown || answer == .dropped || chance.happens(20) {
+        if [.unknown, .dropped, .unsent].contains(answer) || chance.happens(20) {
             changeMember(in: cluster)
         } else if cluster.phase == .calm {
             answeredInCalm += 1

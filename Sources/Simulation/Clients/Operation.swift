@@ -85,6 +85,8 @@ enum Answer: Equatable {
     case unknown
     /// The call was not executed, and never will be.
     case dropped
+    /// The member takes no connection, so that the call was not sent.
+    case unsent
 
     /// An operation's part of a transaction's answer.
     enum Inner: Equatable {
@@ -106,7 +108,7 @@ enum Answer: Equatable {
             .range(let revision, _), .compacted(let revision), .granted(let revision, _),
             .revoked(let revision):
             revision
-        case .renewed, .changed, .done, .refused, .unknown, .dropped: nil
+        case .renewed, .changed, .done, .refused, .unknown, .dropped, .unsent: nil
         }
     }
 }

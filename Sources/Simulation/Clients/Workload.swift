@@ -56,6 +56,17 @@ struct Workload {
         if case .keepAlive(let lease) = operation { ended.contains(lease) } else { false }
     }
 
+    /// The next attempt of a call that has ended so, or nil if the call is over. These are the rules of
+    /// etcd's Go client (client/v3/retry.go): what was not sent is repeated, and after the status Unavailable
+    /// so are reads and the calls about leases. That client lets the server choose the id of each grant.
+    mutating func repetition(of operation: Operation, after answer: Answer) -> Operation? {
+        switch (operation, answer) {
+        case (_, .unsent), (.range, .unknown), (.revoke, .unknown), (.keepAlive, .unknown): operation
+        case (.grant, .unknown): grant()
+        default: nil
+        }
+    }
+
     mutating func finished(_ operation: Operation, _ answer: Answer) {
         revision = max(revision, answer.revision ?? 0)
         switch (operation, answer) {

@@ -132,7 +132,7 @@ extension Member {
             quietTicks: 2, seed: chance.next(), limits: scenario.node)
         let settings = Replica.Settings(
             node: node, snapshotCount: chance.pick(scenario.snapshotCounts), lastSnapshot: lastSnapshot,
-            limits: scenario.replica)
+            limits: scenario.replica, requestID: RequestIDs.id(in:))
         do { return try Replica(settings, start: start) } catch { throw .broken("\(error)") }
     }
 

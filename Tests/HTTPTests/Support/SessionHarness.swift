@@ -5,6 +5,8 @@ import Net
 /// An HTTP/2 session without a socket: bytes in, frames out, and a clock that the test turns.
 final class SessionHarness: SessionHost {
     var now = MonotonicTime(nanoseconds: 1_000_000_000)
+    /// How long the present pass has taken.
+    var passTime = Duration.zero
     let peerDescription = "127.0.0.1:1"
     private(set) var wantsFlush = false
     private(set) var isClosing = false
@@ -77,6 +79,7 @@ final class SessionHarness: SessionHost {
         now = end
     }
 
+    func readClock() -> MonotonicTime { now + passTime }
     func pauseReading() {}
     func resumeReading() {}
     func requestFlush() { wantsFlush = true }

@@ -91,6 +91,8 @@ final class Member: PeerHost {
     var url: String { "http://127.0.0.1:\(socket.port)" }
     var address: PeerAddress { PeerAddress(id: id, urls: [url]) }
 
+    func met(_ id: MemberID, respectsTerms: Bool) {}
+
     func received(_ message: Message) { messages.append(message) }
     func received(snapshot message: Message, at path: String) { snapshots.append((message, path)) }
     func unreachable(_ id: MemberID) { unreachable.append(id) }
