@@ -7,7 +7,7 @@ extension ClusterExamination {
     private static let clockSecondsMax = 2.0
 
     var findings: [Finding] {
-        let own = members.flatMap { $0.findings(leader: leader) }
+        let own = members.flatMap { $0.findings(leader: leader, etcdctl) }
         let all = majority() + alarmed() + differing() + own + mixture() + versions() + clocks()
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
     }
@@ -18,25 +18,35 @@ extension ClusterExamination {
         let alive = voters.filter { $0.status != nil }.count
         let needed = voters.count / 2 + 1
         if alive < needed {
+            // A read needs a majority, so the silent members work, and only this client does not hear them.
+            if !answering.isEmpty, readFailure == nil { return [] }
+            let count = "\(alive) of \(voters.count) members answer"
+            if alive + voters.count(where: \.isSlow) >= needed {
+                return [
+                    .problem(
+                        nil, "has no majority that answers in time, and may be overloaded: \(count)",
+                        next: etcdctl("doctor --command-timeout=60s"))
+                ]
+            }
             return [
                 .problem(
-                    nil, "has no majority: \(alive) of \(voters.count) members answer, \(needed) must",
-                    next: "systemctl start etcd  # on the machines of the others; if they are lost for good: "
-                        + "etcdutl snapshot restore")
+                    nil, "has no majority: \(count), \(needed) must",
+                    next: "systemctl start etcd  # on the machines of the others; if they are lost for good, "
+                        + "see docs/operating/members.md")
             ]
         }
         if let readFailure {
             return [
                 .problem(
                     nil, "answers no reads: \(readFailure)",
-                    next: "etcdctl endpoint status --cluster -w table")
+                    next: etcdctl("endpoint status --cluster -w table"))
             ]
         }
         if voters.count == 1 {
             return [
                 .warning(
                     nil, "has one member: without it nothing works, and its disk holds the only copy",
-                    next: "etcdctl member add NAME --peer-urls=URL --learner")
+                    next: etcdctl("member add NAME --peer-urls=URL --learner"))
             ]
         }
         if alive == needed {
@@ -45,7 +55,7 @@ extension ClusterExamination {
                     nil, "cannot lose another member: \(alive) of \(voters.count) answer, and \(needed) must",
                     next: voters.count > alive
                         ? "systemctl start etcd  # on the machines of the others"
-                        : "etcdctl member add NAME --peer-urls=URL --learner")
+                        : etcdctl("member add NAME --peer-urls=URL --learner"))
             ]
         }
         return []
@@ -56,16 +66,19 @@ extension ClusterExamination {
             let name =
                 members.first { $0.member.id == alarm.memberID }?.name ?? String(alarm.memberID, radix: 16)
             if alarm.alarm == .corrupt {
+                // Without an id the leader could not tell which member is right.
+                let remove = etcdctl("member remove \(String(alarm.memberID, radix: 16))")
                 return .problem(
                     name, "has other data than the rest of the cluster (alarm CORRUPT)",
-                    next:
-                        "etcdctl member remove \(String(alarm.memberID, radix: 16))  # then add it anew"
-                )
+                    next: alarm.memberID == 0
+                        ? etcdctl("endpoint hashkv --cluster")
+                        : "\(remove) && \(etcdctl("alarm disarm"))  # then add it anew, on an empty disk")
             }
-            let revision = leader?.status?.header.revision ?? 0
+            // The compaction fails if it was done before, and the rest is needed all the same.
+            let compact = etcdctl("compact \(leader?.status?.header.revision ?? 0) --physical")
             return .problem(
                 name, "has no space left, and the cluster takes no writes (alarm \(alarm.alarm.text))",
-                next: "etcdctl compact \(revision) && etcdctl defrag --cluster && etcdctl alarm disarm")
+                next: "\(compact); \(etcdctl("defrag --cluster")) && \(etcdctl("alarm disarm"))")
         }
     }
 
@@ -75,7 +88,7 @@ extension ClusterExamination {
         return [
             .problem(
                 nil, "holds different data at revision \(hashRevision): \(list)",
-                next: "etcdctl endpoint hashkv --cluster --rev=\(hashRevision)")
+                next: etcdctl("endpoint hashkv --cluster --rev=\(hashRevision)"))
         ]
     }
 

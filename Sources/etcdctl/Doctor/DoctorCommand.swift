@@ -16,8 +16,9 @@ extension Etcdctl {
     ) { invocation in
         var invocation = invocation
         try invocation.expect(0, "doctor accepts no arguments")
+        let etcdctl = SuggestedCommand(invocation)
         let (configuration, printer) = try await invocation.prepare()
-        let report = DoctorReport(cluster: try await ClusterExamination.make(configuration))
+        let report = DoctorReport(cluster: try await ClusterExamination.make(configuration, etcdctl))
         try printer.print(report)
         if !report.isHealthy { throw Exit(.error, nil) }
     }

@@ -16,12 +16,13 @@ extension Examination {
     /// Below this size free pages are no matter.
     private static let sizeMin: Int64 = 100_000_000
 
-    func findings(leader: Examination?) -> [Finding] {
+    func findings(leader: Examination?, _ etcdctl: SuggestedCommand) -> [Finding] {
         if endpoint.isEmpty || member.name.isEmpty && status == nil {
             return [
                 .problem(
                     name, "was added to the cluster and has never started",
-                    next: "systemctl start etcd  # on its machine; or: etcdctl member remove \(name)")
+                    next: "systemctl start etcd  # on its machine; or: "
+                        + etcdctl("member remove \(String(member.id, radix: 16))"))
             ]
         }
         guard let status else {
@@ -37,7 +38,7 @@ extension Examination {
         }
         if status.leader == 0 {
             findings.append(
-                .problem(name, "knows of no leader", next: "etcdctl endpoint status --cluster -w table"))
+                .problem(name, "knows of no leader", next: etcdctl("endpoint status --cluster -w table")))
         }
         if let ahead = leader?.status?.raftIndex, ahead > status.raftAppliedIndex + Self.entriesBehindMax {
             findings.append(
@@ -47,20 +48,20 @@ extension Examination {
             findings.append(
                 .warning(
                     name, "is a learner that has caught up, and has no vote",
-                    next: "etcdctl member promote \(String(member.id, radix: 16))"))
+                    next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
-        return findings + space() + disk() + files() + certificates() + elections()
+        return findings + space(etcdctl) + disk() + files() + certificates() + elections()
     }
 
     private var journal: String { "journalctl -u etcd -n 50  # on the machine of \(name)" }
 
-    private func space() -> [Finding] {
+    private func space(_ etcdctl: SuggestedCommand) -> [Finding] {
         guard let status else { return [] }
         let quota =
             status.dbSizeQuota > 0
             ? Double(status.dbSizeQuota) : metrics.value("etcd_server_quota_backend_bytes")
         let (size, used) = (Double(status.dbSize), Double(status.dbSizeInUse))
-        let defragment = "etcdctl defrag --endpoints=\(endpoint.shellWord)"
+        let defragment = etcdctl("defrag", at: endpoint)
         if let quota, quota > 0, size > quota * Self.quotaMax {
             let share = Int(size / quota * 100)
             let hasFreePages = used < quota * Self.quotaMax
@@ -70,7 +71,8 @@ extension Examination {
                     "has filled \(share) % of its quota of \(sizeText(UInt64(quota)))"
                         + (hasFreePages ? ", much of it with free pages" : ""),
                     next: hasFreePages
-                        ? defragment : "etcdctl compact \(status.header.revision) && \(defragment)")
+                        ? defragment
+                        : etcdctl("compact \(status.header.revision) --physical") + "; \(defragment)")
             ]
         }
         if status.dbSize > Self.sizeMin, used < size / 2 {

@@ -11,6 +11,8 @@ struct Examination: Sendable {
     var status: StatusResponse?
     /// Why it did not answer.
     var failure: String?
+    /// Whether it took the connection and did not answer in time. It may only be overloaded then.
+    var isSlow = false
     /// The page `/health`, where that does not say that all is well.
     var complaint: String?
     var metrics = Metrics("")
@@ -24,6 +26,7 @@ struct Examination: Sendable {
 
 /// Everything that is known about a cluster.
 struct ClusterExamination: Sendable {
+    let etcdctl: SuggestedCommand
     var members: [Examination] = []
     var alarms: [AlarmMember] = []
     /// Why a read that needs a majority got no answer; nil: it got one.
@@ -36,9 +39,11 @@ struct ClusterExamination: Sendable {
     var leader: Examination? { answering.first { $0.status?.leader == $0.member.id } }
 
     /// Asks every member, all at a time.
-    static func make(_ configuration: Configuration) async throws(EtcdError) -> ClusterExamination {
+    static func make(
+        _ configuration: Configuration, _ etcdctl: SuggestedCommand
+    ) async throws(EtcdError) -> ClusterExamination {
         let client = try Client(configuration)
-        var cluster = ClusterExamination()
+        var cluster = ClusterExamination(etcdctl: etcdctl)
         let known: [(Member, String)]
         do throws(EtcdError) {
             // Each member knows the list, also without a majority.
@@ -90,6 +95,7 @@ struct ClusterExamination: Sendable {
             }
         } catch {
             examination.failure = error.connectionFailure ?? "\(error)"
+            examination.isSlow = error.code == .deadlineExceeded && error.connectionFailure == nil
         }
         return examination
     }

@@ -1,0 +1,103 @@
+"""What `etcdctl doctor` finds, and what its commands do when they are typed as they stand."""
+
+import json
+import os
+import signal
+import subprocess
+
+import pytest
+
+from advice_test import KEYS, has_keys, shell
+from clusters import Cluster
+from damage import PUT, count_keys, put_many
+from rpc import message, outcome
+from servers import eventually
+from tools import PROGRAMS
+
+
+def findings(endpoints, *flags, by_variable=False):
+    given = [] if by_variable else [f"--endpoints={endpoints}"]
+    done = subprocess.run(
+        [PROGRAMS / "etcdctl", "doctor", "-w", "json", *given, *flags], capture_output=True, text=True, timeout=120,
+        env={"ETCDCTL_ENDPOINTS": endpoints} if by_variable else {}, check=False)
+    return json.loads(done.stdout).get("findings", [])
+
+
+def advice(cluster, text, *flags, **options):
+    """The command of the first finding with that text. It names the cluster unless a variable does."""
+    command = eventually(
+        lambda: [each["next"] for each in findings(cluster.endpoints, *flags, **options) if text in each["text"]])[0]
+    assert "etcdctl" not in command or "--endpoints=" in command or options
+    return command
+
+
+def test_members_that_are_only_slow_are_asked_again_and_not_restored():
+    with Cluster() as cluster:
+        put_many(cluster.leader(), KEYS)
+        for each in cluster.members[1:]:
+            os.kill(each.process.pid, signal.SIGSTOP)
+        found = findings(cluster.members[0].endpoint, "--command-timeout=1s")
+        assert "restore" not in json.dumps(found) and "may be overloaded" in found[0]["text"]
+        for each in cluster.members[1:]:
+            os.kill(each.process.pid, signal.SIGCONT)
+        cluster.leader()
+        assert eventually(lambda: "3 members" in shell(found[0]["next"] + " || true"))
+        assert count_keys(cluster.leader()) == KEYS
+
+
+def test_members_that_are_down_are_to_be_started():
+    with Cluster() as cluster:
+        for each in cluster.members[1:]:
+            each.kill()
+        command = advice(cluster, "has no majority:", "--command-timeout=1s")
+        assert command.startswith("systemctl start etcd") and "restore" not in command
+
+
+def test_a_member_that_never_started_is_removed_and_a_learner_is_added_and_promoted():
+    with Cluster("--strict-reconfig-check=false", size=1) as cluster:
+        put_many(cluster.members[0], KEYS)
+        cluster.add("never", learner=True)
+        cluster.members.pop()
+        shell(advice(cluster, "has never started").partition("or: ")[2])
+        second = cluster.new_member("m2")
+        shell(advice(cluster, "has one member").replace("NAME", "m2").replace("URL", second.peer_url))
+        second.state, second.initial = "existing", cluster.initial_of([*cluster.members, second])
+        try:
+            second.start()
+            eventually(lambda: has_keys(second))
+            shell(advice(cluster, "is a learner that has caught up"))
+        finally:
+            cluster.members.append(second)
+        eventually(lambda: not second.status().isLearner)
+        cluster.assert_equal_hashes()
+
+
+@pytest.mark.parametrize("by_variable", [False, True], ids=["flag", "variable"])
+@pytest.mark.parametrize("text", ["has no space left", "of its quota"])
+def test_a_full_database_is_freed(text, by_variable):
+    with Cluster("--quota-backend-bytes=2000000", size=1) as cluster:
+        member = cluster.members[0]
+        put_many(member, KEYS)
+        client = member.client()
+        eventually(lambda: outcome(client.kv, "Put", PUT(key=b"large", value=bytes(50_000)))[0] != "ok")
+        client.close()
+        options = {"by_variable": True} if by_variable else {}
+        export = f"export ETCDCTL_ENDPOINTS={cluster.endpoints}" if by_variable else ""
+        shell(export, advice(cluster, text, **options))
+        assert member.status().dbSize < 1_000_000 and count_keys(member) == KEYS + 1
+        assert (member.etcdctl("put", "later", "1")[0] == 0) == (text == "has no space left")
+
+
+def test_a_member_with_the_alarm_corrupt_is_removed():
+    with Cluster("--strict-reconfig-check=false") as cluster:
+        leader, victim = cluster.leader(), cluster.followers()[0]
+        put_many(leader, KEYS)
+        client = leader.client()
+        alarm = message("AlarmRequest")(action=1, memberID=victim.status().header.member_id, alarm=2)
+        client.maintenance("Alarm", alarm)
+        client.close()
+        cluster.members.remove(victim)
+        with victim:
+            shell(advice(cluster, "alarm CORRUPT"))
+        assert cluster.ids().keys() == {each.name for each in cluster.members}
+        assert leader.etcdctl("put", "later", "1")[0] == 0 and count_keys(leader) == KEYS + 1
