@@ -15,6 +15,7 @@ let strict: [SwiftSetting] = common + [.strictMemorySafety()]
 
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
+let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
@@ -48,6 +49,8 @@ let package = Package(
         // Without its traits it needs FoundationEssentials only. Foundation would bring ICU: 45 MB.
         .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+        // The heap of timers, of leases that are due, and of the simulation's events.
+        .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         // The tools' command lines; it needs FoundationEssentials only, and the daemon does not use it.
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         // The load generator's latencies; it brings swift-numerics, neither needs Foundation.
@@ -73,7 +76,8 @@ let package = Package(
         module("Backend", ["CLMDB", "CPlatform"]),
         module("Bolt", ["CPlatform"]),
         module("HPACK", []),
-        module("Net", ["CPlatform"]),
+        module("GoFlags", ["Wire"]),
+        module("Net", ["CPlatform", heap]),
         module("TLS", ["Net", "COpenSSL", "CPlatform"]),
         module("Terminal", ["Wire", "CPlatform", arguments]),
         module("Telemetry", ["Wire", "CPlatform", "CZlib", logging]),
@@ -86,7 +90,7 @@ let package = Package(
         module("Replication", ["Raft"]),
         module("Journal", ["Raft", "Wire", "CZlib", "CPlatform", "COpenSSL"]),
         module(
-            "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf]),
+            "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
         module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform"]),
 
         module("Gateway", ["HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
@@ -108,8 +112,11 @@ let package = Package(
         module(
             "Transfer",
             ["Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire", "COpenSSL", "CPlatform"]),
+        module(
+            "DaemonConfiguration", ["GoFlags", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
 
         // Floor 4 and the roof.
+        module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
         module(
             "MemberCore",
             ["Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Telemetry", logging]),
@@ -118,21 +125,24 @@ let package = Package(
             [
                 "MemberCore",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "HTTP", "TLS", "Gateway", "Profiling", "Tracing",
-                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "CYAML", logging, protobuf,
+                "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration",
+                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
             ]),
         module(
             "GRPCProxy",
-            ["EtcdClient", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry", logging]),
+            [
+                "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
+                logging,
+            ]),
         .executableTarget(
-            name: "etcd", dependencies: ["Server", "GRPCProxy", "CAllocator"], swiftSettings: strict,
-            plugins: ["CommitPlugin"]
+            name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
+            swiftSettings: strict, plugins: ["CommitPlugin"]
         ),
         // For `etcd --version`.
         .plugin(name: "CommitPlugin", capability: .buildTool(), path: "Sources/CommitPlugin"),
         module(
             "Simulation",
-            ["Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "EtcdAPI", "Wire"]),
+            ["Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "EtcdAPI", "Wire", heap]),
         .executableTarget(
             name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
 
@@ -140,8 +150,8 @@ let package = Package(
         module(
             "OfflineCommands",
             [
-                "Transfer", "Server", "Store", "MVCC", "Backend", "Raft", "Telemetry", "Terminal", "Wire",
-                arguments,
+                "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft", "Telemetry",
+                "Terminal", "Wire", arguments,
             ]),
         .executableTarget(
             name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),
@@ -164,7 +174,8 @@ let package = Package(
         .executableTarget(
             name: "etcdctl",
             dependencies: [
-                "EtcdClient", "OfflineCommands", "EtcdAPI", "Net", "Telemetry", "Terminal", "Wire", protobuf,
+                "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
+                protobuf,
             ],
             swiftSettings: strict),
         .executableTarget(
@@ -239,8 +250,10 @@ let package = Package(
             [
                 "MemberCore",
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
-                "Backend", "EtcdAPI", "Net", "Simulation", logging,
+                "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", logging,
             ]),
+        tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Telemetry", "Wire"]),
+        tests("ForwardingTests", ["Forwarding", "Net"]),
         tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
         tests("TerminalTests", ["Terminal", arguments]),
         tests("EtcdClientTests", ["EtcdClient", "EtcdAPI", "HTTP", "Net", "TLS", protobuf]),

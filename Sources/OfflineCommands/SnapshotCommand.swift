@@ -1,6 +1,6 @@
 import ArgumentParser
+import DaemonConfiguration
 import Raft
-import Server
 import Store
 import Terminal
 import Transfer

@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import EtcdAPI
 import Glibc
 import HTTP
@@ -22,24 +23,8 @@ package enum Daemon {
             write(text, to: STDOUT_FILENO)
             exit(0)
         case .fail(let failure): fail(failure)
-        case .forward(let options): forward(options)
         case .run(let configuration, let notices): run(configuration, notices)
         }
-    }
-
-    /// Runs `etcd gateway start` until a signal ends the process.
-    private static func forward(_ options: ForwardingOptions) -> Never {
-        do {
-            let log = try DaemonLog(ServerConfiguration.Logs())
-            do {
-                try Forwarder(options, log.logger).run()
-            } catch {
-                FatalError(log: log)("\(error)")
-            }
-        } catch {
-            write("\(error)\n", to: STDERR_FILENO)
-        }
-        exit(1)
     }
 
     private static func fail(_ failure: ConfigurationFailure) -> Never {

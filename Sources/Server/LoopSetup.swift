@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import EtcdAPI
 import Gateway
 import HTTP
@@ -159,5 +160,12 @@ struct LoopSetup: Sendable {
             listener, source: health, registry: telemetry.registry, metrics: telemetry.metrics,
             arguments: CommandLine.arguments, logger: telemetry.logger, gateway: gateway,
             profiles: profiles)
+    }
+}
+
+extension ServerConfiguration {
+    /// The rules for the changes of the membership that this member is asked for.
+    var membershipRules: MembershipRules {
+        MembershipRules(isStrict: cluster.strictReconfigCheck, learnersMax: cluster.learnersMax)
     }
 }

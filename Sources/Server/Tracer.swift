@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import EtcdAPI
 import HTTP
 import Logging
@@ -32,7 +33,7 @@ struct Tracer: Sendable {
         guard let collector = settings.collector else { fatalError("the address was checked") }
         do throws(NetError) {
             let exporter = try SpanExporter(
-                queue: queue, address: collector,
+                queue: queue, address: SpanExporter.Address(host: collector.host, port: collector.port),
                 resource: Resource(serviceName: settings.serviceName, instanceID: settings.instanceID),
                 logger: logger)
             exporter.run()
@@ -70,13 +71,5 @@ struct Tracer: Sendable {
             }
         }
         queue.add(span)
-    }
-}
-
-extension ServerConfiguration.Tracing {
-    /// Nil: the address is not `host:port`.
-    var collector: SpanExporter.Address? {
-        guard let url = try? ListenURL("http://" + address), let port = url.port else { return nil }
-        return SpanExporter.Address(host: url.systemHost, port: port)
     }
 }

@@ -1,6 +1,8 @@
+import Forwarding
 import GRPCProxy
 import Server
 
 let words = CommandLine.arguments.dropFirst()
+if words.first == "gateway" { ForwardingProgram.main(Array(words.dropFirst())) }
 if words.first == "grpc-proxy" { ProxyProgram.main(Array(words.dropFirst())) }
 Daemon.main(commit: commit)  // CommitPlugin defines it

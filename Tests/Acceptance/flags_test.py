@@ -13,7 +13,7 @@ from clusters import NamespaceCluster, in_own_network
 from rpc import Client, message
 from servers import OURS, REPOSITORY, Server
 
-TABLES = sorted((REPOSITORY / "Sources/Server/Configuration").glob("FlagTable*.swift"))
+TABLES = sorted((REPOSITORY / "Sources/DaemonConfiguration").glob("FlagTable*.swift"))
 ENTRY = re.compile(r'(?:Flag|switched)\(\s*"([^"]+)",(?:\s*\.\w+,)?\s*(?:\.\w+\()?\s*\\(\.[\w.]+(?:\[\.\w+\])?)')
 
 
@@ -24,8 +24,10 @@ def flags():
 
 def readers():
     """The lines that may look at a setting: all but those that declare it."""
-    for file in (REPOSITORY / "Sources/Server").rglob("*.swift"):
+    for file in (REPOSITORY / "Sources").rglob("*.swift"):
         text = file.read_text()
+        if file.parent.name != "DaemonConfiguration" and "import DaemonConfiguration" not in text:
+            continue
         if file.name.startswith("ServerConfiguration"):
             yield re.sub(r"^ *package var .*$", "", text, flags=re.M)
         elif not file.name.startswith("FlagTable") and file.name != "Settings.swift":

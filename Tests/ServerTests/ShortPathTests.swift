@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import EtcdAPI
 import Glibc
 import MemberCore
@@ -24,7 +25,8 @@ private final class Loopless {
 
     init() throws {
         let root = scratch.database
-        let configuration = try #require(start(["--data-dir", root, "--log-level", "error"]).configuration)
+        let configuration = try #require(
+            ServerConfiguration(flags: ["--data-dir", root, "--log-level", "error"]))
         let log = try DaemonLog(configuration.logs)
         let registry = MetricsRegistry()
         let metrics = ServerMetrics(registry, methods: [], extensive: false)

@@ -1,4 +1,5 @@
 import Backend
+import DaemonConfiguration
 import Journal
 import Logging
 import MVCC

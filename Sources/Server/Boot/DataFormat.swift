@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Glibc
 
 /// The number of the format in which a member stores its database, log and snapshots.

@@ -1,4 +1,5 @@
 import Backend
+import DaemonConfiguration
 import Logging
 import MVCC
 import MemberCore

@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Journal
 import Raft
 import Services

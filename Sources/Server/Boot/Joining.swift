@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Peers
 import Raft
 import Services

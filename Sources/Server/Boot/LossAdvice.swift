@@ -1,4 +1,5 @@
 import Backend
+import DaemonConfiguration
 import Glibc
 import Journal
 import Peers

@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Logging
 import Peers
 import Raft

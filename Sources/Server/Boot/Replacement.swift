@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Raft
 import Store
 import Wire

@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Glibc
 import Store
 import Telemetry
@@ -39,9 +40,10 @@ struct TokenOption: Sendable {
         }
         var timeToLive = Duration.seconds(300)
         if let text = options["ttl"] {
-            do { timeToLive = try GoDuration.parse(text) } catch {
+            guard let nanoseconds = GoDuration.nanoseconds(text) else {
                 throw BootError("--auth-token: ttl=\(text) is no duration")
             }
+            timeToLive = .nanoseconds(nanoseconds)
             guard timeToLive > .zero else { throw BootError("--auth-token: ttl must be positive") }
         }
         return try withKeys { publicKey, privateKey throws(WebTokens.SetUpError) in

@@ -1,4 +1,5 @@
 import Backend
+import DaemonConfiguration
 import HTTP
 import Journal
 import Logging

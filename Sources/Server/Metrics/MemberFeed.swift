@@ -1,4 +1,5 @@
 import Backend
+import DaemonConfiguration
 import EtcdAPI
 import HTTP
 import Journal

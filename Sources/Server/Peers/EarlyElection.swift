@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import MemberCore
 import Net
 import Peers

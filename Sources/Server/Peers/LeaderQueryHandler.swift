@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import EtcdAPI
 import HTTP
 import MemberCore

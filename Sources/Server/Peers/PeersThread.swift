@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import HTTP
 import Journal
 import Logging

@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Gateway
 import HTTP
 import Net

@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Net
 
 /// Finds the founders of a cluster in the SRV records of a domain (--discovery-srv):

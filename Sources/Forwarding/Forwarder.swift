@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Logging
 import Net
 
@@ -16,7 +17,8 @@ final class Forwarder {
 
     init(_ options: ForwardingOptions, _ logger: Logger) throws {
         guard let budget = ConnectionBudget.ofDescriptorLimit() else {
-            throw BootError("file descriptor limit is too low: raise LimitNOFILE or ulimit -n above 150")
+            throw ForwardingFailure(
+                "file descriptor limit is too low: raise LimitNOFILE or ulimit -n above 150")
         }
         self.options = options
         self.logger = logger
@@ -29,7 +31,7 @@ final class Forwarder {
     /// Forwards connections until the process ends.
     func run() throws {
         guard let address = Self.target(options.address) else {
-            throw BootError("--listen-addr must be host:port, not \(options.address)")
+            throw ForwardingFailure("--listen-addr must be host:port, not \(options.address)")
         }
         let socket = try ListeningSocket(.tcp(host: address.host, port: address.port))
         let listener = try Listener(loop: loop, socket: socket, budget: budget) {
@@ -41,12 +43,14 @@ final class Forwarder {
         listener.close()
     }
 
-    private static func find(_ options: ForwardingOptions) throws(BootError) -> [ForwardingTargets.Target] {
+    private static func find(_ options: ForwardingOptions) throws(ForwardingFailure) -> [ForwardingTargets
+        .Target]
+    {
         if options.domain.isEmpty {
             var targets: [ForwardingTargets.Target] = []
             for endpoint in options.endpoints {
                 guard let target = target(endpoint) else {
-                    throw BootError("--endpoints: \(endpoint) is not host:port")
+                    throw ForwardingFailure("--endpoints: \(endpoint) is not host:port")
                 }
                 targets.append(target)
             }
@@ -57,7 +61,8 @@ final class Forwarder {
         let names = services.map { "_\($0)\(suffix)._tcp.\(options.domain)" }
         let records = names.flatMap { ServiceRecord.find($0) ?? [] }
         if records.isEmpty {
-            throw BootError("--discovery-srv: there are no SRV records of \(names.joined(separator: " or "))")
+            throw ForwardingFailure(
+                "--discovery-srv: there are no SRV records of \(names.joined(separator: " or "))")
         }
         return records.map { .init(host: $0.target, port: $0.port, priority: $0.priority) }
     }

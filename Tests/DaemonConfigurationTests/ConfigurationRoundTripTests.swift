@@ -1,8 +1,9 @@
+import GoFlags
 import Telemetry
 import TestSupport
 import Testing
 
-@testable import Server
+@testable import DaemonConfiguration
 
 @Suite struct ConfigurationRoundTripTests {
     /// A word for the flag that is not its default.

@@ -1,3 +1,4 @@
+import GoFlags
 import Wire
 
 /// The members of a new cluster from `--initial-cluster`, and the checks that a new member makes on them.

@@ -1,17 +1,17 @@
 /// Why a value was not taken, in the words Go's parsers use for it.
-struct ValueError: Error, Equatable {
-    let text: String
-    init(_ text: String) { self.text = text }
+package struct ValueError: Error, Equatable {
+    package let text: String
+    package init(_ text: String) { self.text = text }
 
-    static let syntax = ValueError("parse error")
-    static let range = ValueError("value out of range")
+    package static let syntax = ValueError("parse error")
+    package static let range = ValueError("value out of range")
 }
 
 /// Go's reading of numbers, booleans, durations and its quoting of strings: scripts written for etcd
 /// depend on `0x10`, `1h30m` and `T`. Source: the documentation of Go's strconv, time and flag.
-enum GoValue {
+package enum GoValue {
     /// `1 t T TRUE true True` and `0 f F FALSE false False`; anything else is nil.
-    static func boolean(_ text: String) -> Bool? {
+    package static func boolean(_ text: String) -> Bool? {
         switch text {
         case "1", "t", "T", "TRUE", "true", "True": true
         case "0", "f", "F", "FALSE", "false", "False": false
@@ -21,7 +21,7 @@ enum GoValue {
 
     /// An unsigned literal: decimal, `0x`, `0o`, `0b`, or a leading `0` for octal; `_` only between
     /// digits of a number with a base prefix (a leading zero counts) as in Go source.
-    static func unsigned<T: FixedWidthInteger>(_ text: String, as: T.Type) throws(ValueError) -> T {
+    package static func unsigned<T: FixedWidthInteger>(_ text: String, as: T.Type) throws(ValueError) -> T {
         let (digits, radix) = try base(of: text)
         var value: T = 0
         var isTooLarge = false
@@ -37,7 +37,7 @@ enum GoValue {
     }
 
     /// A signed literal: an optional `+` or `-` before an unsigned one.
-    static func signed(_ text: String) throws(ValueError) -> Int {
+    package static func signed(_ text: String) throws(ValueError) -> Int {
         let isNegative = text.utf8.first == UInt8(ascii: "-")
         let isSigned = isNegative || text.utf8.first == UInt8(ascii: "+")
         let magnitude = try unsigned(isSigned ? String(text.dropFirst()) : text, as: UInt.self)
@@ -76,7 +76,7 @@ enum GoValue {
         return digits.filter { $0 != underscore }
     }
 
-    static func hexDigit(_ byte: UInt8) -> Int? {
+    package static func hexDigit(_ byte: UInt8) -> Int? {
         switch byte {
         case UInt8(ascii: "0")...UInt8(ascii: "9"): Int(byte) - 48
         case UInt8(ascii: "a")...UInt8(ascii: "f"): Int(byte) - 87
@@ -85,8 +85,18 @@ enum GoValue {
         }
     }
 
+    /// Comma-separated words without the spaces around them; each once, in order.
+    package static func words(_ text: String) -> [String] {
+        var words: [String] = []
+        for part in text.split(separator: ",") {
+            let word = trimmed(String(part))
+            if !word.isEmpty && !words.contains(word) { words.append(word) }
+        }
+        return words
+    }
+
     /// Without spaces, tabs and line ends at both sides.
-    static func trimmed(_ text: String) -> String {
+    package static func trimmed(_ text: String) -> String {
         let isSpace: (UInt8) -> Bool = { $0 == 0x20 || (0x09...0x0d).contains($0) }
         var bytes = Substring(text).utf8
         while let first = bytes.first, isSpace(first) { bytes.removeFirst() }

@@ -1,8 +1,8 @@
-import Telemetry
+import GoFlags
 import Wire
 
 /// The parameters of `etcd gateway start`.
-package struct ForwardingOptions: Sendable, Equatable {
+struct ForwardingOptions: Sendable, Equatable {
     /// The address that clients connect to.
     var address = "127.0.0.1:23790"
     /// The members as `host:port` or as URLs, whose scheme is ignored.
@@ -46,7 +46,7 @@ package struct ForwardingOptions: Sendable, Equatable {
         """
 
     /// Parses the arguments after `etcd gateway`.
-    static func parse(_ words: [String]) throws(ConfigurationFailure) -> Request {
+    static func parse(_ words: [String]) throws(ForwardingFailure) -> Request {
         if words.contains("--help") || words.contains("-h") || words.isEmpty { return .help }
         guard words[0] == "start" else {
             throw refusal("unknown command \"\(words[0])\" for \"etcd gateway\"; it has only \"start\"")
@@ -66,10 +66,10 @@ package struct ForwardingOptions: Sendable, Equatable {
         return .start(options)
     }
 
-    private mutating func set(_ name: String, _ value: String) throws(ConfigurationFailure) {
+    private mutating func set(_ name: String, _ value: String) throws(ForwardingFailure) {
         switch name {
         case "listen-addr": address = value
-        case "endpoints": endpoints = Flag.words(value)
+        case "endpoints": endpoints = GoValue.words(value)
         case "discovery-srv": domain = value
         case "discovery-srv-name": serviceName = value
         case "insecure-discovery":
@@ -83,11 +83,11 @@ package struct ForwardingOptions: Sendable, Equatable {
         }
     }
 
-    private static func invalid(_ name: String, _ value: String) -> ConfigurationFailure {
+    private static func invalid(_ name: String, _ value: String) -> ForwardingFailure {
         refusal("invalid argument \"\(value)\" for \"--\(name)\"")
     }
 
-    private static func refusal(_ text: String) -> ConfigurationFailure {
-        ConfigurationFailure(message: "Error: \(text)\n\(usage)", exitCode: 1)
+    private static func refusal(_ text: String) -> ForwardingFailure {
+        ForwardingFailure("Error: \(text)\n\(usage)")
     }
 }

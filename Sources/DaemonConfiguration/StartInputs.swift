@@ -86,7 +86,7 @@ package struct StartInputs: Sendable {
     }
 
     /// All bytes of a file; those above 16 MiB are refused with EFBIG.
-    static func systemBytes(_ path: String) throws(FileError) -> [UInt8] {
+    package static func systemBytes(_ path: String) throws(FileError) -> [UInt8] {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw FileError(number: errno) }
         defer { close(descriptor) }

@@ -1,3 +1,5 @@
+import GoFlags
+
 /// Recognises IP literals without asking the system.
 enum IPAddress {
     /// Four decimal numbers, or a valid IPv6 text (with an optional zone).

@@ -1,5 +1,3 @@
-import Services
-
 /// Everything the daemon was told, resolved and checked: the only form in which `Server` sees its
 /// parameters.
 ///
@@ -145,10 +143,5 @@ extension ServerConfiguration {
 
 extension ServerConfiguration {
     /// The time that a request may take: 5 s for the queue and the disk, and two elections.
-    var requestTimeout: Duration { .seconds(5) + consensus.electionTimeout * 2 }
-
-    /// The rules for the changes of the membership that this member is asked for.
-    var membershipRules: MembershipRules {
-        MembershipRules(isStrict: cluster.strictReconfigCheck, learnersMax: cluster.learnersMax)
-    }
+    package var requestTimeout: Duration { .seconds(5) + consensus.electionTimeout * 2 }
 }

@@ -5,8 +5,6 @@ import Telemetry
 package enum StartCommand: Sendable, Equatable {
     /// Serve with this configuration. The notices are for the log, once it is open.
     case run(ServerConfiguration, notices: [ConfigurationNotice])
-    /// Forward connections to the members of a cluster (`etcd gateway start`).
-    case forward(ForwardingOptions)
     /// Print this on standard output and exit with 0.
     case print(String)
     /// Do not start.
@@ -84,14 +82,6 @@ extension StartCommand {
     private static func parsed(_ inputs: StartInputs) throws(ConfigurationFailure) -> StartCommand {
         var notices: [ConfigurationNotice] = []
         try checkArchitecture(inputs, &notices)
-        switch inputs.arguments.dropFirst().first {
-        case "gateway":
-            switch try ForwardingOptions.parse(Array(inputs.arguments.dropFirst(2))) {
-            case .help: return .print(ForwardingOptions.usage)
-            case .start(let options): return .forward(options)
-            }
-        default: break
-        }
         var line = CommandLineReader()
         switch try line.read(Array(inputs.arguments.dropFirst())) {
         case .help: return .print(HelpText.full)

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Server
+@testable import DaemonConfiguration
 
 @Suite struct ConfigurationSourcesTests {
     @Test func `a variable counts where the flag is silent`() {

@@ -1,3 +1,4 @@
+import GoFlags
 import Raft
 import Store
 import Wire

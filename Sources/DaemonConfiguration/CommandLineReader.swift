@@ -1,3 +1,4 @@
+import GoFlags
 import Wire
 
 /// Settings with the names of those that somebody gave.

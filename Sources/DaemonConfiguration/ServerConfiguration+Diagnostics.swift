@@ -21,6 +21,8 @@ extension ServerConfiguration {
         package var rotation: LogRotation?
         /// `--audit-log`: the file that tells who changed what; empty: none.
         package var audit = ""
+
+        package init() {}
     }
 
     /// Who may speak plain HTTP to the client port, and what it shows.
@@ -66,5 +68,11 @@ extension ServerConfiguration {
         package var serviceName = "etcd"
         package var instanceID = ""
         package var samplesPerMillion = 0
+
+        /// Nil: the address is not `host:port`.
+        package var collector: (host: String, port: UInt16)? {
+            guard let url = try? ListenURL("http://" + address), let port = url.port else { return nil }
+            return (url.systemHost, port)
+        }
     }
 }

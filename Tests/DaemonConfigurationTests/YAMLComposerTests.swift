@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Server
+@testable import DaemonConfiguration
 
 @Suite struct YAMLComposerTests {
     @Test func `maps and lists nest and keep their order and lines`() throws {

@@ -1,4 +1,5 @@
 import Glibc
+import GoFlags
 import Wire
 
 /// The YAML (or JSON) file of `--config-file`: keys are flag names, some inside the maps

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Server
+@testable import DaemonConfiguration
 
 /// The text with which the configuration cannot found the cluster, or nil.
 private func problem(of cluster: InitialCluster, _ configuration: ServerConfiguration) -> String? {

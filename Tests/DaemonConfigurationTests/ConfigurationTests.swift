@@ -1,7 +1,7 @@
 import TestSupport
 import Testing
 
-@testable import Server
+@testable import DaemonConfiguration
 
 /// Runs the parser as a process with this command line would.
 func start(

@@ -1,3 +1,4 @@
+import GoFlags
 import Invariants
 import Wire
 
@@ -59,7 +60,7 @@ extension ListenURL: Comparable {
 
 extension ListenURL {
     /// Reads one URL; the error is the sentence etcd gives for it.
-    init(_ text: String) throws(ValueError) {
+    package init(_ text: String) throws(ValueError) {
         let text = GoValue.trimmed(text)
         let (name, rest) = try ListenURL.splitScheme(text)
         guard let rest, let scheme = Scheme(rawValue: name) else {
@@ -82,7 +83,7 @@ extension ListenURL {
     }
 
     /// Comma-separated; sorted by text.
-    static func list(_ text: String) throws(ValueError) -> [ListenURL] {
+    package static func list(_ text: String) throws(ValueError) -> [ListenURL] {
         var urls: [ListenURL] = []
         for part in text.split(separator: ",", omittingEmptySubsequences: false) {
             urls.append(try ListenURL(String(part)))

@@ -1,3 +1,4 @@
+import GoFlags
 import Telemetry
 import Wire
 
@@ -101,9 +102,9 @@ extension Flag {
         case .urls(let path): if !text.isEmpty { settings[keyPath: path] = try ListenURL.list(text) }
         case .urlsOrNone(let path):
             settings[keyPath: path] = text.isEmpty ? [] : try ListenURL.list(text)
-        case .strings(let path): settings[keyPath: path] = Flag.words(text)
+        case .strings(let path): settings[keyPath: path] = GoValue.words(text)
         case .origins(let path):
-            let words = Flag.words(text)
+            let words = GoValue.words(text)
             for word in words where word != "*" { _ = try ListenURL(word) }
             settings[keyPath: path] = words
         case .features(let path): try settings[keyPath: path].add(text)
@@ -119,16 +120,6 @@ extension Flag {
             let reason = error == .range ? "value out of range" : "invalid syntax"
             throw ValueError("strconv.ParseUint: parsing \(goQuoted(text)): \(reason)")
         }
-    }
-
-    /// Comma-separated words without the spaces around them; each once, in order.
-    static func words(_ text: String) -> [String] {
-        var words: [String] = []
-        for part in text.split(separator: ",") {
-            let word = GoValue.trimmed(String(part))
-            if !word.isEmpty && !words.contains(word) { words.append(word) }
-        }
-        return words
     }
 
     /// The value as `--help` and the tests show it; `set` reads it back.

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Server
+@testable import DaemonConfiguration
 
 /// The files of conf/ are what the package installs: they must say what they seem to say.
 @Suite struct ConfigurationExamplesTests {

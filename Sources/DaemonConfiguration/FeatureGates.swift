@@ -1,3 +1,4 @@
+import GoFlags
 import Wire
 
 /// The named switches of etcd 3.6 (`--feature-gates=Name=bool,…`). The experimental booleans of 3.5 set the

@@ -1,3 +1,4 @@
+import GoFlags
 import Wire
 
 /// `ETCD_*` variables for what the command line left open. An empty variable counts as not set.
