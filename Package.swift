@@ -214,6 +214,7 @@ let package = Package(
             name: "TestSupport", dependencies: ["Net", "Raft", logging], path: "Tests/TestSupport",
             swiftSettings: common),
         tests("WireTests", ["Wire"]),
+        tests("GoFlagsTests", ["GoFlags"]),
         tests("EtcdAPITests", ["EtcdAPI", protobuf]),
         tests("BackendTests", ["Backend", "CLMDB"]),
         tests("BoltTests", ["Bolt"], resources: [.copy("Fixtures")]),

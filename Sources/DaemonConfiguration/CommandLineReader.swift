@@ -12,8 +12,8 @@ struct CollectedSettings: Sendable, Equatable {
     var isFromFile = false
 }
 
-/// Go's `flag` rules: one or two dashes, `=` or the next word, booleans alone, last one wins, and the
-/// first word that is no flag ends them. Source: documentation of Go's package flag.
+/// Reads the daemon's flags into settings. The last value of a flag wins, and the first word that is no flag
+/// ends them, as in Go's package flag.
 struct CommandLineReader {
     enum Request { case flags, help }
 
@@ -24,41 +24,31 @@ struct CommandLineReader {
     var settings: Settings { collected.settings }
 
     mutating func read(_ arguments: [String]) throws(ConfigurationFailure) -> Request {
-        var rest = arguments[...]
-        while let word = rest.first {
-            guard word.utf8.count >= 2, word.hasPrefix("-") else { break }
-            rest.removeFirst()
-            if word == "--" { break }
-            let body = word.dropFirst(word.hasPrefix("--") ? 2 : 1)
-            if body.first == "-" || body.first == "=" {
-                throw CommandLineReader.refuse("bad flag syntax: \(word)")
-            }
-            let equals = body.firstIndex(of: "=")
-            let name = String(body[..<(equals ?? body.endIndex)])
-            let attached = equals.map { String(body[body.index(after: $0)...]) }
-            guard let flag = FlagTable.byName[name] else {
-                if name == "help" || name == "h" { return .help }
-                throw CommandLineReader.refuse("flag provided but not defined: -\(name)")
-            }
-            try take(flag, named: name, attached, &rest)
+        var reader = FlagReader<Flag>(arguments, .flag) { name in
+            FlagTable.byName[name.description].map { ($0, $0.isBoolean) }
         }
-        positional = rest.first
-        return .flags
+        while true {
+            let item: FlagReader<Flag>.Item?
+            do throws(FlagError) { item = try reader.next() } catch {
+                if error.name == .long("help") || error.name == .long("h") { return .help }
+                throw CommandLineReader.refuse(error.description)
+            }
+            switch item {
+            case .flag(let flag, let name, let value):
+                try set(flag, named: name, to: String(decoding: value, as: UTF8.self))
+            case .argument(let word):
+                positional = String(decoding: word, as: UTF8.self)
+                return .flags
+            case .endOfFlags, nil:
+                positional = reader.rest.first.map { String(decoding: $0, as: UTF8.self) }
+                return .flags
+            }
+        }
     }
 
-    private mutating func take(
-        _ flag: Flag, named name: String, _ attached: String?, _ rest: inout ArraySlice<String>
+    private mutating func set(
+        _ flag: Flag, named name: FlagName, to value: String
     ) throws(ConfigurationFailure) {
-        let value: String
-        if let attached {
-            value = attached
-        } else if flag.isBoolean {
-            value = "true"
-        } else if let next = rest.popFirst() {
-            value = next
-        } else {
-            throw CommandLineReader.refuse("flag needs an argument: -\(name)")
-        }
         do throws(ValueError) {
             try flag.set(value, in: &collected.settings)
         } catch {

@@ -52,18 +52,22 @@ struct ForwardingOptions: Sendable, Equatable {
             throw refusal("unknown command \"\(words[0])\" for \"etcd gateway\"; it has only \"start\"")
         }
         var options = ForwardingOptions()
-        var rest = words.dropFirst()
-        while let word = rest.popFirst() {
-            guard word.hasPrefix("--") else { throw refusal("unexpected word \"\(word)\"") }
-            let parts = word.dropFirst(2).split(
-                separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            let name = String(parts[0])
-            var value = parts.count > 1 ? String(parts[1]) : nil
-            if value == nil { value = name == "insecure-discovery" ? "true" : rest.popFirst() }
-            guard let value else { throw refusal("flag needs an argument: --\(name)") }
-            try options.set(name, value)
+        var reader = FlagReader<String>(words.dropFirst(), .pflag) { name in
+            // `set` refuses the names that do not exist.
+            if case .long(let name) = name { (name, name == "insecure-discovery") } else { nil }
         }
-        return .start(options)
+        while true {
+            let item: FlagReader<String>.Item?
+            do throws(FlagError) { item = try reader.next() } catch {
+                throw error.reason == .missingValue ? refusal(error.description) : unexpected(error.word)
+            }
+            switch item {
+            case .flag(let name, _, let value): try options.set(name, String(decoding: value, as: UTF8.self))
+            case .argument(let word): throw unexpected(String(decoding: word, as: UTF8.self))
+            case .endOfFlags: throw unexpected("--")
+            case nil: return .start(options)
+            }
+        }
     }
 
     private mutating func set(_ name: String, _ value: String) throws(ForwardingFailure) {
@@ -81,6 +85,10 @@ struct ForwardingOptions: Sendable, Equatable {
         case "trusted-ca-file": break
         default: throw Self.refusal("unknown flag: --\(name)")
         }
+    }
+
+    private static func unexpected(_ word: String) -> ForwardingFailure {
+        refusal("unexpected word \"\(word)\"")
     }
 
     private static func invalid(_ name: String, _ value: String) -> ForwardingFailure {

@@ -20,7 +20,7 @@ package enum GoValue {
     }
 
     /// An unsigned literal: decimal, `0x`, `0o`, `0b`, or a leading `0` for octal; `_` only between
-    /// digits of a number with a base prefix (a leading zero counts) as in Go source.
+    /// digits or after the prefix, as in Go source.
     package static func unsigned<T: FixedWidthInteger>(_ text: String, as: T.Type) throws(ValueError) -> T {
         let (digits, radix) = try base(of: text)
         var value: T = 0
@@ -62,8 +62,10 @@ package enum GoValue {
             default: (radix, prefix) = (8, 1)
             }
             digits.removeFirst(prefix)
-            digits = try withoutUnderscores(digits)
+        } else if digits.first == UInt8(ascii: "_") {
+            throw .syntax
         }
+        digits = try withoutUnderscores(digits)
         if digits.isEmpty { throw .syntax }
         return (digits, radix)
     }

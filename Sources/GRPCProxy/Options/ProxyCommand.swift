@@ -1,3 +1,5 @@
+import GoFlags
+
 /// What the words behind `etcd grpc-proxy` ask for.
 enum ProxyCommand: Equatable {
     case start(ProxyOptions)
@@ -22,32 +24,42 @@ enum ProxyCommand: Equatable {
     }
 
     static func parse(_ words: [String]) -> ProxyCommand {
-        let isFlag = { (word: String) in word.hasPrefix("-") }
         if words.isEmpty || words.contains(where: { ["-h", "--help", "help"].contains($0) }) { return .help }
         guard words[0] == "start" else {
             return .refused(
-                isFlag(words[0])
+                words[0].hasPrefix("-")
                     ? "flags stand behind the command: etcd grpc-proxy start \(words[0])"
                     : "unknown command \"\(words[0])\" for \"etcd grpc-proxy\"; it has only \"start\"")
         }
+        do throws(FlagError) { return try start(words.dropFirst()) } catch {
+            let name = bare(error.name)
+            if error.reason == .missingValue { return .refused("flag needs an argument: --\(name)") }
+            return error.word.count > 2 ? .refused("unknown flag: --\(name)") : unexpected(error.word)
+        }
+    }
+
+    private static func start(_ words: ArraySlice<String>) throws(FlagError) -> ProxyCommand {
         var options = ProxyOptions()
-        var rest = words.dropFirst()
-        while let word = rest.popFirst() {
-            guard isFlag(word), word.count > 2 else { return .refused("unexpected word \"\(word)\"") }
-            let parts = word.drop { $0 == "-" }.split(
-                separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            guard let flag = ProxyFlag.find(String(parts[0])) else {
-                return .refused("unknown flag: --\(parts[0])")
-            }
-            guard let value = parts.count > 1 ? String(parts[1]) : flag.implied ?? rest.popFirst() else {
-                return .refused("flag needs an argument: --\(flag.name)")
-            }
-            guard flag.set(value, in: &options) else {
+        var reader = FlagReader<ProxyFlag>(words, .flag) { name in
+            ProxyFlag.find(bare(name)).map { ($0, $0.isSwitch) }
+        }
+        while let item = try reader.next() {
+            switch item {
+            case .flag(let flag, _, let bytes):
+                let value = String(decoding: bytes, as: UTF8.self)
+                if flag.set(value, in: &options) { continue }
                 return .refused("invalid argument \"\(value)\" for --\(flag.name): it takes \(flag.expected)")
+            case .argument(let word): return unexpected(String(decoding: word, as: UTF8.self))
+            case .endOfFlags: return unexpected("--")
             }
         }
         return options.problem.map { .refused($0) } ?? .start(options)
     }
+
+    /// The proxy accepts any number of dashes before a name.
+    private static func bare(_ name: FlagName) -> String { String(name.description.drop { $0 == "-" }) }
+
+    private static func unexpected(_ word: String) -> ProxyCommand { .refused("unexpected word \"\(word)\"") }
 }
 
 extension ProxyOptions {

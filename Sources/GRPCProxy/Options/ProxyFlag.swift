@@ -1,3 +1,4 @@
+import GoFlags
 import Telemetry
 import Wire
 
@@ -26,8 +27,7 @@ struct ProxyFlag: Sendable {
         self.usage = usage
     }
 
-    /// The value of the flag when it stands alone; nil: it needs one.
-    var implied: String? { if case .isSet = target { "true" } else { nil } }
+    var isSwitch: Bool { if case .isSet = target { true } else { false } }
 
     /// Stores a value; false where it is none.
     func set(_ text: String, in options: inout ProxyOptions) -> Bool {
@@ -38,11 +38,8 @@ struct ProxyFlag: Sendable {
             options[keyPath: path] = text
         case .list(let path): options[keyPath: path] = text.split(separator: ",").map(String.init)
         case .isSet(let path):
-            switch text {
-            case "1", "t", "T", "true", "TRUE", "True": options[keyPath: path] = true
-            case "0", "f", "F", "false", "FALSE", "False": options[keyPath: path] = false
-            default: return false
-            }
+            guard let isSet = GoValue.boolean(text) else { return false }
+            options[keyPath: path] = isSet
         case .number(let path, let range):
             guard let number = Int(text), range.contains(number) else { return false }
             options[keyPath: path] = number

@@ -86,7 +86,7 @@ struct CommandPath {
             if argument == Array("--".utf8) { return nil }
             guard argument.first == UInt8(ascii: "-"), argument.count > 1 else { return place }
             let flag = path.flag(String(decoding: argument, as: UTF8.self))
-            place += flag != nil && flag?.implied == nil ? 2 : 1
+            place += flag?.isSwitch == false ? 2 : 1
         }
         return nil
     }

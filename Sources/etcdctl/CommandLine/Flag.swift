@@ -1,3 +1,4 @@
+import GoFlags
 import Terminal
 import Wire
 
@@ -31,14 +32,14 @@ protocol AnyFlag: Sendable {
     var usage: String { get }
     var isHidden: Bool { get }
     var typeName: String { get }
-    var implied: String? { get }
+    var isSwitch: Bool { get }
     var shownDefault: String? { get }
     func read(_ text: [UInt8], previous: (any FlagValue)?) throws(FlagProblem) -> any FlagValue
 }
 
 extension Flag: AnyFlag {
     var typeName: String { Value.typeName }
-    var implied: String? { Value.implied }
+    var isSwitch: Bool { Value.self == Bool.self }
     var shownDefault: String? { initial.shownDefault }
 
     func read(_ text: [UInt8], previous: (any FlagValue)?) throws(FlagProblem) -> any FlagValue {
@@ -63,65 +64,24 @@ struct FlagParser {
     init(_ flags: [any AnyFlag]) { self.flags = flags }
 
     mutating func parse(_ line: [[UInt8]]) throws(FlagProblem) {
-        var rest = line[...]
-        while let argument = rest.popFirst() {
-            if argument == Array("--".utf8) {
+        var reader = FlagReader<any AnyFlag>(line, .pflag) { [flags] name in
+            flags.first { name == .long($0.name) || name == $0.short.map(FlagName.letter) }
+                .map { ($0, $0.isSwitch) }
+        }
+        while true {
+            let item: FlagReader<any AnyFlag>.Item?
+            do throws(FlagError) { item = try reader.next() } catch {
+                throw FlagProblem(error.description + advice(for: error))
+            }
+            switch item {
+            case .flag(let flag, _, let value): try set(flag, value)
+            case .argument(let argument): arguments.append(argument)
+            case .endOfFlags:
                 countBeforeDashes = arguments.count
-                arguments += rest
+                arguments += reader.rest
                 return
+            case nil: return
             }
-            if argument.starts(with: "--".utf8) {
-                try parseLong(argument, &rest)
-            } else if argument.count > 1, argument[0] == UInt8(ascii: "-") {
-                try parseShort(argument, &rest)
-            } else {
-                arguments.append(argument)
-            }
-        }
-    }
-
-    private mutating func parseLong(
-        _ argument: [UInt8], _ rest: inout ArraySlice<[UInt8]>
-    ) throws(FlagProblem) {
-        let body = argument.dropFirst(2)
-        if body.isEmpty || body.first == UInt8(ascii: "-") || body.first == UInt8(ascii: "=") {
-            throw FlagProblem("bad flag syntax: \(text(argument))")
-        }
-        let equals = body.firstIndex(of: UInt8(ascii: "="))
-        let name = text(body[..<(equals ?? body.endIndex)])
-        guard let flag = flags.first(where: { $0.name == name }) else { throw unknown(name) }
-        if let equals {
-            try set(flag, Array(body[(equals + 1)...]))
-        } else if let implied = flag.implied {
-            try set(flag, Array(implied.utf8))
-        } else {
-            guard let value = rest.popFirst() else { throw FlagProblem("flag needs an argument: --\(name)") }
-            try set(flag, value)
-        }
-    }
-
-    /// `-w json`, `-wjson`, `-w=json`, and several switches behind one dash.
-    private mutating func parseShort(
-        _ argument: [UInt8], _ rest: inout ArraySlice<[UInt8]>
-    ) throws(FlagProblem) {
-        var letters = argument.dropFirst()
-        while let letter = letters.first {
-            let tail = "-" + text(letters)
-            letters.removeFirst()
-            let name = Character(UnicodeScalar(letter))
-            guard let flag = flags.first(where: { $0.short == name }) else {
-                throw FlagProblem("unknown shorthand flag: '\(name)' in \(tail)")
-            }
-            if letters.first == UInt8(ascii: "=") { return try set(flag, Array(letters.dropFirst())) }
-            if let implied = flag.implied {
-                try set(flag, Array(implied.utf8))
-                continue
-            }
-            if !letters.isEmpty { return try set(flag, Array(letters)) }
-            guard let value = rest.popFirst() else {
-                throw FlagProblem("flag needs an argument: '\(name)' in \(tail)")
-            }
-            return try set(flag, value)
         }
     }
 
@@ -134,15 +94,11 @@ struct FlagParser {
         }
     }
 
-    private func unknown(_ name: String) -> FlagProblem {
+    private func advice(for error: FlagError) -> String {
+        guard error.reason == .unknown, case .long(let name) = error.name else { return "" }
         let near = nearNames(to: name, among: flags.filter { !$0.isHidden || isGlobal($0) }.map(\.name))
-        let advice = near.isEmpty ? "" : "\n\nDid you mean this?\n" + near.map { "\t--\($0)\n" }.joined()
-        return FlagProblem("unknown flag: --\(name)" + advice)
+        return near.isEmpty ? "" : "\n\nDid you mean this?\n" + near.map { "\t--\($0)\n" }.joined()
     }
 
     private func isGlobal(_ flag: any AnyFlag) -> Bool { GlobalFlags.all.contains { $0.name == flag.name } }
-
-    private func text(_ bytes: some Sequence<UInt8>) -> String {
-        String(decoding: Array(bytes), as: UTF8.self)
-    }
 }

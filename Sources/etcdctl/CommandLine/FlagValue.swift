@@ -1,3 +1,4 @@
+import GoFlags
 import Telemetry
 import Wire
 
@@ -5,8 +6,6 @@ import Wire
 protocol FlagValue: Sendable {
     /// As the help names it; empty for a switch.
     static var typeName: String { get }
-    /// The value a flag has that is given without one; nil: it needs one.
-    static var implied: String? { get }
     /// `previous`: what an earlier use of the flag gave, for lists.
     static func read(_ text: [UInt8], previous: Self?) throws(FlagProblem) -> Self
     /// As the help shows a default; nil: not worth showing.
@@ -25,18 +24,12 @@ struct FlagProblem: Error {
     }
 }
 
-extension FlagValue { static var implied: String? { nil } }
-
 extension Bool: FlagValue {
     static var typeName: String { "" }
-    static var implied: String? { "true" }
 
     static func read(_ text: [UInt8], previous: Bool?) throws(FlagProblem) -> Bool {
-        switch String(decoding: text, as: UTF8.self) {
-        case "1", "t", "T", "TRUE", "true", "True": return true
-        case "0", "f", "F", "FALSE", "false", "False": return false
-        default: throw FlagProblem("strconv.ParseBool: parsing \(goQuoted(text)): invalid syntax")
-        }
+        if let value = GoValue.boolean(String(decoding: text, as: UTF8.self)) { return value }
+        throw FlagProblem("strconv.ParseBool: parsing \(goQuoted(text)): invalid syntax")
     }
 
     var shownDefault: String? { self ? "true" : nil }
@@ -46,8 +39,9 @@ extension Int64: FlagValue {
     static var typeName: String { "int" }
 
     static func read(_ text: [UInt8], previous: Int64?) throws(FlagProblem) -> Int64 {
-        if let number = GoNumber.read(text) { return number }
-        throw FlagProblem(number: text, isNumber: GoNumber.isNumber(text))
+        do throws(ValueError) { return Int64(try GoValue.signed(String(decoding: text, as: UTF8.self))) } catch {
+            throw FlagProblem(number: text, isNumber: error == .range)
+        }
     }
 
     var shownDefault: String? { self == 0 ? nil : String(self) }
@@ -100,34 +94,4 @@ struct TextList: FlagValue {
     }
 
     var shownDefault: String? { texts.isEmpty ? nil : "[" + texts.joined(separator: ",") + "]" }
-}
-
-/// Integers as Go's strconv.ParseInt reads them with base 0: `10`, `0x1f`, `0b11`, `0o17`, `017`, `1_000`.
-enum GoNumber {
-    static func read(_ text: [UInt8]) -> Int64? {
-        guard let (isNegative, digits, radix) = parts(text) else { return nil }
-        return Int64((isNegative ? "-" : "") + digits, radix: radix)
-    }
-
-    static func isNumber(_ text: [UInt8]) -> Bool {
-        guard let (_, digits, radix) = parts(text) else { return false }
-        return digits.allSatisfy { Int64(String($0), radix: radix) != nil }
-    }
-
-    private static func parts(_ text: [UInt8]) -> (isNegative: Bool, digits: String, radix: Int)? {
-        var rest = String(decoding: text, as: UTF8.self)[...]
-        let isNegative = rest.first == "-"
-        if isNegative || rest.first == "+" { rest.removeFirst() }
-        var radix = 10
-        if rest.count > 1, rest.first == "0" {
-            let radixes: [Character: Int] = ["x": 16, "X": 16, "b": 2, "B": 2, "o": 8, "O": 8]
-            let mark = rest.dropFirst().first.flatMap { radixes[$0] }
-            radix = mark ?? 8
-            rest = rest.dropFirst(mark == nil ? 1 : 2)
-            if rest.first == "_" { rest.removeFirst() }
-        }
-        if rest.isEmpty || rest.first == "_" || rest.last == "_" || rest.contains("__") { return nil }
-        let digits = rest.filter { $0 != "_" }
-        return digits.first == "+" || digits.first == "-" ? nil : (isNegative, digits, radix)
-    }
 }

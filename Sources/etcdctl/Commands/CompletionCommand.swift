@@ -40,7 +40,7 @@ extension Etcdctl {
         if let equals = last.firstIndex(of: "="), let flag = path.flag(String(last[..<equals])) {
             return (choices[flag.name] ?? []).map { "--\(flag.name)=\($0)" }.filter { $0.hasPrefix(last) }
         }
-        if let flag = previous.last.flatMap(path.flag), flag.implied == nil {
+        if let flag = previous.last.flatMap(path.flag), !flag.isSwitch {
             return (choices[flag.name] ?? []).filter { $0.hasPrefix(last) }
         }
         if last.hasPrefix("-") {
