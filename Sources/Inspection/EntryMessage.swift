@@ -1,3 +1,4 @@
+import Glibc
 import Journal
 import Raft
 import Terminal
@@ -152,32 +153,20 @@ package enum EntryMessage: Equatable, Sendable {
 
 /// Nanoseconds since 1970 as Go prints a time in UTC: `1970-01-01 00:00:00.000000001 +0000 UTC`.
 func timeText(_ nanoseconds: Int64) -> String {
-    var seconds = nanoseconds / 1_000_000_000
+    var seconds = Int(nanoseconds / 1_000_000_000)
     var rest = nanoseconds % 1_000_000_000
     if rest < 0 { (seconds, rest) = (seconds - 1, rest + 1_000_000_000) }
-    var days = seconds / 86400
-    var second = seconds % 86400
-    if second < 0 { (days, second) = (days - 1, second + 86400) }
-    // Days since 0000-03-01, in eras of 400 years (H. Hinnant, "chrono-compatible low-level date
-    // algorithms").
-    let shifted = days + 719_468
-    let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
-    let ofEra = shifted - era * 146_097
-    let year = (ofEra - ofEra / 1460 + ofEra / 36524 - ofEra / 146_096) / 365
-    let ofYear = ofEra - (365 * year + year / 4 - year / 100)
-    let month = (5 * ofYear + 2) / 153
-    let day = ofYear - (153 * month + 2) / 5 + 1
-    let monthNumber = month < 10 ? month + 3 : month - 9
-    let fullYear = year + era * 400 + (monthNumber <= 2 ? 1 : 0)
-    func two(_ value: Int64) -> String { value < 10 ? "0\(value)" : "\(value)" }
+    var date = unsafe tm()
+    _ = unsafe gmtime_r(&seconds, &date)
+    // strftime writes no more than the buffer holds, and returns how much that was.
+    let text = unsafe String(unsafeUninitializedCapacity: 32) { buffer in
+        guard let start = buffer.baseAddress else { return 0 }
+        return unsafe strftime(start, buffer.count, "%Y-%m-%d %H:%M:%S", &date)
+    }
     var fraction = ""
     if rest > 0 {
         fraction = "." + String(String(1_000_000_000 + rest).dropFirst())
         while fraction.hasSuffix("0") { fraction.removeLast() }
     }
-    let years = String(repeating: "0", count: max(0, 4 - String(fullYear).utf8.count)) + String(fullYear)
-    return
-        "\(years)-\(two(monthNumber))-\(two(day)) "
-        + "\(two(second / 3600)):\(two(second / 60 % 60)):\(two(second % 60))"
-        + fraction + " +0000 UTC"
+    return text + fraction + " +0000 UTC"
 }

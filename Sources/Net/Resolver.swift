@@ -67,12 +67,21 @@ final class Resolver {
         }
     }
 
-    static func lookUp(_ name: Name) -> Answer {
-        var addresses = [platform_address](repeating: platform_address(), count: NetLimits.addressesMax)
+    static func lookUp(_ name: Name, limit: Int = NetLimits.addressesMax) -> Answer {
+        var addresses = [platform_address](repeating: platform_address(), count: limit)
         var code: Int32 = 0
         let count = unsafe platform_resolve(
             name.host, name.port, &addresses, Int32(addresses.count), &code)
         guard count > 0 else { return .failure(.resolution(host: name.host, code: code)) }
         return .success(addresses.prefix(Int(count)).map { SocketAddress($0) })
+    }
+}
+
+/// The resolver for callers that have no event loop.
+package enum HostNames {
+    /// The addresses of a name, or none if it is unknown. Blocks.
+    package static func resolve(_ name: String) -> [String] {
+        let answer = Resolver.lookUp(Resolver.Name(host: name, port: 0), limit: NetLimits.comparedAddressesMax)
+        return (try? answer.get())?.compactMap(\.host) ?? []
     }
 }

@@ -28,13 +28,13 @@ struct LogTime: Sendable {
 
     /// `2026-11-22T09:05:54.312Z`, `2026-11-22T10:05:54.312+0100`.
     var text: String {
-        let local = seconds + offsetMinutes * 60
-        let day = local >= 0 ? local / 86_400 : (local - 86_399) / 86_400
-        let second = local - day * 86_400
-        let date = LogTime.date(day: day)
-        var text = LogTime.padded(date.year, 4) + "-" + LogTime.padded(date.month, 2) + "-"
-        text += LogTime.padded(date.day, 2) + "T" + LogTime.padded(second / 3600, 2) + ":"
-        text += LogTime.padded(second / 60 % 60, 2) + ":" + LogTime.padded(second % 60, 2) + "."
+        var (local, date) = unsafe (seconds + offsetMinutes * 60, tm())
+        _ = unsafe gmtime_r(&local, &date)
+        // strftime writes no more than the buffer holds, and returns how much that was.
+        var text = unsafe String(unsafeUninitializedCapacity: 32) { buffer in
+            guard let start = buffer.baseAddress else { return 0 }
+            return unsafe strftime(start, buffer.count, "%Y-%m-%dT%H:%M:%S.", &date)
+        }
         text += LogTime.padded(milliseconds, 3)
         if offsetMinutes == 0 { return text + "Z" }
         let size = abs(offsetMinutes)
@@ -45,20 +45,5 @@ struct LogTime: Sendable {
     private static func padded(_ value: Int, _ width: Int) -> String {
         let digits = String(value)
         return String(repeating: "0", count: max(0, width - digits.count)) + digits
-    }
-
-    /// The Gregorian date of a day since 1970-01-01, computed in eras of 400 years that begin in March.
-    private static func date(day: Int) -> (year: Int, month: Int, day: Int) {
-        let shifted = day + 719_468
-        let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
-        let ofEra = shifted - era * 146_097
-        let year = (ofEra - ofEra / 1460 + ofEra / 36_524 - ofEra / 146_096) / 365
-        let ofYear = ofEra - (365 * year + year / 4 - year / 100)
-        let month = (5 * ofYear + 2) / 153
-        let calendarMonth = month < 10 ? month + 3 : month - 9
-        return (
-            year + era * 400 + (calendarMonth <= 2 ? 1 : 0), calendarMonth,
-            ofYear - (153 * month + 2) / 5 + 1
-        )
     }
 }

@@ -1,3 +1,5 @@
+import HeapModule
+
 /// A moment of a run, in simulated microseconds since its start.
 struct Moment: Comparable, Hashable {
     var microseconds: UInt64
@@ -15,17 +17,17 @@ struct Moment: Comparable, Hashable {
 
 /// The future events by their time. Events of the same time happen in the order in which they were added.
 ///
-/// A binary heap of small keys. The events themselves are in `slots` and are not moved.
+/// A heap of small keys. The events themselves are in `slots` and are not moved.
 struct EventQueue {
-    private struct Key {
+    private struct Key: Comparable {
         var at: UInt64
         var order: UInt64
         var slot: Int
 
-        func precedes(_ other: Key) -> Bool { at != other.at ? at < other.at : order < other.order }
+        static func < (a: Key, b: Key) -> Bool { a.at != b.at ? a.at < b.at : a.order < b.order }
     }
 
-    private var heap: [Key] = []
+    private var heap = Heap<Key>()
     private var slots: [Event?] = []
     private var free: [Int] = []
     private var order: UInt64 = 0
@@ -36,40 +38,16 @@ struct EventQueue {
         let slot = free.popLast() ?? slots.count
         if slot == slots.count { slots.append(event) } else { slots[slot] = event }
         order += 1
-        let key = Key(at: moment.microseconds, order: order, slot: slot)
-        heap.append(key)
-        var child = heap.count - 1
-        while child > 0 {
-            let parent = (child - 1) / 2
-            guard key.precedes(heap[parent]) else { break }
-            heap[child] = heap[parent]
-            child = parent
-        }
-        heap[child] = key
+        heap.insert(Key(at: moment.microseconds, order: order, slot: slot))
     }
 
     /// Removes and returns the next event; nil when there is none.
     mutating func next() -> (at: Moment, event: Event)? {
-        guard let first = heap.first else { return nil }
-        let last = heap.removeLast()
-        if !heap.isEmpty { sink(last) }
+        guard let first = heap.popMin() else { return nil }
         free.append(first.slot)
         guard let event = slots[first.slot].take() else {
             fatalError("The queue of events names an event that was already taken.")
         }
         return (Moment(first.at), event)
-    }
-
-    private mutating func sink(_ key: Key) {
-        var parent = 0
-        while true {
-            var child = 2 * parent + 1
-            if child >= heap.count { break }
-            if child + 1 < heap.count, heap[child + 1].precedes(heap[child]) { child += 1 }
-            guard heap[child].precedes(key) else { break }
-            heap[parent] = heap[child]
-            parent = child
-        }
-        heap[parent] = key
     }
 }
