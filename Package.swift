@@ -262,7 +262,7 @@ let package = Package(
             "LoadGenerationTests",
             ["LoadGeneration", "EtcdClient", "HTTP", "Net", "EtcdAPI", "Raft", "Wire", protobuf]),
         tests("GRPCProxyTests", ["GRPCProxy", "EtcdClient", "EtcdAPI", "HTTP", "Net", "Wire", protobuf]),
-        tests("InspectionTests", ["Inspection", "Raft"]),
+        tests("InspectionTests", ["Inspection", "Raft", "Wire"]),
     ],
     swiftLanguageModes: [.v6]
 )

@@ -96,12 +96,14 @@ final class ProxyDirectory {
         members.ask(.leaseGrant, request, within: Self.patience) { [self] answer in
             guard let lease = number(2, answer, "cannot get a lease"), lease != 0 else { return }
             self.lease = lease
-            let metadata = "{\"name\":\(JSONText.quoted(Self.hostName))}"
-            let entry =
-                "{\"Op\":0,\"Addr\":\(JSONText.quoted(address)),\"Metadata\":\(JSONText.quoted(metadata))}"
+            let entry = JSONWriter.object { json in
+                json.number("Op", 0)
+                json.text("Addr", address)
+                json.text("Metadata", JSONWriter.object { $0.text("name", Self.hostName) }.string)
+            }
             var put: [UInt8] = []
             put.appendField(1, always: prefix + Array(address.utf8))
-            put.appendField(2, always: Array(entry.utf8))
+            put.appendField(2, always: entry.bytes)
             put.appendField(3, lease)
             members.ask(.put, put, within: Self.patience) { [self] answer in
                 guard number(1, answer, "cannot write the entry") != nil else { return }

@@ -95,7 +95,10 @@ extension WebResponse {
 
     /// Nil: all is well.
     fileprivate static func health(_ problem: String?) -> WebResponse {
-        let body = "{\"health\":\"\(problem == nil)\",\"reason\":\(JSONText.quoted(problem ?? ""))}"
+        let body = JSONWriter.object { json in
+            json.text("health", String(problem == nil))
+            json.text("reason", problem ?? "")
+        }.string
         return problem == nil ? .text(200, body) : .text(503, body + "\n")
     }
 }

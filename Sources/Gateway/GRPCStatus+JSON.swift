@@ -24,21 +24,23 @@ extension GRPCStatus {
 
     /// `{"error":"…","code":3,"message":"…"}`
     var json: [UInt8] {
-        var text = Array("{\"error\":".utf8)
-        JSONText.append(Array(message.utf8), to: &text, .short)
-        text += ",\"code\":\(code.rawValue),\"message\":".utf8
-        JSONText.append(Array(message.utf8), to: &text, .short)
-        text.append(UInt8(ascii: "}"))
-        return text
+        JSONWriter.object(.short) { json in
+            json.text("error", message)
+            json.number("code", code.rawValue)
+            json.text("message", message)
+        }.bytes
     }
 
     /// The last line of a stream: `{"error":{"grpc_code":14,"http_code":503,"message":"…",…,"code":14}}`
     var jsonLine: [UInt8] {
-        var text = Array("{\"error\":{\"grpc_code\":\(code.rawValue),\"http_code\":\(httpStatus),".utf8)
-        text += "\"message\":".utf8
-        JSONText.append(Array(message.utf8), to: &text, .short)
-        let reason = WebResponse.reason(httpStatus)
-        text += ",\"http_status\":\"\(reason)\",\"code\":\(code.rawValue)}}\n".utf8
-        return text
+        JSONWriter.object(.short) { json in
+            json.object("error") { json in
+                json.number("grpc_code", code.rawValue)
+                json.number("http_code", httpStatus)
+                json.text("message", message)
+                json.text("http_status", WebResponse.reason(httpStatus))
+                json.number("code", code.rawValue)
+            }
+        }.bytes + "\n".utf8
     }
 }

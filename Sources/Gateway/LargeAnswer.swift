@@ -48,11 +48,11 @@ final class LargeAnswer: WebStreamSource {
 
     func produce(into output: inout [UInt8], limit: Int) {
         hasProgressed = true
-        swap(&output, &writer.output)
-        defer { swap(&output, &writer.output) }
+        swap(&output, &writer.json.bytes)
+        defer { swap(&output, &writer.json.bytes) }
         if !hasBegun { writer.begin() }
         hasBegun = true
-        while writer.output.count < limit, !isFinished {
+        while writer.json.bytes.count < limit, !isFinished {
             guard writeField() || readMore() else {
                 stream?.close()  // the source failed, and a part of the answer has left
                 return

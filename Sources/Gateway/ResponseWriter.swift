@@ -9,22 +9,34 @@ struct ResponseWriter {
     /// How far an object is written.
     struct Object {
         let type: Schema.Message
-        fileprivate var isEmpty = true
         /// The number of the list whose elements are being written.
         fileprivate var list = 0
 
         init(_ type: Schema.Message) { self.type = type }
     }
 
-    var output: [UInt8] = []
+    var json = JSONWriter(.short)
 
     /// A whole message.
     static func json(_ message: [UInt8], as type: Schema.Message) throws(WireError) -> [UInt8] {
         var writer = ResponseWriter()
-        writer.output.reserveCapacity(message.count * 2 + 64)
+        writer.json.bytes.reserveCapacity(message.count * 2 + 64)
         // The span ends with the call.
         unsafe try writer.append(message.span.bytes, 0..<message.count, as: type)
-        return writer.output
+        return writer.json.bytes
+    }
+
+    /// A message of a stream, as the line `{"result":…}`.
+    static func line(_ message: [UInt8], as type: Schema.Message) throws(WireError) -> [UInt8] {
+        var writer = ResponseWriter()
+        writer.json.bytes.reserveCapacity(message.count * 2 + 64)
+        writer.json.beginObject()
+        writer.json.key("result")
+        // The span ends with the call.
+        unsafe try writer.append(message.span.bytes, 0..<message.count, as: type)
+        writer.json.endObject()
+        writer.json.layout("\n")
+        return writer.json.bytes
     }
 
     mutating func append(
@@ -38,11 +50,11 @@ struct ResponseWriter {
     }
 
     /// For an object whose fields come one by one.
-    mutating func begin() { output.append(UInt8(ascii: "{")) }
+    mutating func begin() { json.beginObject() }
 
     mutating func end(_ object: Object) {
-        if object.list != 0 { output.append(UInt8(ascii: "]")) }
-        output.append(UInt8(ascii: "}"))
+        if object.list != 0 { json.endArray() }
+        json.endObject()
     }
 
     mutating func append(
@@ -64,79 +76,42 @@ struct ResponseWriter {
         }
         switch type.kind {
         case .message(let place): try append(bytes, range, as: Schema.messages[place])
-        case .bytes: quoted { Base64.encode(bytes, range, into: &$0) }
-        case .string: appendText(bytes, range)
-        case .bool: output += number == 0 ? Self.falseText : Self.trueText
-        case .int64: quoted { $0.appendDecimal(signed: Int64(bitPattern: number)) }
-        case .uint64: quoted { $0.appendDecimal(number) }
-        case .int32: output.appendDecimal(signed: Int64(Int32(truncatingIfNeeded: number)))
-        case .uint32: output.appendDecimal(number)
+        case .bytes: json.base64(of: bytes, range)
+        case .string: json.text(utf8: bytes.extracting(range).copied())
+        case .bool: json.flag(nil, number != 0)
+        case .int64: json.number(nil, Int64(bitPattern: number), inQuotes: true)
+        case .uint64: json.number(nil, number, inQuotes: true)
+        case .int32: json.number(nil, Int32(truncatingIfNeeded: number))
+        case .uint32: json.number(nil, number)
         case .enumeration(let place): appendName(Int32(truncatingIfNeeded: number), place)
         }
     }
 
-    private static let trueText = Array("true".utf8)
-    private static let falseText = Array("false".utf8)
-
     private mutating func openMember(_ type: Schema.Field, _ object: inout Object) {
         if object.list != 0 {
-            output.append(UInt8(ascii: "]"))
+            json.endArray()
             object.list = 0
         }
-        if !object.isEmpty { output.append(UInt8(ascii: ",")) }
-        object.isEmpty = false
-        output += type.key
+        json.key(prepared: type.key)
     }
 
     private mutating func openElement(_ type: Schema.Field, _ object: inout Object) {
-        if object.list == type.number { return output.append(UInt8(ascii: ",")) }
+        if object.list == type.number { return }
         openMember(type, &object)
-        output.append(UInt8(ascii: "["))
+        json.beginArray()
         object.list = type.number
-    }
-
-    private mutating func quoted(_ write: (inout [UInt8]) -> Void) {
-        output.append(UInt8(ascii: "\""))
-        write(&output)
-        output.append(UInt8(ascii: "\""))
     }
 
     /// An unknown value stays a number.
     private mutating func appendName(_ number: Int32, _ place: Int) {
         if let name = Schema.enumerations[place].name(of: number) {
-            quoted { $0 += name.utf8 }
+            json.text(nil, name)
         } else {
-            output.appendDecimal(signed: Int64(number))
+            json.number(nil, number)
         }
-    }
-
-    private mutating func appendText(_ bytes: borrowing RawSpan, _ range: Range<Int>) {
-        JSONText.append(bytes.extracting(range).copied(), to: &output, .short)
     }
 }
 
 extension Schema.Field {
     fileprivate var isMessage: Bool { if case .message = kind { true } else { false } }
-}
-
-extension [UInt8] {
-    mutating func appendDecimal(signed value: Int64) {
-        if value < 0 { append(UInt8(ascii: "-")) }
-        appendDecimal(value.magnitude)
-    }
-
-    mutating func appendDecimal(_ value: UInt64) {
-        var (first, last) = (count, count - 1)
-        var rest = value
-        repeat {
-            append(UInt8(truncatingIfNeeded: rest % 10) + 0x30)
-            rest /= 10
-            last += 1
-        } while rest > 0
-        while first < last {  // the digits came from behind
-            swapAt(first, last)
-            first += 1
-            last -= 1
-        }
-    }
 }

@@ -134,10 +134,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
             source.released()
         }
         do throws(WireError) {
-            let json = try ResponseWriter.json(message, as: question.route.response)
-            output += "{\"result\":".utf8
-            output += json
-            output += "}\n".utf8
+            output += try ResponseWriter.line(message, as: question.route.response)
         } catch { refusal = .unreadableAnswer }
     }
 

@@ -65,23 +65,13 @@ package enum EntryMessage: Equatable, Sendable {
         }
     }
 
-    /// The request as a JSON object, or `null`.
-    package var json: String {
-        var text: [UInt8] = []
-        append(jsonTo: &text)
-        return String(decoding: text, as: UTF8.self)
-    }
-
-    /// Appends that object.
-    func append(jsonTo text: inout [UInt8]) {
+    /// Writes the request as a JSON object, or `null`.
+    package func write(_ name: String? = nil, to json: inout JSONWriter) {
         switch self {
-        case .configuration(let entry, let kind): text += Self.json(entry, kind).utf8
-        case .request(let message): Self.masked(message).append(jsonTo: &text)
-        case .v2(let message):
-            text += "{\"v2\":".utf8
-            message.append(jsonTo: &text)
-            text.append(UInt8(ascii: "}"))
-        case .undecodable: text += "null".utf8
+        case .configuration(let entry, let kind): json.object(name) { Self.writeFields(entry, kind, &$0) }
+        case .request(let message): json.object(name, Self.masked(message).writeFields)
+        case .v2(let message): json.object(name) { $0.object("v2", message.writeFields) }
+        case .undecodable: json.raw(name, "null")
         }
     }
 
@@ -98,16 +88,16 @@ package enum EntryMessage: Equatable, Sendable {
             + "changes=[\(steps.joined(separator: ", "))]"
     }
 
-    private static func json(_ entry: ConfigurationEntry, _ kind: Entry.Kind) -> String {
-        let steps = entry.change.steps.map {
-            "{\"method\":\"\(methodName($0.kind))\",\"id\":\"\(String($0.member.rawValue, radix: 16))\"}"
+    private static func writeFields(_ entry: ConfigurationEntry, _ kind: Entry.Kind, _ json: inout JSONWriter) {
+        json.number("id", entry.id)
+        json.array("changes", entry.change.steps) { json, step in
+            json.object { json in
+                json.text("method", methodName(step.kind))
+                json.text("id", String(step.member.rawValue, radix: 16))
+            }
         }
-        var text = "{\"id\":\(entry.id),\"changes\":[\(steps.joined(separator: ","))]"
-        if kind != .configurationChange { text += ",\"transition\":\"\(entry.change.transition)\"" }
-        if !entry.context.isEmpty {
-            text += ",\"context\":" + JSONText.quoted(String(decoding: entry.context, as: UTF8.self), .dump)
-        }
-        return text + "}"
+        if kind != .configurationChange { json.text("transition", "\(entry.change.transition)") }
+        if !entry.context.isEmpty { json.text("context", utf8: entry.context) }
     }
 
     private static func methodName(_ kind: ConfigurationChange.Kind) -> String {

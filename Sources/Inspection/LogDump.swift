@@ -1,6 +1,7 @@
 import Glibc
 import Journal
 import Raft
+import Store
 import Terminal
 import Wire
 
@@ -118,7 +119,7 @@ package struct LogDump {
                 let nodes = snapshot.configuration.voters.map { String($0.rawValue, radix: 16) }
                 lines.append(
                     "term=\(snapshot.id.term.rawValue) index=\(snapshot.id.index.rawValue) "
-                        + "nodes=\(goList(nodes)) confstate=\(json(snapshot.configuration))")
+                        + "nodes=\(goList(nodes)) confstate=\(snapshot.configuration.json)")
             } else {
                 lines.append("empty")
             }
@@ -131,16 +132,21 @@ package struct LogDump {
         let vote = String(state.vote?.rawValue ?? 0, radix: 16)
         let count = standing(audit, after: start)
         if options.isJSON {
-            var line =
-                "{\"nodeID\":\"\(member)\",\"clusterID\":\"\(cluster)\",\"term\":\(state.term.rawValue),"
-            line += "\"commitIndex\":\(state.commit.rawValue),\"vote\":\"\(vote)\",\"entries\":\(count)"
-            if count > 0 { line += ",\"lastIndex\":\(audit.last.index.rawValue)" }
-            if let snapshot {
-                line += ",\"snapshot\":{\"term\":\(snapshot.id.term.rawValue),"
-                line +=
-                    "\"index\":\(snapshot.id.index.rawValue),\"confState\":\(json(snapshot.configuration))}"
+            output.jsonLine { json in
+                json.text("nodeID", member)
+                json.text("clusterID", cluster)
+                json.number("term", state.term.rawValue)
+                json.number("commitIndex", state.commit.rawValue)
+                json.text("vote", vote)
+                json.number("entries", count)
+                if count > 0 { json.number("lastIndex", audit.last.index.rawValue) }
+                guard let snapshot else { return }
+                json.object("snapshot") { json in
+                    json.number("term", snapshot.id.term.rawValue)
+                    json.number("index", snapshot.id.index.rawValue)
+                    json.raw("confState", snapshot.configuration.json)
+                }
             }
-            output.line(line + "}")
             return start
         }
         lines.append("WAL metadata:")
@@ -225,12 +231,12 @@ package struct LogDump {
         shown += 1
         let (term, index) = (String(id.term.rawValue), String(id.index.rawValue))
         if options.isJSON {
-            let type = kind == .normal ? "norm" : "conf"
-            output.line { line in
-                line += "{\"term\":\(term),\"index\":\(index),\"type\":\"\(type)\",".utf8
-                line += "\"size\":\(data.count),\"request\":".utf8
-                message.append(jsonTo: &line)
-                line.append(UInt8(ascii: "}"))
+            output.jsonLine { json in
+                json.raw("term", term)
+                json.raw("index", index)
+                json.text("type", kind == .normal ? "norm" : "conf")
+                json.number("size", data.count)
+                message.write("request", to: &json)
             }
             return
         }
@@ -274,18 +280,6 @@ func segmentBytes(_ reader: borrowing LogReader) -> UInt64 {
     var sum: UInt64 = 0
     for segment in reader.segments { sum += fileSize(reader.directory + "/" + segment.text) }
     return sum
-}
-
-/// A configuration as etcd's JSON has it.
-func json(_ state: ConfigurationState) -> String {
-    var text = "{"
-    for (name, list) in [
-        ("voters", state.voters), ("learners", state.learners), ("voters_outgoing", state.votersOutgoing),
-        ("learners_next", state.learnersNext),
-    ] where !list.isEmpty {
-        text += "\"\(name)\":[" + list.map { String($0.rawValue) }.joined(separator: ",") + "],"
-    }
-    return text + "\"auto_leave\":\(state.autoLeave)}"
 }
 
 /// Position and configuration of a `.snap` file, ours or etcd's; nil when it is damaged.

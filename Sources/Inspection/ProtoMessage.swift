@@ -116,47 +116,30 @@ package struct ProtoMessage: Equatable, Sendable {
         }
     }
 
-    /// A JSON object: bytes in base64, 64-bit numbers as numbers, repeated names as arrays.
-    package var json: String {
-        var text: [UInt8] = []
-        append(jsonTo: &text)
-        return String(decoding: text, as: UTF8.self)
-    }
-
-    /// Appends that object.
-    func append(jsonTo text: inout [UInt8]) {
-        text.append(UInt8(ascii: "{"))
-        var index = 0
-        while index < fields.count {
-            if index > 0 { text.append(UInt8(ascii: ",")) }
-            let (name, first) = (fields[index].name, index)
-            while index < fields.count, fields[index].name == name { index += 1 }
-            text.append(UInt8(ascii: "\""))
-            text += name.utf8
-            text += "\":".utf8
-            if index - first > 1 { text.append(UInt8(ascii: "[")) }
-            for place in first..<index {
-                if place > first { text.append(UInt8(ascii: ",")) }
-                Self.append(fields[place].value, jsonTo: &text)
+    /// The fields of a JSON object: bytes in base64, 64-bit numbers as numbers, repeated names as arrays.
+    func writeFields(_ json: inout JSONWriter) {
+        var rest = fields[...]
+        while let first = rest.first {
+            let run = rest.prefix { $0.name == first.name }
+            rest = rest.dropFirst(run.count)
+            if run.count == 1 {
+                Self.write(first.name, first.value, &json)
+            } else {
+                json.array(first.name, run) { Self.write(nil, $1.value, &$0) }
             }
-            if index - first > 1 { text.append(UInt8(ascii: "]")) }
         }
-        text.append(UInt8(ascii: "}"))
     }
 
-    private static func append(_ value: Value, jsonTo text: inout [UInt8]) {
+    private static func write(_ name: String?, _ value: Value, _ json: inout JSONWriter) {
         switch value {
         case .scalar(let value):
             let isPlain =
                 value == "true" || value == "false"
                 || value.utf8.allSatisfy { $0 == 0x2d || $0 &- 0x30 < 10 }
-            text += (isPlain ? value : JSONText.quoted(value, .dump)).utf8
-        case .text(let bytes): JSONText.append(bytes, to: &text, .dump)
-        case .bytes(let bytes):
-            text.append(UInt8(ascii: "\""))
-            text += bytes.base64
-            text.append(UInt8(ascii: "\""))
-        case .message(let message): message.append(jsonTo: &text)
+            if isPlain { json.raw(name, value) } else { json.text(name, value) }
+        case .text(let bytes): json.text(name, utf8: bytes)
+        case .bytes(let bytes): json.base64(name, bytes)
+        case .message(let message): json.object(name, message.writeFields)
         }
     }
 }

@@ -2,6 +2,7 @@ import Backend
 import Journal
 import MVCC
 import Raft
+import Store
 import Terminal
 import Transfer
 import Wire
@@ -71,7 +72,7 @@ package struct SnapshotDump {
     private func show(_ metadata: SnapshotMetadata) {
         output.line("term: \(metadata.id.term.rawValue)")
         output.line("index: \(metadata.id.index.rawValue)")
-        output.line("configuration: \(json(metadata.configuration))")
+        output.line("configuration: \(metadata.configuration.json)")
     }
 
     private func read() throws(Failure) -> StateStatus {
@@ -135,29 +136,31 @@ package struct SnapshotDump {
     package func export() throws(Failure) {
         try transfer { () throws(TransferError) in
             try StateSource(path: path).forEach { bucket, key, value in
-                output.line(Self.recordJSON(bucket, key, value))
+                output.jsonLine { Self.writeRecord(bucket, key, value, &$0) }
                 return true
             }
         }
     }
 
-    private static func recordJSON(_ bucket: Bucket, _ key: borrowing RawSpan, _ value: borrowing RawSpan)
-        -> String
-    {
+    private static func writeRecord(
+        _ bucket: Bucket, _ key: borrowing RawSpan, _ value: borrowing RawSpan, _ json: inout JSONWriter
+    ) {
+        json.text("bucket", bucket.name)
         guard bucket == .key, let revision = EtcdRevisionKey(etcd: key), let record = StoredKeyValue(value)
         else {
-            return
-                "{\"bucket\":\"\(bucket.name)\",\"key\":\"\(Base64.text(key.copied()))\","
-                + "\"value\":\"\(Base64.text(value.copied()))\"}"
+            json.base64("key", key.copied())
+            return json.base64("value", value.copied())
         }
-        var text = "{\"bucket\":\"key\",\"main\":\(revision.main),\"sub\":\(revision.sub)"
-        text += ",\"tombstone\":\(revision.isTombstone),\"key\":\"\(Base64.text(record.key))\""
-        if !revision.isTombstone {
-            text += ",\"create_revision\":\(record.createRevision),\"mod_revision\":\(record.modRevision)"
-            text += ",\"version\":\(record.version),\"value\":\"\(Base64.text(record.value))\""
-            if record.lease != 0 { text += ",\"lease\":\(record.lease)" }
-        }
-        return text + "}"
+        json.number("main", revision.main)
+        json.number("sub", revision.sub)
+        json.flag("tombstone", revision.isTombstone)
+        json.base64("key", record.key)
+        if revision.isTombstone { return }
+        json.number("create_revision", record.createRevision)
+        json.number("mod_revision", record.modRevision)
+        json.number("version", record.version)
+        json.base64("value", record.value)
+        json.number("lease", omitEmpty: record.lease)
     }
 
     private func forEachChange(_ body: (EtcdRevisionKey, StoredKeyValue) -> Void) throws(Failure) {

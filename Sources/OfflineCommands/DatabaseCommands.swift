@@ -2,6 +2,7 @@ import ArgumentParser
 import MVCC
 import Terminal
 import Transfer
+import Wire
 
 struct Defrag: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -50,9 +51,11 @@ struct HashKV: ParsableCommand {
                     ("COMPACT REVISION", String(hash.compactRevision)),
                 ]))
         case .json:
-            output.line(
-                "{\"hash\":\(hash.hash),\"hashRevision\":\(hash.hashRevision),"
-                    + "\"compactRevision\":\(hash.compactRevision)}")
+            output.jsonLine { json in
+                json.number("hash", hash.hash)
+                json.number("hashRevision", hash.hashRevision)
+                json.number("compactRevision", hash.compactRevision)
+            }
         case .fields, .protobuf:
             output.line("\"Hash\" : \(hash.hash)")
             output.line("\"HashRevision\" : \(hash.hashRevision)")

@@ -40,10 +40,13 @@ struct Status: ParsableCommand {
         case .simple: output.line(columns.map(\.1).joined(separator: ", "))
         case .table: output.line(table(columns.map { (name: $0.0, value: $0.1) }))
         case .json:
-            var text = "{\"hash\":\(status.hash),\"revision\":\(status.revision),"
-            text += "\"totalKey\":\(status.totalKeys),\"totalSize\":\(status.totalSize)"
-            if let version = status.version { text += ",\"version\":\(JSONText.quoted(version, .dump))" }
-            output.line(text + "}")
+            output.jsonLine { json in
+                json.number("hash", status.hash)
+                json.number("revision", status.revision)
+                json.number("totalKey", status.totalKeys)
+                json.number("totalSize", status.totalSize)
+                if let version = status.version { json.text("version", version) }
+            }
         case .fields, .protobuf:
             output.line("\"Hash\" : \(status.hash)")
             output.line("\"Revision\" : \(status.revision)")

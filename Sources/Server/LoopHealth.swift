@@ -2,6 +2,7 @@ import MemberCore
 import Raft
 import Services
 import Store
+import Wire
 
 /// The state of the member as the health pages of one event loop need it.
 final class LoopHealth: HealthSource {
@@ -32,11 +33,14 @@ final class LoopHealth: HealthSource {
 
     var raftStatus: String {
         let now = status.engineStatus
-        let leader = now.leader?.hex ?? "0"
-        let role = now.leader == membership.localID ? "StateLeader" : "StateFollower"
-        return "{\"id\":\"\(membership.localID.hex)\",\"term\":\(now.term.rawValue),"
-            + "\"commit\":\(now.committed.rawValue),\"lead\":\"\(leader)\",\"raftState\":\"\(role)\","
-            + "\"applied\":\(now.applied.rawValue)}"
+        return JSONWriter.object { json in
+            json.text("id", membership.localID.hex)
+            json.number("term", now.term.rawValue)
+            json.number("commit", now.committed.rawValue)
+            json.text("lead", now.leader?.hex ?? "0")
+            json.text("raftState", now.leader == membership.localID ? "StateLeader" : "StateFollower")
+            json.number("applied", now.applied.rawValue)
+        }.string
     }
 
     func readSerializable() -> String? { probe.readSerializable() }

@@ -11,67 +11,49 @@ import Wire
 package enum LogFormat: String, Sendable {
     case json, console
 
-    func line(_ event: borrowing LogLine) -> String {
-        var out = ""
+    func line(_ event: LogLine) -> String {
+        var json = JSONWriter()
+        json.bytes.reserveCapacity(256)
         let fields = event.fields.sorted { $0.key < $1.key }
         switch self {
         case .json:
-            out += "{\"level\":\"\(LogLevel.word(event.level))\",\"ts\":\"\(event.time.text)\",\"caller\":"
-            JSONText.append(event.caller, to: &out)
-            out += ",\"msg\":"
-            JSONText.append(event.message, to: &out)
-            for (name, value) in fields {
-                out += ","
-                JSONText.append(name, to: &out)
-                out += ":"
-                LogFormat.append(value, to: &out)
+            json.object { json in
+                json.text("level", LogLevel.word(event.level))
+                json.text("ts", event.time.text)
+                json.text("caller", event.caller)
+                json.text("msg", event.message)
+                for (name, value) in fields { json.metadata(name, value) }
             }
-            out += "}\n"
         case .console:
-            out += "\(event.time.text)\t\(LogLevel.word(event.level))\t\(event.caller)\t\(event.message)"
-            var mark = "\t{"
-            for (name, value) in fields {
-                out += mark
-                JSONText.append(name, to: &out)
-                out += ": "
-                LogFormat.append(value, to: &out)
-                mark = ", "
+            json.layout("\(event.time.text)\t\(LogLevel.word(event.level))\t\(event.caller)\t\(event.message)")
+            for (index, (name, value)) in fields.enumerated() {
+                json.layout(index == 0 ? "\t{" : ", ")
+                json.key(name)
+                json.layout(" ")
+                json.metadata(nil, value)
             }
-            out += fields.isEmpty ? "\n" : "}\n"
+            if !fields.isEmpty { json.endObject() }
         }
-        return out
+        json.layout("\n")
+        return json.string
     }
+}
 
-    private static func append(_ value: Logger.MetadataValue, to out: inout String) {
+extension JSONWriter {
+    fileprivate mutating func metadata(_ name: String?, _ value: Logger.MetadataValue) {
         switch value {
-        case .string(let text): JSONText.append(text, to: &out)
-        case .stringConvertible(let value): append(convertible: value, to: &out)
-        case .array(let values):
-            out += "["
-            for (index, value) in values.enumerated() {
-                if index > 0 { out += "," }
-                append(value, to: &out)
-            }
-            out += "]"
+        case .string(let value): text(name, value)
+        case .array(let values): array(name, values) { $0.metadata(nil, $1) }
         case .dictionary(let table):
-            out += "{"
-            for (index, key) in table.keys.sorted().enumerated() {
-                if index > 0 { out += "," }
-                JSONText.append(key, to: &out)
-                out += ":"
-                append(table[key] ?? "", to: &out)
+            object(name) { for (key, value) in table.sorted(by: { $0.key < $1.key }) { $0.metadata(key, value) } }
+        case .stringConvertible(let value):
+            switch value {
+            case let number as any FixedWidthInteger: raw(name, String(number))
+            case let value as Bool: flag(name, value)
+            case let number as Double where number.isFinite: raw(name, goNumber(number))
+            case let duration as Duration: text(name, duration.goText)
+            default: text(name, value.description)
             }
-            out += "}"
-        }
-    }
-
-    private static func append(convertible value: any CustomStringConvertible, to out: inout String) {
-        switch value {
-        case let number as any FixedWidthInteger: out += String(number)
-        case let flag as Bool: out += flag ? "true" : "false"
-        case let number as Double where number.isFinite: out += goNumber(number)
-        case let duration as Duration: JSONText.append(duration.goText, to: &out)
-        default: JSONText.append(value.description, to: &out)
         }
     }
 }

@@ -45,6 +45,16 @@ package final class Output {
         flushIfFull()
     }
 
+    /// A line with one JSON object, escaped as the offline tools do.
+    package func jsonLine(_ fields: (inout JSONWriter) -> Void) {
+        line { line in
+            var json = JSONWriter(.dump)
+            swap(&json.bytes, &line)
+            json.object(nil, fields)
+            swap(&json.bytes, &line)
+        }
+    }
+
     /// The text and a line feed.
     package func line(_ text: String = "") {
         pending.append(contentsOf: text.utf8)

@@ -2,7 +2,7 @@ import GoFlags
 import Testing
 
 @Suite struct FlagReaderTests {
-    /// The items of a line, then the error if there is one. `--all`, `-a` are switches; `--out`, `-o` are not.
+    /// The items of a line, then the error if there is one. `--all` is a switch, and `--out` is not.
     private func read(_ line: String, _ syntax: FlagSyntax) -> [String] {
         var reader = FlagReader<String>(line.split(separator: " ").map(String.init), syntax) { name in
             switch name {

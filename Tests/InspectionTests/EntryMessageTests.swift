@@ -1,6 +1,7 @@
 import Inspection
 import Raft
 import Testing
+import Wire
 
 /// The lines of etcd's own listing, from requests as they lie in a log.
 @Suite struct EntryMessageTests {
@@ -55,8 +56,10 @@ import Testing
             0x02, 0x61, 0x62,
         ]
         let message = unsafe EntryMessage(.normal, decoding: bytes.span.bytes)
+        var json = JSONWriter(.dump)
+        message.write(to: &json)
         #expect(
-            message.json
+            json.string
                 == #"{"ID":7,"txn":{"success":[{"request_put":{"key":"/wA="}},"#
                 + #"{"request_put":{"key":"YWI="}}]}}"#
         )

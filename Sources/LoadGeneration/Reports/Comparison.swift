@@ -104,23 +104,31 @@ package struct Comparison {
 
     /// `command`: what ran, without passwords; `a`, `b`: the endpoints of the sides.
     package func json(command: String, a endpointsA: String, b endpointsB: String) -> String {
-        let members = figures.map { figure in
-            let ratios = figure.ratios
-            return "{\"name\":\(JSONText.quoted(figure.name)),\"unit\":\"\(figure.unit)\","
-                + "\"a\":\(Self.list(figure.a)),\"b\":\(Self.list(figure.b)),"
-                + "\"ratios\":\(Self.list(ratios)),"
-                + "\"median\":\(ratios.isEmpty ? "null" : JSONReport.number(Self.median(ratios)))}"
-        }
-        let targets = "{\"a\":\(JSONText.quoted(endpointsA)),\"b\":\(JSONText.quoted(endpointsB))}"
-        let errors = [a, b].map { JSONReport.errors(Self.errors($0)) }
-        return "{\"command\":\(JSONText.quoted(command)),\"targets\":\(targets),"
-            + "\"rounds\":\(a.count),\"interrupted\":\(isInterrupted),"
-            + "\"figures\":[\(members.joined(separator: ","))],"
-            + "\"errors\":{\"a\":[\(errors[0])],\"b\":[\(errors[1])]}}\n"
-    }
-
-    private static func list(_ values: [Double]) -> String {
-        "[" + values.map { JSONReport.number($0) }.joined(separator: ",") + "]"
+        JSONWriter.object { json in
+            json.text("command", command)
+            json.object("targets") { json in
+                json.text("a", endpointsA)
+                json.text("b", endpointsB)
+            }
+            json.number("rounds", a.count)
+            json.flag("interrupted", isInterrupted)
+            json.array("figures", figures) { json, figure in
+                json.object { json in
+                    let ratios = figure.ratios
+                    json.text("name", figure.name)
+                    json.text("unit", figure.unit)
+                    for (name, values) in [("a", figure.a), ("b", figure.b), ("ratios", ratios)] {
+                        json.array(name, values) { $0.decimal(nil, $1) }
+                    }
+                    if ratios.isEmpty { return json.raw("median", "null") }
+                    json.decimal("median", Self.median(ratios))
+                }
+            }
+            json.object("errors") { json in
+                json.errors("a", Self.errors(a))
+                json.errors("b", Self.errors(b))
+            }
+        }.string + "\n"
     }
 
     package static func median(_ values: [Double]) -> Double {

@@ -7,73 +7,91 @@ package enum JSONReport {
     package static let percents = [10.0, 25, 50, 75, 90, 95, 99, 99.9, 99.99]
 
     package static func text(_ result: LoadResult, command: String) -> String {
-        var members = [
-            "\"command\":\(JSONText.quoted(command))",
-            "\"seconds\":\(number(result.elapsed))",
-            "\"succeeded\":\(result.succeeded)",
-            "\"failed\":\(result.failed)",
-            "\"unsent\":\(result.unsent)",
-            "\"requestsPerSecond\":\(number(result.rate))",
-            "\"clientCPUSeconds\":\(number(result.ownCPU))",
-            "\"interrupted\":\(result.isInterrupted)",
-            "\"operations\":[\(result.kinds.map { operation($0, result) }.joined(separator: ","))]",
-            "\"errors\":[\(errors(result.errors))]",
-            "\"timeline\":[\(result.timeline.seconds.map { second($0) }.joined(separator: ","))]",
-        ]
-        if let pace = result.pace {
-            members.append(
-                "\"rate\":{\"asked\":\(number(pace.asked)),\"reached\":\(number(pace.reached)),"
-                    + "\"missed\":\(pace.isMissed)}")
-        }
-        if let server = result.server {
-            let each = result.succeeded > 0 ? server.cpu * 1e6 / Double(result.succeeded) : 0
-            members.append(
-                "\"server\":{\"cpuSeconds\":\(number(server.cpu)),\"cpuMicrosecondsPerRequest\":"
-                    + "\(number(each)),\"residentBytes\":\(server.residentBytes),"
-                    + "\"anonymousBytes\":\(server.anonymousBytes)}")
-        }
-        return "{\(members.joined(separator: ","))}\n"
+        JSONWriter.object { json in
+            json.text("command", command)
+            json.decimal("seconds", result.elapsed)
+            json.number("succeeded", result.succeeded)
+            json.number("failed", result.failed)
+            json.number("unsent", result.unsent)
+            json.decimal("requestsPerSecond", result.rate)
+            json.decimal("clientCPUSeconds", result.ownCPU)
+            json.flag("interrupted", result.isInterrupted)
+            json.array("operations", result.kinds) { json, kind in json.object { $0.operation(kind, result) } }
+            json.errors("errors", result.errors)
+            json.timeline(result.timeline)
+            if let pace = result.pace {
+                json.object("rate") { json in
+                    json.decimal("asked", pace.asked)
+                    json.decimal("reached", pace.reached)
+                    json.flag("missed", pace.isMissed)
+                }
+            }
+            if let server = result.server {
+                let each = result.succeeded > 0 ? server.cpu * 1e6 / Double(result.succeeded) : 0
+                json.object("server") { json in
+                    json.decimal("cpuSeconds", server.cpu)
+                    json.decimal("cpuMicrosecondsPerRequest", each)
+                    json.number("residentBytes", server.residentBytes)
+                    json.number("anonymousBytes", server.anonymousBytes)
+                }
+            }
+        }.string + "\n"
     }
+}
 
-    private static func operation(_ kind: LoadResult.Kind, _ result: LoadResult) -> String {
+extension JSONWriter {
+    fileprivate mutating func operation(_ kind: LoadResult.Kind, _ result: LoadResult) {
         let latencies = kind.latencies
         let elapsed = kind.elapsed ?? result.elapsed
-        let rate = elapsed > 0 ? Double(latencies.count) / elapsed : 0
-        let percentiles = percents.map {
-            "\"\(NumberText.shortest($0))\":\(milliseconds(latencies.percentile($0)))"
+        text("name", kind.name)
+        number("count", latencies.count)
+        decimal("requestsPerSecond", elapsed > 0 ? Double(latencies.count) / elapsed : 0)
+        milliseconds("fastest", Double(latencies.fastest) / 1e9)
+        milliseconds("average", latencies.average)
+        milliseconds("slowest", Double(latencies.slowest) / 1e9)
+        milliseconds("deviation", latencies.deviation)
+        object("percentiles") { json in
+            for percent in JSONReport.percents {
+                json.milliseconds(NumberText.shortest(percent), latencies.percentile(percent))
+            }
         }
-        let buckets = latencies.buckets.map { "[\(milliseconds($0.bound)),\($0.count)]" }
-        return "{\"name\":\(JSONText.quoted(kind.name)),\"count\":\(latencies.count),"
-            + "\"requestsPerSecond\":\(number(rate)),"
-            + "\"fastest\":\(milliseconds(Double(latencies.fastest) / 1e9)),"
-            + "\"average\":\(milliseconds(latencies.average)),"
-            + "\"slowest\":\(milliseconds(Double(latencies.slowest) / 1e9)),"
-            + "\"deviation\":\(milliseconds(latencies.deviation)),"
-            + "\"percentiles\":{\(percentiles.joined(separator: ","))},"
-            + "\"histogram\":[\(buckets.joined(separator: ","))]\(ownTime(kind))}"
+        array("histogram", latencies.buckets) { json, bucket in
+            json.beginArray()
+            json.milliseconds(nil, bucket.bound)
+            json.number(nil, bucket.count)
+            json.endArray()
+        }
+        // An operation that did not run as long as the result has a time of its own.
+        guard let elapsed = kind.elapsed, let own = kind.timeline else { return }
+        decimal("seconds", elapsed)
+        timeline(own)
     }
 
-    /// Of an operation that did not run as long as the result.
-    private static func ownTime(_ kind: LoadResult.Kind) -> String {
-        guard let elapsed = kind.elapsed, let timeline = kind.timeline else { return "" }
-        return ",\"seconds\":\(number(elapsed)),\"timeline\":"
-            + "[\(timeline.seconds.map { second($0) }.joined(separator: ","))]"
+    mutating func errors(_ name: String, _ errors: [GRPCStatus: Int]) {
+        array(name, errors.byCount) { json, error in
+            json.object { json in
+                json.text("code", error.status.code.goName)
+                json.text("text", error.status.message)
+                json.number("count", error.count)
+            }
+        }
     }
 
-    static func errors(_ errors: [GRPCStatus: Int]) -> String {
-        errors.byCount.map {
-            "{\"code\":\"\($0.status.code.goName)\",\"text\":\(JSONText.quoted($0.status.message)),"
-                + "\"count\":\($0.count)}"
-        }.joined(separator: ",")
+    fileprivate mutating func timeline(_ timeline: Timeline) {
+        array("timeline", timeline.seconds) { json, second in
+            json.object { json in
+                json.number("unix", second.unix)
+                json.number("count", second.count)
+                json.milliseconds("fastest", second.fastest)
+                json.milliseconds("average", second.average)
+                json.milliseconds("median", second.median)
+                json.milliseconds("p99", second.p99)
+                json.milliseconds("slowest", second.slowest)
+            }
+        }
     }
 
-    private static func second(_ second: Timeline.Second) -> String {
-        "{\"unix\":\(second.unix),\"count\":\(second.count),\"fastest\":\(milliseconds(second.fastest)),"
-            + "\"average\":\(milliseconds(second.average)),\"median\":\(milliseconds(second.median)),"
-            + "\"p99\":\(milliseconds(second.p99)),\"slowest\":\(milliseconds(second.slowest))}"
-    }
+    private mutating func milliseconds(_ name: String?, _ seconds: Double) { decimal(name, seconds * 1e3) }
 
-    private static func milliseconds(_ seconds: Double) -> String { NumberText.fixed(seconds * 1e3, 6) }
-
-    static func number(_ value: Double) -> String { NumberText.fixed(value, 6) }
+    mutating func decimal(_ name: String?, _ value: Double) { raw(name, NumberText.fixed(value, 6)) }
 }

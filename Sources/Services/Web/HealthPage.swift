@@ -33,7 +33,10 @@ struct HealthPage {
     }
 
     private func response(_ reason: String) -> WebResponse {
-        let body = "{\"health\":\"\(reason.isEmpty)\",\"reason\":\(JSONText.quoted(reason))}"
+        let body = JSONWriter.object { json in
+            json.text("health", String(reason.isEmpty))
+            json.text("reason", reason)
+        }.string
         if reason.isEmpty {
             metrics.healthSuccesses.add()
             return .text(body)

@@ -34,14 +34,16 @@ package struct ClusterMember: Sendable, Equatable {
     package var json: String { json(isPromote: false) }
 
     func json(isPromote: Bool) -> String {
-        var text = "{\"id\":\(id.rawValue),\"peerURLs\":"
-        text += peerURLs.isEmpty ? "null" : JSONText.array(peerURLs, .stored)
-        if isLearner { text += ",\"isLearner\":true" }
-        if becomesVoter { text += ",\"becomesVoter\":true" }
-        if !name.isEmpty { text += ",\"name\":" + JSONText.quoted(name, .stored) }
-        if !clientURLs.isEmpty { text += ",\"clientURLs\":" + JSONText.array(clientURLs, .stored) }
-        if isPromote { text += ",\"isPromote\":true" }
-        return text + "}"
+        JSONWriter.object(.stored) { json in
+            json.number("id", id.rawValue)
+            if peerURLs.isEmpty { json.raw("peerURLs", "null") }
+            json.texts("peerURLs", omitEmpty: peerURLs)
+            json.flag("isLearner", omitEmpty: isLearner)
+            json.flag("becomesVoter", omitEmpty: becomesVoter)
+            json.text("name", omitEmpty: name)
+            json.texts("clientURLs", omitEmpty: clientURLs)
+            json.flag("isPromote", omitEmpty: isPromote)
+        }.string
     }
 
     /// Reads what `json` writes; every field but the id may be missing. Nil for anything else.

@@ -40,7 +40,10 @@ package struct DowngradeTarget: Sendable, Equatable {
     }
 
     package var json: String {
-        "{\"target-version\":\(JSONText.quoted(version, .stored)),\"enabled\":\(enabled)}"
+        JSONWriter.object(.stored) { json in
+            json.text("target-version", version)
+            json.flag("enabled", enabled)
+        }.string
     }
 
     package init?(json bytes: [UInt8]) {

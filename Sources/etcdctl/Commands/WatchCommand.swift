@@ -162,17 +162,17 @@ extension WatchResponse: Answer {
         }
     }
 
-    func writeFields(_ json: JSONWriter) {
-        json.object("Header") { json.headerFields(header) }
-        json.array("Events", events) { event in
-            json.object {
-                json.number("type", event.type.rawValue)
+    func writeFields(_ json: inout JSONWriter) {
+        json.object("Header") { $0.headerFields(header) }
+        json.array("Events", events) { json, event in
+            json.object { json in
+                json.number("type", omitEmpty: event.type.rawValue)
                 json.pair("kv", event.kv)
                 if event.hasPrevKv { json.pair("prev_kv", event.prevKv) }
             }
         }
-        json.number("CompactRevision", compactRevision, always: true)
-        json.flag("Canceled", canceled, always: true)
-        json.flag("Created", created, always: true)
+        json.number("CompactRevision", compactRevision)
+        json.flag("Canceled", canceled)
+        json.flag("Created", created)
     }
 }

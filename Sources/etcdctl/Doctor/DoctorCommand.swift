@@ -60,28 +60,28 @@ struct DoctorReport: Tabular {
             "\(problems) problem\(problems == 1 ? "" : "s"), \(warnings) warning\(warnings == 1 ? "" : "s")")
     }
 
-    func writeFields(_ json: JSONWriter) {
-        json.flag("healthy", isHealthy, always: true)
-        json.array("members", cluster.members) { member in
-            json.object {
-                json.text("id", String(member.member.id, radix: 16), always: true)
-                json.text("name", member.member.name, always: true)
-                json.text("endpoint", member.endpoint, always: true)
-                json.flag("answers", member.status != nil, always: true)
+    func writeFields(_ json: inout JSONWriter) {
+        json.flag("healthy", isHealthy)
+        json.array("members", cluster.members) { json, member in
+            json.object { json in
+                json.text("id", String(member.member.id, radix: 16))
+                json.text("name", member.member.name)
+                json.text("endpoint", member.endpoint)
+                json.flag("answers", member.status != nil)
                 json.flag(
-                    "leader", member.status.map { $0.leader == member.member.id } ?? false, always: true)
-                json.text("version", member.status?.version ?? "")
-                json.number("revision", member.status?.header.revision ?? 0)
-                json.number("dbSize", member.status?.dbSize ?? 0)
-                json.text("error", member.failure ?? "")
+                    "leader", member.status.map { $0.leader == member.member.id } ?? false)
+                json.text("version", omitEmpty: member.status?.version ?? "")
+                json.number("revision", omitEmpty: member.status?.header.revision ?? 0)
+                json.number("dbSize", omitEmpty: member.status?.dbSize ?? 0)
+                json.text("error", omitEmpty: member.failure ?? "")
             }
         }
-        json.array("findings", findings) { finding in
-            json.object {
-                json.text("severity", finding.severity.rawValue, always: true)
-                json.text("member", finding.member ?? "")
-                json.text("text", finding.text, always: true)
-                json.text("next", finding.next, always: true)
+        json.array("findings", findings) { json, finding in
+            json.object { json in
+                json.text("severity", finding.severity.rawValue)
+                json.text("member", omitEmpty: finding.member ?? "")
+                json.text("text", finding.text)
+                json.text("next", finding.next)
             }
         }
     }

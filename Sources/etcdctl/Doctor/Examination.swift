@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import Glibc
 import Wire
 
 /// What one member says of itself.
@@ -129,12 +130,11 @@ struct ClusterExamination: Sendable {
     private static func seconds(_ date: String) -> Double? {
         let words = date.split(separator: " ")
         guard words.count == 6, let month = months.firstIndex(of: String(words[2])) else { return nil }
-        let numbers = ([words[1], words[3]] + words[4].split(separator: ":")).compactMap { Int($0) }
+        let numbers = ([words[1], words[3]] + words[4].split(separator: ":")).compactMap { Int32($0) }
         if numbers.count != 5 { return nil }
-        // Years that begin with March, so that a leap day is the last of its year.
-        let year = numbers[1] - (month < 2 ? 1 : 0)
-        let daysBefore = (153 * ((month + 10) % 12) + 2) / 5 + numbers[0] - 1
-        let days = 365 * year + year / 4 - year / 100 + year / 400 + daysBefore - 719_468
-        return Double(((days * 24 + numbers[2]) * 60 + numbers[3]) * 60 + numbers[4])
+        var time = unsafe tm()
+        unsafe (time.tm_year, time.tm_mon, time.tm_mday) = (numbers[1] &- 1900, Int32(month), numbers[0])
+        unsafe (time.tm_hour, time.tm_min, time.tm_sec) = (numbers[2], numbers[3], numbers[4])
+        return unsafe Double(timegm(&time))
     }
 }

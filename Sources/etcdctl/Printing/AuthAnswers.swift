@@ -10,10 +10,10 @@ extension AuthStatusResponse: Answer {
         printer.line("AuthRevision: \(authRevision)")
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
-        json.flag("enabled", enabled)
-        json.number("authRevision", authRevision)
+        json.flag("enabled", omitEmpty: enabled)
+        json.number("authRevision", omitEmpty: authRevision)
     }
 }
 
@@ -28,18 +28,18 @@ struct UserRoles: Answer {
         printer.line("Roles:" + response.roles.map { " \($0)" }.joined())
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if response.hasHeader { json.header(response.header) }
-        json.texts("roles", response.roles)
+        json.texts("roles", omitEmpty: response.roles)
     }
 }
 
 extension AuthUserListResponse: Answer {
     func writeSimple(_ printer: Printer) { for user in users { printer.line(user) } }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
-        json.texts("users", users)
+        json.texts("users", omitEmpty: users)
     }
 }
 
@@ -51,15 +51,9 @@ extension AuthRoleListResponse: Answer {
         printer.line("\"Roles\" :" + roles.map { " " + goQuoted($0) }.joined())
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
-        json.texts("roles", roles)
-    }
-}
-
-extension JSONWriter {
-    fileprivate func texts(_ name: String, _ texts: [String]) {
-        if !texts.isEmpty { array(name, texts) { text(nil, $0, always: true) } }
+        json.texts("roles", omitEmpty: roles)
     }
 }
 
@@ -108,13 +102,13 @@ struct RolePermissions: Answer {
         }
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if response.hasHeader { json.header(response.header) }
-        json.list("perm", response.perm) { permission in
-            json.object {
-                json.number("permType", permission.permType.rawValue)
-                json.bytes("key", permission.key)
-                json.bytes("range_end", permission.rangeEnd)
+        json.array("perm", omitEmpty: response.perm) { json, permission in
+            json.object { json in
+                json.number("permType", omitEmpty: permission.permType.rawValue)
+                json.base64("key", omitEmpty: permission.key)
+                json.base64("range_end", omitEmpty: permission.rangeEnd)
             }
         }
     }
@@ -136,7 +130,7 @@ struct Revoked: Answer {
     }
 
     func writeFields(_ printer: Printer) { printer.header(response.header) }
-    func writeFields(_ json: JSONWriter) { if response.hasHeader { json.header(response.header) } }
+    func writeFields(_ json: inout JSONWriter) { if response.hasHeader { json.header(response.header) } }
 }
 
 extension Printer {

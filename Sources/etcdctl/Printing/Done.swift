@@ -1,5 +1,6 @@
 import EtcdAPI
 import SwiftProtobuf
+import Wire
 
 /// A message that has a header.
 protocol Headed: Message {
@@ -28,7 +29,7 @@ struct Done<Response: Headed>: Answer {
         printer.header(response.header)
     }
 
-    func writeFields(_ json: JSONWriter) { if response.hasHeader { json.header(response.header) } }
+    func writeFields(_ json: inout JSONWriter) { if response.hasHeader { json.header(response.header) } }
 }
 
 extension AuthRoleAddResponse: Headed {}

@@ -42,18 +42,16 @@ struct EndpointHealths: Tabular {
         }
     }
 
-    func writeJSON(_ json: JSONWriter) {
-        json.array(nil, endpoints) { health in
-            json.object {
-                json.text("endpoint", health.endpoint, always: true)
-                json.flag("health", health.error == nil, always: true)
-                json.text("took", health.took?.goText ?? "", always: true)
-                json.text("error", health.error ?? "")
+    func writeJSON(_ json: inout JSONWriter, isHex: Bool) {
+        json.array(nil, endpoints) { json, health in
+            json.object { json in
+                json.text("endpoint", health.endpoint)
+                json.flag("health", health.error == nil)
+                json.text("took", health.took?.goText ?? "")
+                json.text("error", omitEmpty: health.error ?? "")
             }
         }
     }
-
-    func writeFields(_ json: JSONWriter) {}
 }
 
 struct EndpointStatuses: Tabular {
@@ -105,36 +103,35 @@ struct EndpointStatuses: Tabular {
         }
     }
 
-    func writeJSON(_ json: JSONWriter) {
-        json.array(nil, endpoints) { endpoint, status in
-            json.object {
-                json.text("Endpoint", endpoint, always: true)
-                json.object("Status") { json.status(status) }
+    func writeJSON(_ json: inout JSONWriter, isHex: Bool) {
+        json.array(nil, endpoints) { json, pair in
+            let (endpoint, status) = pair
+            json.object { json in
+                json.text("Endpoint", endpoint)
+                json.object("Status") { $0.status(status) }
             }
         }
     }
-
-    func writeFields(_ json: JSONWriter) {}
 }
 
 extension JSONWriter {
-    fileprivate func status(_ status: StatusResponse) {
+    fileprivate mutating func status(_ status: StatusResponse) {
         if status.hasHeader { header(status.header) }
-        text("version", status.version)
-        number("dbSize", status.dbSize)
-        number("leader", status.leader)
-        number("raftIndex", status.raftIndex)
-        number("raftTerm", status.raftTerm)
-        number("raftAppliedIndex", status.raftAppliedIndex)
-        if !status.errors.isEmpty { array("errors", status.errors) { text(nil, $0, always: true) } }
-        number("dbSizeInUse", status.dbSizeInUse)
-        flag("isLearner", status.isLearner)
-        text("storageVersion", status.storageVersion)
-        number("dbSizeQuota", status.dbSizeQuota)
+        text("version", omitEmpty: status.version)
+        number("dbSize", omitEmpty: status.dbSize)
+        number("leader", omitEmpty: status.leader)
+        number("raftIndex", omitEmpty: status.raftIndex)
+        number("raftTerm", omitEmpty: status.raftTerm)
+        number("raftAppliedIndex", omitEmpty: status.raftAppliedIndex)
+        texts("errors", omitEmpty: status.errors)
+        number("dbSizeInUse", omitEmpty: status.dbSizeInUse)
+        flag("isLearner", omitEmpty: status.isLearner)
+        text("storageVersion", omitEmpty: status.storageVersion)
+        number("dbSizeQuota", omitEmpty: status.dbSizeQuota)
         if status.hasDowngradeInfo {
-            object("downgradeInfo") {
-                flag("enabled", status.downgradeInfo.enabled)
-                text("targetVersion", status.downgradeInfo.targetVersion)
+            object("downgradeInfo") { json in
+                json.flag("enabled", omitEmpty: status.downgradeInfo.enabled)
+                json.text("targetVersion", omitEmpty: status.downgradeInfo.targetVersion)
             }
         }
     }
@@ -156,19 +153,18 @@ struct EndpointHashes: Tabular {
         }
     }
 
-    func writeJSON(_ json: JSONWriter) {
-        json.array(nil, endpoints) { endpoint, hash in
-            json.object {
-                json.text("Endpoint", endpoint, always: true)
-                json.object("HashKV") {
+    func writeJSON(_ json: inout JSONWriter, isHex: Bool) {
+        json.array(nil, endpoints) { json, pair in
+            let (endpoint, hash) = pair
+            json.object { json in
+                json.text("Endpoint", endpoint)
+                json.object("HashKV") { json in
                     if hash.hasHeader { json.header(hash.header) }
-                    json.number("hash", hash.hash)
-                    json.number("compact_revision", hash.compactRevision)
-                    json.number("hash_revision", hash.hashRevision)
+                    json.number("hash", omitEmpty: hash.hash)
+                    json.number("compact_revision", omitEmpty: hash.compactRevision)
+                    json.number("hash_revision", omitEmpty: hash.hashRevision)
                 }
             }
         }
     }
-
-    func writeFields(_ json: JSONWriter) {}
 }

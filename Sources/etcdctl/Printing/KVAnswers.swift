@@ -11,11 +11,11 @@ extension RangeResponse: Answer {
         printer.field("Count", count)
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
-        json.list("kvs", kvs) { json.pair(nil, $0) }
-        json.flag("more", more)
-        json.number("count", count)
+        json.array("kvs", omitEmpty: kvs) { $0.pair(nil, $1) }
+        json.flag("more", omitEmpty: more)
+        json.number("count", omitEmpty: count)
     }
 }
 
@@ -30,7 +30,7 @@ extension PutResponse: Answer {
         if hasPrevKv { printer.fields(prevKv, prefix: "Prev") }
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
         if hasPrevKv { json.pair("prev_kv", prevKv) }
     }
@@ -48,10 +48,10 @@ extension DeleteRangeResponse: Answer {
         for pair in prevKvs { printer.fields(pair, prefix: "Prev") }
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
-        json.number("deleted", deleted)
-        json.list("prev_kvs", prevKvs) { json.pair(nil, $0) }
+        json.number("deleted", omitEmpty: deleted)
+        json.array("prev_kvs", omitEmpty: prevKvs) { $0.pair(nil, $1) }
     }
 }
 
@@ -70,13 +70,13 @@ extension TxnResponse: Answer {
         for response in responses { try response.answer?.writeFields(printer) }
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
-        json.flag("succeeded", succeeded)
-        json.list("responses", responses) { response in
-            json.object {
-                json.object("Response") {
-                    json.object(response.name) { response.answer?.writeFields(json) }
+        json.flag("succeeded", omitEmpty: succeeded)
+        json.array("responses", omitEmpty: responses) { json, response in
+            json.object { json in
+                json.object("Response") { json in
+                    json.object(response.name) { response.answer?.writeFields(&$0) }
                 }
             }
         }

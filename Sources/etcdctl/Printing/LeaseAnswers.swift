@@ -12,11 +12,11 @@ extension LeaseGrantResponse: Answer {
         printer.field("TTL", ttl)
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         json.headerFields(header)
-        json.number("ID", id, always: true)
-        json.number("TTL", ttl, always: true)
-        json.text("Error", error, always: true)
+        json.number("ID", id)
+        json.number("TTL", ttl)
+        json.text("Error", error)
     }
 }
 
@@ -31,10 +31,10 @@ extension LeaseKeepAliveResponse: Answer {
         printer.field("TTL", ttl)
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         json.headerFields(header)
-        json.number("ID", id, always: true)
-        json.number("TTL", ttl, always: true)
+        json.number("ID", id)
+        json.number("TTL", ttl)
     }
 }
 
@@ -67,15 +67,15 @@ struct TimeToLive: Answer {
         for key in response.keys { printer.field("Key", goQuoted(key)) }
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         json.headerFields(response.header)
-        json.number("id", response.id, always: true)
-        json.number("ttl", response.ttl, always: true)
-        json.number("granted-ttl", response.grantedTtl, always: true)
+        json.number("id", response.id)
+        json.number("ttl", response.ttl)
+        json.number("granted-ttl", response.grantedTtl)
         if response.keys.isEmpty {
             json.raw("keys", "null")
         } else {
-            json.array("keys", response.keys) { json.bytes(nil, $0, always: true) }
+            json.array("keys", response.keys) { $0.base64(nil, Array($1)) }
         }
     }
 }
@@ -91,8 +91,8 @@ extension LeaseLeasesResponse: Answer {
         for lease in leases { printer.lease("ID", lease.id) }
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         json.headerFields(header)
-        json.array("leases", leases) { lease in json.object { json.number("id", lease.id, always: true) } }
+        json.array("leases", leases) { json, lease in json.object { $0.number("id", lease.id) } }
     }
 }

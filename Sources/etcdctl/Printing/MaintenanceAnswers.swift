@@ -1,5 +1,6 @@
 import EtcdAPI
 import SwiftProtobuf
+import Wire
 
 extension AlarmType {
     /// As etcd names it.
@@ -27,12 +28,12 @@ extension AlarmResponse: Answer {
         }
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
-        json.list("alarms", alarms) { alarm in
-            json.object {
-                json.number("memberID", alarm.memberID)
-                json.number("alarm", alarm.alarm.rawValue)
+        json.array("alarms", omitEmpty: alarms) { json, alarm in
+            json.object { json in
+                json.number("memberID", omitEmpty: alarm.memberID)
+                json.number("alarm", omitEmpty: alarm.alarm.rawValue)
             }
         }
     }
@@ -54,8 +55,8 @@ struct Downgraded: Answer {
         printer.line("Downgrade \(name) success, cluster version \(response.version)")
     }
 
-    func writeFields(_ json: JSONWriter) {
+    func writeFields(_ json: inout JSONWriter) {
         if response.hasHeader { json.header(response.header) }
-        json.text("version", response.version)
+        json.text("version", omitEmpty: response.version)
     }
 }

@@ -27,9 +27,11 @@ extension MemberListResponse: Tabular {
         }
     }
 
-    func writeFields(_ json: JSONWriter) {
-        if hasHeader { json.header(header, isHex: json.isHex) }
-        json.list("members", members) { json.member(nil, $0) }
+    func writeJSON(_ json: inout JSONWriter, isHex: Bool) {
+        json.object { json in
+            if hasHeader { json.header(header, isHex: isHex) }
+            json.array("members", omitEmpty: members) { $0.member(nil, $1, isHex: isHex) }
+        }
     }
 }
 
@@ -39,10 +41,12 @@ extension MemberAddResponse: Answer {
         printer.line("Member \(wide(member.id)) added\(asLearner) to cluster \(wide(header.clusterID))")
     }
 
-    func writeFields(_ json: JSONWriter) {
-        if hasHeader { json.header(header, isHex: json.isHex) }
-        if hasMember { json.member("member", member) }
-        json.list("members", members) { json.member(nil, $0) }
+    func writeJSON(_ json: inout JSONWriter, isHex: Bool) {
+        json.object { json in
+            if hasHeader { json.header(header, isHex: isHex) }
+            if hasMember { json.member("member", member, isHex: isHex) }
+            json.array("members", omitEmpty: members) { $0.member(nil, $1, isHex: isHex) }
+        }
     }
 }
 
@@ -70,9 +74,11 @@ struct MemberChange<Response: MemberList>: Answer {
         printer.line("Member \(wide(member)) \(change) cluster \(wide(response.header.clusterID))")
     }
 
-    func writeFields(_ json: JSONWriter) {
-        if response.hasHeader { json.header(response.header, isHex: json.isHex) }
-        json.list("members", response.members) { json.member(nil, $0) }
+    func writeJSON(_ json: inout JSONWriter, isHex: Bool) {
+        json.object { json in
+            if response.hasHeader { json.header(response.header, isHex: isHex) }
+            json.array("members", omitEmpty: response.members) { $0.member(nil, $1, isHex: isHex) }
+        }
     }
 }
 
@@ -83,15 +89,13 @@ private func wide(_ number: UInt64) -> String {
 }
 
 extension JSONWriter {
-    func member(_ name: String?, _ member: Member) {
-        object(name) {
-            identity("ID", member.id, isHex: isHex)
-            text("name", member.name)
-            if !member.peerUrls.isEmpty { array("peerURLs", member.peerUrls) { text(nil, $0, always: true) } }
-            if !member.clientUrls.isEmpty {
-                array("clientURLs", member.clientUrls) { text(nil, $0, always: true) }
-            }
-            flag("isLearner", member.isLearner)
+    fileprivate mutating func member(_ name: String?, _ member: Member, isHex: Bool) {
+        object(name) { json in
+            json.identity("ID", member.id, isHex: isHex)
+            json.text("name", omitEmpty: member.name)
+            json.texts("peerURLs", omitEmpty: member.peerUrls)
+            json.texts("clientURLs", omitEmpty: member.clientUrls)
+            json.flag("isLearner", omitEmpty: member.isLearner)
         }
     }
 }

@@ -12,9 +12,10 @@ enum Format: String, CaseIterable {
 protocol Answer {
     func writeSimple(_ printer: Printer) throws
     func writeFields(_ printer: Printer) throws
-    func writeJSON(_ json: JSONWriter)
-    /// What stands in its JSON object.
-    func writeFields(_ json: JSONWriter)
+    /// `isHex`: the numbers of members are texts of hexadecimal digits.
+    func writeJSON(_ json: inout JSONWriter, isHex: Bool)
+    /// What stands in its JSON object, unless it has a `writeJSON` of its own.
+    func writeFields(_ json: inout JSONWriter)
     func writeTable(_ printer: Printer) throws
     /// What is printed as protobuf.
     var message: (any Message)? { get }
@@ -22,7 +23,8 @@ protocol Answer {
 
 extension Answer {
     func writeFields(_ printer: Printer) throws { throw Printer.unsupported(.fields) }
-    func writeJSON(_ json: JSONWriter) { json.object { writeFields(json) } }
+    func writeJSON(_ json: inout JSONWriter, isHex: Bool) { json.object { writeFields(&$0) } }
+    func writeFields(_ json: inout JSONWriter) {}
     func writeTable(_ printer: Printer) throws { throw Printer.unsupported(.table) }
     var message: (any Message)? { self as? any Message }
 }
@@ -52,9 +54,10 @@ final class Printer {
         case .simple: try answer.writeSimple(self)
         case .fields: try answer.writeFields(self)
         case .json:
-            let json = JSONWriter(output, isHex: isHex)
-            answer.writeJSON(json)
-            json.end()
+            var json = JSONWriter(.encodingJSON) { [output] in output.write($0) }
+            answer.writeJSON(&json, isHex: isHex)
+            json.layout("\n")
+            output.write(json.bytes)
         case .protobuf:
             guard let message = answer.message else { throw Self.unsupported(.protobuf) }
             output.write(try message.serializedBytes() as [UInt8])
@@ -121,31 +124,32 @@ func leaseText(_ number: Int64) -> String {
     return String(repeating: "0", count: 16 - digits.count) + digits
 }
 
+/// JSON as Go's encoder writes etcd's answers: fields in the order of their numbers, empty ones left out.
 extension JSONWriter {
     /// `isHex`: with the numbers of members as `--hex` wants them.
-    func header(_ header: ResponseHeader, isHex: Bool = false) {
-        object("header") { headerFields(header, isHex: isHex) }
+    mutating func header(_ header: ResponseHeader, isHex: Bool = false) {
+        object("header") { $0.headerFields(header, isHex: isHex) }
     }
 
-    func headerFields(_ header: ResponseHeader, isHex: Bool = false) {
+    mutating func headerFields(_ header: ResponseHeader, isHex: Bool = false) {
         identity("cluster_id", header.clusterID, isHex: isHex)
         identity("member_id", header.memberID, isHex: isHex)
-        number("revision", header.revision)
-        number("raft_term", header.raftTerm)
+        number("revision", omitEmpty: header.revision)
+        number("raft_term", omitEmpty: header.raftTerm)
     }
 
-    func identity(_ name: String, _ number: UInt64, isHex: Bool) {
-        if isHex { text(name, String(number, radix: 16)) } else { self.number(name, number) }
+    mutating func identity(_ name: String, _ id: UInt64, isHex: Bool) {
+        if isHex { text(name, String(id, radix: 16)) } else { number(name, omitEmpty: id) }
     }
 
-    func pair(_ name: String? = nil, _ pair: KeyValue) {
-        object(name) {
-            bytes("key", pair.key)
-            number("create_revision", pair.createRevision)
-            number("mod_revision", pair.modRevision)
-            number("version", pair.version)
-            bytes("value", pair.value)
-            number("lease", pair.lease)
+    mutating func pair(_ name: String? = nil, _ pair: KeyValue) {
+        object(name) { json in
+            json.base64("key", omitEmpty: pair.key)
+            json.number("create_revision", omitEmpty: pair.createRevision)
+            json.number("mod_revision", omitEmpty: pair.modRevision)
+            json.number("version", omitEmpty: pair.version)
+            json.base64("value", omitEmpty: pair.value)
+            json.number("lease", omitEmpty: pair.lease)
         }
     }
 }

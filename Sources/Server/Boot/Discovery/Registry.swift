@@ -48,8 +48,11 @@ struct Registry {
     mutating func entries(below prefix: String) throws(BootError) -> [Entry] {
         var end = Array(prefix.utf8)
         end[end.count - 1] += 1  // prefixes end in a slash
-        let answer = try ask(
-            "kv/range", #"{"key":"\#(Base64.text(Array(prefix.utf8)))","range_end":"\#(Base64.text(end))"}"#)
+        let request = JSONWriter.object { json in
+            json.base64("key", Array(prefix.utf8))
+            json.base64("range_end", end)
+        }
+        let answer = try ask("kv/range", request.bytes)
         guard case .array(let pairs)? = answer["kvs"] else { return [] }
         let entries = pairs.compactMap { pair -> Entry? in
             guard let key = pair["key"]?.text.flatMap(Base64.bytes),
@@ -64,21 +67,23 @@ struct Registry {
     }
 
     mutating func put(_ key: String, _ value: String) throws(BootError) {
-        let (key, value) = (Base64.text(Array(key.utf8)), Base64.text(Array(value.utf8)))
-        _ = try ask("kv/put", #"{"key":"\#(key)","value":"\#(value)"}"#)
+        let request = JSONWriter.object { json in
+            json.base64("key", Array(key.utf8))
+            json.base64("value", Array(value.utf8))
+        }
+        _ = try ask("kv/put", request.bytes)
     }
 
-    private mutating func ask(_ path: String, _ body: String) throws(BootError) -> JSONValue {
+    private mutating func ask(_ path: String, _ body: [UInt8]) throws(BootError) -> JSONValue {
         if token == nil, !flags.credentials.user.isEmpty {
             let (name, password) = user
-            var body = Array(#"{"name":"#.utf8)
-            JSONText.append(Array(name.utf8), to: &body, .short)
-            body += #","password":"#.utf8
-            JSONText.append(Array(password.utf8), to: &body, .short)
-            body.append(UInt8(ascii: "}"))
-            token = try post("auth/authenticate", body)["token"]?.text
+            let login = JSONWriter.object(.short) { json in
+                json.text("name", name)
+                json.text("password", password)
+            }
+            token = try post("auth/authenticate", login.bytes)["token"]?.text
         }
-        return try post(path, Array(body.utf8))
+        return try post(path, body)
     }
 
     /// `--discovery-user` may contain the password after a colon.

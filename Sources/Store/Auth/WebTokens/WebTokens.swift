@@ -94,9 +94,15 @@ package final class WebTokens: Sendable {
     package func sign(user: [UInt8], revision: UInt64) -> [UInt8]? {
         guard let signing = state.withLock({ $0.keys.signing }) else { return nil }
         let expiry = clock() + Int64(timeToLive.components.seconds)
-        let name = JSONText.quoted(String(decoding: user, as: UTF8.self), .stored)
-        let head = Array("{\"alg\":\"\(method.rawValue)\",\"typ\":\"JWT\"}".utf8)
-        let claims = Array("{\"exp\":\(expiry),\"revision\":\(revision),\"username\":\(name)}".utf8)
+        let head = JSONWriter.object { json in
+            json.text("alg", method.rawValue)
+            json.text("typ", "JWT")
+        }.bytes
+        let claims = JSONWriter.object(.stored) { json in
+            json.number("exp", expiry)
+            json.number("revision", revision)
+            json.text("username", utf8: user)
+        }.bytes
         let signed = head.base64URL + [UInt8(ascii: ".")] + claims.base64URL
         return signing.sign(signed).map { signed + [UInt8(ascii: ".")] + $0.base64URL }
     }
