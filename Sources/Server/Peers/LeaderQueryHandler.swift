@@ -7,6 +7,7 @@ import Raft
 import Replication
 import Services
 import Store
+import SwiftProtobuf
 import Telemetry
 import Wire
 
@@ -202,13 +203,9 @@ final class LeaderQueryHandler {
         }
     }
 
-    /// A LeaseCheckpointRequest of {1 lease, 2 remaining TTL 0}.
+    /// Proposes a checkpoint with a remaining TTL of 0.
     private func proposeReset(_ lease: Int64) {
-        var item: [UInt8] = []
-        item.appendField(1, lease)
-        var request: [UInt8] = []
-        request.appendField(1, always: item)
-        propose(.leaseCheckpoint, request)
+        propose(.leaseCheckpoint, LeaseCheckpointRequest.with { $0.checkpoints = [.with { $0.id = lease }] }.encoded)
     }
 
     /// Proposes a request without waiting for its answer.

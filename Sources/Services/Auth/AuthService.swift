@@ -2,6 +2,7 @@ import EtcdAPI
 import HTTP
 import MVCC
 import Store
+import SwiftProtobuf
 import Wire
 
 /// The Auth service (docs/protocol/auth.md). Every call goes through the log, also those that only read.
@@ -99,9 +100,8 @@ final class AuthService {
         switch outcome {
         case .done(let revision): message = responder.responses.begin(revision: revision)
         case .status(let revision, let enabled, let authRevision):
-            message = responder.responses.begin(revision: revision)
-            message.appendField(2, enabled)
-            message.appendField(3, authRevision)
+            let answer = AuthStatusResponse.with { ($0.enabled, $0.authRevision) = (enabled, authRevision) }
+            return responder.respond(call, method, revision: revision, answer)
         case .names(let revision, let list), .permissions(let revision, let list):
             message = responder.responses.begin(revision: revision)
             for bytes in list { message.appendField(2, always: bytes) }

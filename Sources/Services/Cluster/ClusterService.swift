@@ -119,27 +119,23 @@ final class ClusterService {
         respondMembers(call, .memberList, member: nil, all: context.membership.members)
     }
 
-    /// MemberAdd carries the new member as field 2 and all as field 3; the others all as field 2.
-    /// The header has no revision.
+    /// `member` is the new one of a MemberAdd. The header has no revision.
     func respondMembers(_ call: GRPCCall, _ method: Method, member: ClusterMember?, all: [ClusterMember]) {
-        var message = responder.responses.begin(revision: 0)
-        if method == .memberAdd, let member {
-            message.appendField(2, always: encoded(member))
+        let members = all.sorted { $0.id < $1.id }.map(Self.message)
+        guard method == .memberAdd else {
+            // The answers of the other calls have the same fields as this one.
+            return responder.respond(call, method, revision: 0, MemberListResponse.with { $0.members = members })
         }
-        for other in all.sorted(by: { $0.id < $1.id }) {
-            message.appendField(method == .memberAdd ? 3 : 2, always: encoded(other))
-        }
-        responder.respond(call, method, message)
+        var answer = MemberAddResponse()
+        if let member { answer.member = Self.message(member) }
+        answer.members = members
+        responder.respond(call, method, revision: 0, answer)
     }
 
-    /// Member {1 ID, 2 name, 3 peerURLs, 4 clientURLs, 5 isLearner}.
-    private func encoded(_ member: ClusterMember) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.appendField(1, member.id.rawValue)
-        bytes.appendField(2, member.name)
-        for url in member.peerURLs { bytes.appendField(3, always: Array(url.utf8)) }
-        for url in member.clientURLs { bytes.appendField(4, always: Array(url.utf8)) }
-        bytes.appendField(5, member.isLearner)
-        return bytes
+    private static func message(_ member: ClusterMember) -> Member {
+        .with {
+            ($0.id, $0.name, $0.isLearner) = (member.id.rawValue, member.name, member.isLearner)
+            ($0.peerUrls, $0.clientUrls) = (member.peerURLs, member.clientURLs)
+        }
     }
 }

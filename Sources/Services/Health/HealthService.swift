@@ -5,9 +5,6 @@ import Wire
 
 /// grpc.health.v1.Health: only the service "" exists, and it serves.
 final class HealthService {
-    private static let serving: UInt64 = 1
-    private static let serviceUnknown: UInt64 = 3
-
     private let responder: Responder
     /// The open calls of Watch, by their ids.
     private(set) var watches: [UInt64: GRPCCall] = [:]
@@ -23,17 +20,17 @@ final class HealthService {
             guard request.service.isEmpty else {
                 return responder.finish(call, method, .unknownHealthService)
             }
-            responder.respond(call, method, Self.status(Self.serving))
+            responder.respond(call, method, Self.status(.serving))
         case .healthWatch:
             // The stream stays open, as the protocol demands, because the status may change.
             watches[call.id] = call
             responder.send(
-                call, method, Self.status(request.service.isEmpty ? Self.serving : Self.serviceUnknown))
+                call, method, Self.status(request.service.isEmpty ? .serving : .serviceUnknown))
         case .healthList:
             // HealthListResponse {1 statuses: map of string to HealthCheckResponse}.
             var entry: [UInt8] = []
             entry.appendField(1, always: [UInt8]())
-            entry.appendField(2, always: Self.status(Self.serving))
+            entry.appendField(2, always: Self.status(.serving))
             var message: [UInt8] = []
             message.appendField(1, always: entry)
             responder.respond(call, method, message)
@@ -41,10 +38,8 @@ final class HealthService {
         }
     }
 
-    private static func status(_ value: UInt64) -> [UInt8] {
-        var message: [UInt8] = []
-        message.appendField(1, value)
-        return message
+    private static func status(_ value: HealthCheckResponse.ServingStatus) -> [UInt8] {
+        HealthCheckResponse.with { $0.status = value }.encoded
     }
 
     func forget(_ call: GRPCCall) { watches[call.id] = nil }

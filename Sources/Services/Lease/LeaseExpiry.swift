@@ -3,6 +3,7 @@ import Logging
 import Net
 import Raft
 import Store
+import SwiftProtobuf
 import Telemetry
 import Wire
 
@@ -47,8 +48,7 @@ final class LeaseExpiry {
         for lease in expired {
             responder.counters.leasesExpired += 1
             if context.audit != nil { responder.beginAudit(expiryOf: lease) }
-            var request: [UInt8] = []
-            request.appendField(1, lease)
+            let request = LeaseRevokeRequest.with { $0.id = lease }.encoded
             requests.proposeWhileLeading(status.term, .leaseRevoke, request, .expiry(lease: lease))
         }
     }

@@ -4,6 +4,7 @@ import MVCC
 import Net
 import Raft
 import Store
+import SwiftProtobuf
 import Wire
 
 /// The Lease service of one event loop (docs/protocol/leases.md).
@@ -135,14 +136,9 @@ final class LeaseService {
     func proposeCheckpoints(_ checkpoints: [(id: Int64, remainingTTL: Int64)]) {
         let status = context.engine.status
         guard status.leader == context.member else { return }
-        var request: [UInt8] = []
-        for checkpoint in checkpoints {
-            var item: [UInt8] = []
-            item.appendField(1, checkpoint.id)
-            item.appendField(2, checkpoint.remainingTTL)
-            request.appendField(1, always: item)
-        }
-        requests.proposeWhileLeading(status.term, .leaseCheckpoint, request, .unattended)
+        var request = LeaseCheckpointRequest()
+        request.checkpoints = checkpoints.map { id, ttl in .with { ($0.id, $0.remainingTtl) = (id, ttl) } }
+        requests.proposeWhileLeading(status.term, .leaseCheckpoint, request.encoded, .unattended)
     }
 
     func tick() {

@@ -2,6 +2,7 @@ import EtcdAPI
 import HTTP
 import MVCC
 import Store
+import SwiftProtobuf
 import Wire
 
 /// A DowngradeRequest {1 action, 2 version}.
@@ -60,10 +61,8 @@ extension MaintenanceService {
             return responder.finish(call, .downgrade, GRPCStatus(.downgradeInProgress))
         }
         if request.action == 0 { return respondDowngrade(call) }
-        var entry: [UInt8] = []
-        entry.appendField(1, true)
-        entry.appendField(2, allowed.text)
-        requests.proposeOrRefuse(call, .downgrade, .downgradeInfoSet, entry, .downgrade(call))
+        let entry = MembershipDowngradeInfoSetRequest.with { ($0.enabled, $0.ver) = (true, allowed.text) }
+        requests.proposeOrRefuse(call, .downgrade, .downgradeInfoSet, entry.encoded, .downgrade(call))
     }
 
     /// From 3.6 on cancelling nothing succeeds.
@@ -80,12 +79,10 @@ extension MaintenanceService {
 
     /// The cluster version: `3.6` from 3.6 on, `3.5.0` before.
     func respondDowngrade(_ call: GRPCCall) {
-        var text = ""
+        var answer = DowngradeResponse()
         if let version = context.membership.clusterVersion {
-            text = context.storageVersion == nil ? version.text : "\(version.major).\(version.minor)"
+            answer.version = context.storageVersion == nil ? version.text : "\(version.major).\(version.minor)"
         }
-        var message = responder.responses.begin(revision: context.keyspace.currentRevision)
-        message.appendField(2, text)
-        responder.respond(call, .downgrade, message)
+        responder.respond(call, .downgrade, revision: context.keyspace.currentRevision, answer)
     }
 }

@@ -3,6 +3,7 @@ import HTTP
 import MVCC
 import Raft
 import Store
+import SwiftProtobuf
 import Wire
 
 /// The Maintenance service (docs/protocol/members.md). Long operations run on the maintenance thread, and
@@ -38,10 +39,10 @@ final class MaintenanceService {
     }
 
     func hashKV(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard let request = try? TwoNumbers(decoding: bytes) else {
+        guard let request = try? HashKVRequest(serializedBytes: bytes.copied()) else {
             return responder.finish(call, .hashKV, .malformedRequest)
         }
-        perform(.hashKV(revision: request.first), for: call, .hashKV)
+        perform(.hashKV(revision: request.revision), for: call, .hashKV)
     }
 
     /// Whether no call waits for the maintenance thread.
@@ -72,15 +73,11 @@ final class MaintenanceService {
         let revision = context.keyspace.currentRevision
         switch result {
         case .hash(let hash):
-            var message = responder.responses.begin(revision: revision)
-            message.appendField(2, UInt64(hash))
-            responder.respond(call, method, message)
+            responder.respond(call, method, revision: revision, HashResponse.with { $0.hash = hash })
         case .hashKV(let hash, let compactRevision, let hashRevision):
-            var message = responder.responses.begin(revision: revision)
-            message.appendField(2, UInt64(hash))
-            message.appendField(3, compactRevision)
-            message.appendField(4, hashRevision)
-            responder.respond(call, method, message)
+            var answer = HashKVResponse()
+            (answer.hash, answer.compactRevision, answer.hashRevision) = (hash, compactRevision, hashRevision)
+            responder.respond(call, method, revision: revision, answer)
         // This answer has no header, as in etcd.
         case .defragmented: responder.respond(call, method, [])
         case .snapshot(let copy, let size):
@@ -95,29 +92,34 @@ final class MaintenanceService {
     }
 
     func respondAlarm(_ call: GRPCCall, revision: Int64, alarms: [AlarmRecord]) {
-        var message = responder.responses.begin(revision: revision)
-        for alarm in alarms { message.appendField(2, always: alarm.encoded) }
-        responder.respond(call, .alarm, message)
+        var answer = AlarmResponse()
+        answer.alarms = alarms.map { alarm in
+            .with { ($0.memberID, $0.alarm) = (alarm.member.rawValue, alarm.kind == .noSpace ? .nospace : .corrupt) }
+        }
+        responder.respond(call, .alarm, revision: revision, answer)
     }
 
     func respondStatus(_ call: GRPCCall) {
         let status = context.engine.status
         let size = context.engine.backendSize
         responder.responses.term = status.term
-        var message = responder.responses.begin(revision: context.keyspace.currentRevision, reserving: 128)
-        message.appendField(2, context.version)
-        message.appendField(3, size.total)
-        message.appendField(4, status.leader?.rawValue ?? 0)
-        message.appendField(5, status.committed.rawValue)
-        message.appendField(6, status.term.rawValue)
-        message.appendField(7, status.applied.rawValue)
-        for error in statusErrors(status) { message.appendField(8, always: Array(error.utf8)) }
-        message.appendField(9, size.inUse)
-        message.appendField(10, context.membership.isLocalLearner)
-        message.appendField(11, context.storage)
-        message.appendField(12, context.limits.quotaReported)
-        message.appendField(13, always: downgradeInfo())
-        responder.respond(call, .status, message)
+        let downgrade = context.membership.downgrade
+        var answer = StatusResponse()
+        answer.version = context.version
+        answer.dbSize = size.total
+        answer.leader = status.leader?.rawValue ?? 0
+        answer.raftIndex = status.committed.rawValue
+        answer.raftTerm = status.term.rawValue
+        answer.raftAppliedIndex = status.applied.rawValue
+        answer.errors = statusErrors(status)
+        answer.dbSizeInUse = size.inUse
+        answer.isLearner = context.membership.isLocalLearner
+        answer.storageVersion = context.storage
+        answer.dbSizeQuota = context.limits.quotaReported
+        // Without a downgrade this is present and empty.
+        answer.downgradeInfo.enabled = downgrade.enabled
+        if downgrade.enabled { answer.downgradeInfo.targetVersion = downgrade.version }
+        responder.respond(call, .status, revision: context.keyspace.currentRevision, answer)
     }
 
     /// Errors as etcd words them: alarms in the text form of its protobuf library, with a space at the end.
@@ -130,22 +132,13 @@ final class MaintenanceService {
             }
     }
 
-    /// DowngradeInfo {1 enabled, 2 targetVersion}. Without a downgrade it is present and empty.
-    private func downgradeInfo() -> [UInt8] {
-        let target = context.membership.downgrade
-        var bytes: [UInt8] = []
-        bytes.appendField(1, target.enabled)
-        if target.enabled { bytes.appendField(2, Array(target.version.utf8)) }
-        return bytes
-    }
-
     // MoveLeader.
 
     func moveLeader(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard let request = try? TwoNumbers(decoding: bytes) else {
+        guard let request = try? MoveLeaderRequest(serializedBytes: bytes.copied()) else {
             return responder.finish(call, .moveLeader, .malformedRequest)
         }
-        let target = MemberID(UInt64(bitPattern: request.first))
+        let target = MemberID(request.targetID)
         guard context.engine.status.leader == context.member else {
             return responder.finish(call, .moveLeader, .notLeader)
         }
