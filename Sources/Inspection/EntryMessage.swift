@@ -88,7 +88,8 @@ package enum EntryMessage: Equatable, Sendable {
             + "changes=[\(steps.joined(separator: ", "))]"
     }
 
-    private static func writeFields(_ entry: ConfigurationEntry, _ kind: Entry.Kind, _ json: inout JSONWriter) {
+    private static func writeFields(_ entry: ConfigurationEntry, _ kind: Entry.Kind, _ json: inout JSONWriter)
+    {
         json.number("id", entry.id)
         json.array("changes", entry.change.steps) { json, step in
             json.object { json in

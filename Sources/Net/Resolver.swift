@@ -81,7 +81,8 @@ final class Resolver {
 package enum HostNames {
     /// The addresses of a name, or none if it is unknown. Blocks.
     package static func resolve(_ name: String) -> [String] {
-        let answer = Resolver.lookUp(Resolver.Name(host: name, port: 0), limit: NetLimits.comparedAddressesMax)
+        let answer = Resolver.lookUp(
+            Resolver.Name(host: name, port: 0), limit: NetLimits.comparedAddressesMax)
         return (try? answer.get())?.compactMap(\.host) ?? []
     }
 }

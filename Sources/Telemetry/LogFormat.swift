@@ -25,7 +25,8 @@ package enum LogFormat: String, Sendable {
                 for (name, value) in fields { json.metadata(name, value) }
             }
         case .console:
-            json.layout("\(event.time.text)\t\(LogLevel.word(event.level))\t\(event.caller)\t\(event.message)")
+            json.layout(
+                "\(event.time.text)\t\(LogLevel.word(event.level))\t\(event.caller)\t\(event.message)")
             for (index, (name, value)) in fields.enumerated() {
                 json.layout(index == 0 ? "\t{" : ", ")
                 json.key(name)
@@ -45,7 +46,9 @@ extension JSONWriter {
         case .string(let value): text(name, value)
         case .array(let values): array(name, values) { $0.metadata(nil, $1) }
         case .dictionary(let table):
-            object(name) { for (key, value) in table.sorted(by: { $0.key < $1.key }) { $0.metadata(key, value) } }
+            object(name) {
+                for (key, value) in table.sorted(by: { $0.key < $1.key }) { $0.metadata(key, value) }
+            }
         case .stringConvertible(let value):
             switch value {
             case let number as any FixedWidthInteger: raw(name, String(number))

@@ -153,7 +153,9 @@ extension JSONWriter {
 
     /// Bytes that are no UTF-8 become U+FFFD.
     package mutating func text(_ name: String? = nil, utf8 value: [UInt8]) {
-        guard value.allSatisfy({ $0 < 0x80 }) else { return text(name, String(decoding: value, as: UTF8.self)) }
+        guard value.allSatisfy({ $0 < 0x80 }) else {
+            return text(name, String(decoding: value, as: UTF8.self))
+        }
         begin(name)
         escapes.quote(value, into: &bytes)
     }

@@ -16,7 +16,8 @@ package enum JSONReport {
             json.decimal("requestsPerSecond", result.rate)
             json.decimal("clientCPUSeconds", result.ownCPU)
             json.flag("interrupted", result.isInterrupted)
-            json.array("operations", result.kinds) { json, kind in json.object { $0.operation(kind, result) } }
+            json.array("operations", result.kinds) { json, kind in json.object { $0.operation(kind, result) }
+            }
             json.errors("errors", result.errors)
             json.timeline(result.timeline)
             if let pace = result.pace {

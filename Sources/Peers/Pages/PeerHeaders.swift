@@ -1,6 +1,7 @@
 import HTTP
 import Raft
 import Store
+import Wire
 
 /// The headers between members (docs/protocol/peers.md) and the checks made on them.
 ///
@@ -97,7 +98,7 @@ enum PeerHeaders {
             headers: [
                 WebHeader("Content-Type", "application/json"),
                 WebHeader(cluster, String(identity.cluster, radix: 16)),
-            ], body: Array("{\"message\":\"\(message)\"}".utf8))
+            ], body: JSONWriter.object { $0.text("message", message) }.bytes)
     }
 }
 

@@ -1,6 +1,7 @@
 import HTTP
 import Raft
 import Store
+import Wire
 
 /// The pages of the peer port that name the members and the versions.
 ///
@@ -36,7 +37,10 @@ package final class PeerPages: WebApplication {
 
     private var versions: String {
         let cluster = membership.clusterVersion?.text ?? "not_decided"
-        return "{\"etcdserver\":\"\(version)\",\"etcdcluster\":\"\(cluster)\"}"
+        return JSONWriter.object { json in
+            json.text("etcdserver", version)
+            json.text("etcdcluster", cluster)
+        }.string
     }
 
     private func page(_ body: String, _ type: String) -> WebResponse {

@@ -2,6 +2,7 @@ import HTTP
 import Raft
 import Store
 import Telemetry
+import Wire
 
 /// Answers the requests to the peer port: those below `/raft` itself, all others by the pages it was given.
 final class RaftPages: WebApplication {
@@ -103,9 +104,13 @@ final class RaftPages: WebApplication {
     }
 
     private func probing() -> WebResponse {
-        WebResponse(
+        let json = JSONWriter.object { json in
+            json.flag("OK", true)
+            json.text("Now", utcTimestamp())
+        }
+        return WebResponse(
             status: 200, headers: [WebHeader("Content-Type", "text/plain; charset=utf-8")],
-            body: Array("{\"OK\":true,\"Now\":\"\(utcTimestamp())\"}\n".utf8))
+            body: json.bytes + "\n".utf8)
     }
 
     private var clusterHeader: [WebHeader] {

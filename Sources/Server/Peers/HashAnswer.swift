@@ -1,5 +1,6 @@
 import HTTP
 import Store
+import Wire
 
 /// The answer of `/members/hashkv`.
 enum HashAnswer: Equatable {
@@ -23,21 +24,23 @@ enum HashAnswer: Equatable {
         return value["revision"]?.integer ?? 0
     }
 
-    static func request(revision: Int64) -> [UInt8] { Array("{\"revision\":\(revision)}".utf8) }
+    static func request(revision: Int64) -> [UInt8] {
+        JSONWriter.object { $0.number("revision", revision) }.bytes
+    }
 
     var response: WebResponse {
         switch self {
         case .refused(let text): return .text(400, text)
         case .hash(let hash):
-            let fields = [
-                hash.hash != 0 ? "\"hash\":\(hash.hash)" : nil,
-                hash.compactRevision != 0 ? "\"compact_revision\":\(hash.compactRevision)" : nil,
-                hash.hashRevision != 0 ? "\"hash_revision\":\(hash.hashRevision)" : nil,
-            ]
-            let rest = fields.compactMap { $0 }.map { "," + $0 }.joined()
+            let json = JSONWriter.object { json in
+                json.object("header") { $0.number("revision", hash.revision) }
+                json.number("hash", omitEmpty: hash.hash)
+                json.number("compact_revision", omitEmpty: hash.compactRevision)
+                json.number("hash_revision", omitEmpty: hash.hashRevision)
+            }
             return WebResponse(
                 status: 200, headers: [WebHeader("Content-Type", "application/json")],
-                body: Array("{\"header\":{\"revision\":\(hash.revision)}\(rest)}".utf8))
+                body: json.bytes)
         }
     }
 

@@ -205,7 +205,9 @@ final class LeaderQueryHandler {
 
     /// Proposes a checkpoint with a remaining TTL of 0.
     private func proposeReset(_ lease: Int64) {
-        propose(.leaseCheckpoint, LeaseCheckpointRequest.with { $0.checkpoints = [.with { $0.id = lease }] }.encoded)
+        propose(
+            .leaseCheckpoint,
+            LeaseCheckpointRequest.with { $0.checkpoints = [.with { $0.id = lease }] }.encoded)
     }
 
     /// Proposes a request without waiting for its answer.

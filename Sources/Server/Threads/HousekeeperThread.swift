@@ -7,6 +7,7 @@ import Raft
 import Replication
 import Services
 import Store
+import SwiftProtobuf
 import Synchronization
 import Wire
 
@@ -107,8 +108,7 @@ struct HousekeeperThread {
         }
         let revision = store.keyspace.currentRevision
         if let target = compactor.due(at: now, revision: revision, isLeader: isLeader) {
-            var request: [UInt8] = []
-            request.appendField(1, target)
+            let request = CompactionRequest.with { $0.revision = target }.encoded
             propose(.compaction, .compaction, request, at: now)
         }
     }

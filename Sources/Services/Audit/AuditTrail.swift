@@ -29,8 +29,11 @@ package final class AuditTrail: Sendable {
         var rotation = LogRotation()
         rotation.filesMax = Self.filesMax
         rotation.mode = 0o600
-        sink = try LogSink([path], rotation: rotation, pendingBytesMax: Self.pendingBytesMax) {
-            "{\"time\":\"\(utcTimestamp())\",\"dropped\":\($0)}\n"
+        sink = try LogSink([path], rotation: rotation, pendingBytesMax: Self.pendingBytesMax) { count in
+            JSONWriter.object { json in
+                json.text("time", utcTimestamp())
+                json.number("dropped", count)
+            }.string + "\n"
         }
     }
 
@@ -42,29 +45,35 @@ package final class AuditTrail: Sendable {
         let isDone = status.code == .ok
         let name = "\(status.code)"
         let result = isDone ? "OK" : name.prefix(1).uppercased() + name.dropFirst() + ": " + status.message
-        var head = "{\"time\":\"\(utcTimestamp())\""
-        for (field, text) in [("user", request.user), ("certificate", request.certificate)] {
-            if let text { head += Self.json(field, text) }
+        let (time, user, certificate) = (utcTimestamp(), request.user, request.certificate)
+        let (origin, method) = (
+            request.address.map { ("address", $0) } ?? ("cause", "expired"), request.method.path
+        )
+        let revision = isDone ? AuditedRequest.revision(of: answer) : nil
+        @Sendable func line(_ fields: [(String, [UInt8])]) -> String {
+            JSONWriter.object { json in
+                json.text("time", time)
+                if let user { Self.write("user", user, &json) }
+                if let certificate { Self.write("certificate", certificate, &json) }
+                json.text(origin.0, origin.1)
+                json.text("method", method)
+                for (name, bytes) in fields { Self.write(name, bytes, &json) }
+                if let revision { json.number("revision", revision) }
+                json.text("result", result)
+            }.string + "\n"
         }
-        let origin = request.address.map { ("address", $0) } ?? ("cause", "expired")
-        head += ",\"\(origin.0)\":\(JSONText.quoted(origin.1)),\"method\":\"\(request.method.path)\""
-        var tail = ""
-        if isDone, let revision = AuditedRequest.revision(of: answer) { tail = ",\"revision\":\(revision)" }
-        tail += ",\"result\":\(JSONText.quoted(result))}\n"
         // A lease may take a million keys with it. Their lines are made where no request waits for that.
         let changes = request.changes(answer: isDone ? answer : nil)
-        let size = changes.lazy.flatMap(\.fields).reduce(head.utf8.count + tail.utf8.count) {
+        let size = changes.lazy.flatMap(\.fields).reduce(line([]).utf8.count) {
             $0 + $1.1.count + Self.fieldOverhead
         }
-        sink.write(count: changes.count, size: size) { [head, tail] place in
-            changes[place].fields.reduce(head) { $0 + Self.json($1.0, $1.1) } + tail
-        }
+        sink.write(count: changes.count, size: size) { line(changes[$0].fields) }
     }
 
-    /// A field of a line, with the comma before it.
-    private static func json(_ name: String, _ bytes: [UInt8]) -> String {
-        let field = ",\"\(name)\":\(JSONText.quoted(text(Array(bytes.prefix(fieldBytesMax)))))"
-        return bytes.count > fieldBytesMax ? field + ",\"\(name)_bytes\":\(bytes.count)" : field
+    /// A field of a line. One that is cut short is followed by its whole size.
+    private static func write(_ name: String, _ bytes: [UInt8], _ json: inout JSONWriter) {
+        json.text(name, text(Array(bytes.prefix(fieldBytesMax))))
+        if bytes.count > fieldBytesMax { json.number("\(name)_bytes", bytes.count) }
     }
 
     /// Bytes as text: what is no printable UTF-8, and a backslash, as Go escapes it.

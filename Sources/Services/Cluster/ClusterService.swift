@@ -124,7 +124,8 @@ final class ClusterService {
         let members = all.sorted { $0.id < $1.id }.map(Self.message)
         guard method == .memberAdd else {
             // The answers of the other calls have the same fields as this one.
-            return responder.respond(call, method, revision: 0, MemberListResponse.with { $0.members = members })
+            return responder.respond(
+                call, method, revision: 0, MemberListResponse.with { $0.members = members })
         }
         var answer = MemberAddResponse()
         if let member { answer.member = Self.message(member) }

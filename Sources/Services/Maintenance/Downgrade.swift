@@ -81,7 +81,8 @@ extension MaintenanceService {
     func respondDowngrade(_ call: GRPCCall) {
         var answer = DowngradeResponse()
         if let version = context.membership.clusterVersion {
-            answer.version = context.storageVersion == nil ? version.text : "\(version.major).\(version.minor)"
+            answer.version =
+                context.storageVersion == nil ? version.text : "\(version.major).\(version.minor)"
         }
         responder.respond(call, .downgrade, revision: context.keyspace.currentRevision, answer)
     }

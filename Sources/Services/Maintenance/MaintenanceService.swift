@@ -94,7 +94,11 @@ final class MaintenanceService {
     func respondAlarm(_ call: GRPCCall, revision: Int64, alarms: [AlarmRecord]) {
         var answer = AlarmResponse()
         answer.alarms = alarms.map { alarm in
-            .with { ($0.memberID, $0.alarm) = (alarm.member.rawValue, alarm.kind == .noSpace ? .nospace : .corrupt) }
+            .with {
+                ($0.memberID, $0.alarm) = (
+                    alarm.member.rawValue, alarm.kind == .noSpace ? .nospace : .corrupt
+                )
+            }
         }
         responder.respond(call, .alarm, revision: revision, answer)
     }

@@ -103,8 +103,11 @@ package final class WebEndpoints: WebApplication {
     /// `storage` is the version of the data's form, which follows that of the server (3.6 and later tell it).
     static func versionText(cluster: String?) -> String {
         let storage = Version.etcd.split(separator: ".").prefix(2).joined(separator: ".") + ".0"
-        return "{\"etcdserver\":\"\(Version.etcd)\",\"etcdcluster\":\"\(cluster ?? "not_decided")\","
-            + "\"storage\":\"\(storage)\"}"
+        return JSONWriter.object { json in
+            json.text("etcdserver", Version.etcd)
+            json.text("etcdcluster", cluster ?? "not_decided")
+            json.text("storage", storage)
+        }.string
     }
 
     private func version() -> WebResponse {
@@ -113,10 +116,11 @@ package final class WebEndpoints: WebApplication {
 
     /// What Go's expvar shows, as far as this process has it.
     private func variables() -> WebResponse {
-        let line = Secrets.hidden(inArguments: arguments).map { JSONText.quoted($0) }.joined(separator: ",")
+        var line = JSONWriter()
+        line.array(nil, Secrets.hidden(inArguments: arguments)) { $0.text(nil, $1) }
         let body = """
             {
-            "cmdline": [\(line)],
+            "cmdline": \(line.string),
             "file_descriptor_limit": \(ProcessMetrics.descriptorLimit),
             "memstats": {},
             "raft.status": \(source.raftStatus)

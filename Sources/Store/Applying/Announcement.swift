@@ -44,8 +44,11 @@ package enum Announcement: Sendable, Equatable {
     private var bare: (path: String, value: String) {
         switch self {
         case .attributes(let member, let name, let urls):
-            let (name, urls) = (JSONText.quoted(name, .stored), JSONText.array(urls, .stored))
-            return ("/0/members/\(member.hex)/attributes", "{\"name\":\(name),\"clientURLs\":\(urls)}")
+            let json = JSONWriter.object(.stored) { json in
+                json.text("name", name)
+                json.array("clientURLs", urls) { $0.text(nil, $1) }
+            }
+            return ("/0/members/\(member.hex)/attributes", json.string)
         case .clusterVersion(let version), .noEtcdLeft(let version): return ("/0/version", version.text)
         }
     }

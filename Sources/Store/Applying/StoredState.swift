@@ -116,15 +116,7 @@ package struct StoredState: Sendable, Equatable {
     }
 
     static func stored(_ configuration: ConfigurationState) -> BucketChange {
-        var text = "{"
-        for (name, list) in [
-            ("voters", configuration.voters), ("learners", configuration.learners),
-            ("voters_outgoing", configuration.votersOutgoing), ("learners_next", configuration.learnersNext),
-        ] where !list.isEmpty {
-            text += "\"\(name)\":[" + list.map { String($0.rawValue) }.joined(separator: ",") + "],"
-        }
-        text += "\"auto_leave\":\(configuration.autoLeave)}"
-        return BucketChange(.meta, key: Key.configuration, value: Array(text.utf8))
+        BucketChange(.meta, key: Key.configuration, value: Array(configuration.json.utf8))
     }
 
     static func configuration(_ value: [UInt8]) -> ConfigurationState? {

@@ -39,7 +39,9 @@ extension Int64: FlagValue {
     static var typeName: String { "int" }
 
     static func read(_ text: [UInt8], previous: Int64?) throws(FlagProblem) -> Int64 {
-        do throws(ValueError) { return Int64(try GoValue.signed(String(decoding: text, as: UTF8.self))) } catch {
+        do throws(ValueError) {
+            return Int64(try GoValue.signed(String(decoding: text, as: UTF8.self)))
+        } catch {
             throw FlagProblem(number: text, isNumber: error == .range)
         }
     }
