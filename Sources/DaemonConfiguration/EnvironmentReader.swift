@@ -38,7 +38,7 @@ enum EnvironmentReader {
             notices.append(
                 .info(
                     "recognized and used environment variable", ("variable-name", variable),
-                    ("variable-value", variable.hasSuffix("_PASSWORD") ? "<hidden>" : value)))
+                    ("variable-value", Secrets.hidden(in: value, ofFlag: name))))
         }
         if !shadowed.isEmpty {
             notices.append(

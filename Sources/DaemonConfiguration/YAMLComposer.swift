@@ -7,11 +7,14 @@ import Wire
 struct YAMLComposer: ~Copyable {
     static let depthMax = 100
     static let nodesMax = 100_000
+    /// Of all scalars with their tags. No file may be larger, so only aliases and `%TAG` lead beyond it.
+    static let bytesMax = 16 << 20
 
     private let events: YAMLEvents
     /// The nodes of the anchors so far, with their sizes.
-    private var anchors: [String: (node: YAMLNode, count: Int)] = [:]
+    private var anchors: [String: (node: YAMLNode, count: Int, bytes: Int)] = [:]
     private var count = 0
+    private var bytes = 0
 
     /// The document, or nil if the text contains none.
     static func compose(_ text: String) throws(YAMLFailure) -> YAMLNode? {
@@ -33,7 +36,7 @@ struct YAMLComposer: ~Copyable {
         guard depth <= Self.depthMax else {
             throw event.failure("nested deeper than \(Self.depthMax)")
         }
-        let before = count
+        let before = (count: count, bytes: bytes)
         count += 1
         let node: YAMLNode
         let name: String?
@@ -43,9 +46,11 @@ struct YAMLComposer: ~Copyable {
                 throw event.failure("unknown anchor '\(alias)' referenced")
             }
             count += target.count
+            bytes += target.bytes
             node = target.node
             name = nil
         case .scalar(let scalar, let anchor):
+            bytes += scalar.text.utf8.count + (scalar.tag?.utf8.count ?? 0)
             node = .scalar(scalar)
             name = anchor
         case .sequenceStart(let anchor):
@@ -58,7 +63,10 @@ struct YAMLComposer: ~Copyable {
             fatalError("libyaml reported the end of a list or a map that it had not begun.")
         }
         guard count <= Self.nodesMax else { throw event.failure("more than \(Self.nodesMax) values") }
-        if let name { anchors[name] = (node, count - before) }
+        guard bytes <= Self.bytesMax else {
+            throw event.failure("more than \(Self.bytesMax >> 20) MiB of text")
+        }
+        if let name { anchors[name] = (node, count - before.count, bytes - before.bytes) }
         return node
     }
 

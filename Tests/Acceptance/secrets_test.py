@@ -13,6 +13,7 @@ from tools import run
 
 
 @pytest.mark.parametrize("flags,environment", [
+    ([], {"ETCD_DISCOVERY_USER": "bob:hunter2"}),
     ([], {"ETCD_DISCOVERY_PASSWORD": "hunter2"}),
     ([], {"ETCD_DISCOVERY_PROXY": "http://bob:hunter2@127.0.0.1:1"}),
     (["--discovery-user=bob:hunter2"], {}),
@@ -100,3 +101,16 @@ def test_a_peer_url_that_etcd_cannot_parse_is_refused():
         member = clients[0].maintenance("Status", message("StatusRequest")()).header.member_id
         update = message("MemberUpdateRequest")(ID=member, peerURLs=urls[:1])
         assert outcome(clients[0].unary, "etcdserverpb.Cluster", "MemberUpdate", update) == mine
+
+
+@pytest.mark.parametrize("text", [
+    "x: &a " + "t" * 900_000 + "\ncors: [" + "*a," * 5000 + "]",
+    "x: &a {" + "? " + "t" * 900_000 + " : 1}\ny: [" + "*a," * 5000 + "]",
+    "%TAG !t! tag:" + "t" * 900_000 + "\n---\nx: [" + "!t!a b," * 5000 + "]",
+], ids=["values", "keys", "tags"])
+def test_a_configuration_file_that_stands_for_gigabytes_is_refused(tmp_path, text):
+    (tmp_path / "etcd.yaml").write_text(text + "\nlog-level: nonsense\n")
+    done = subprocess.run(
+        ["prlimit", f"--data={1 << 30}", OURS, "--config-file", "etcd.yaml"], cwd=tmp_path, capture_output=True,
+        text=True, timeout=60, check=False)
+    assert done.returncode == 1 and "more than 16 MiB of text" in done.stderr
