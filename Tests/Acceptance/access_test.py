@@ -177,6 +177,15 @@ def test_a_web_token_from_before_a_new_password_is_good_for_no_call(signing):
     assert ask(signing.endpoint, "/etcdserverpb.Maintenance/Snapshot", token=login(signing, "root", "new"))[0] == "ok"
 
 
+def test_a_script_changes_several_roles_with_one_web_token(signing):
+    token = login(signing, "root", "secret")
+    for name in (b"first", b"second"):
+        assert ask(signing.endpoint, "/etcdserverpb.Auth/RoleAdd", field(1, name), token)[0] == "ok"
+    assert ask(signing.endpoint, "/etcdserverpb.KV/Range", field(1, b"k"), token) == OLD
+    signing.stop()
+    assert ask(signing.start().endpoint, "/etcdserverpb.Auth/RoleList", b"", token) == OLD
+
+
 # The peer port.
 
 def post(member, path, body=b"", token=None):

@@ -14,6 +14,10 @@ struct AuthState: Sendable {
     private(set) var revision: UInt64 = 1
     private(set) var users: [[UInt8]: AuthUser] = [:]
     private(set) var roles: [[UInt8]: AuthRole] = [:]
+    /// The revisions at which users got their passwords. They are not stored, so of the other users it is
+    /// only known that they got theirs by `passwordsKnownSince`.
+    private var passwordRevisions: [[UInt8]: UInt64] = [:]
+    private var passwordsKnownSince: UInt64 = 1
     /// A cache. Every change empties it.
     private var permissions: [[UInt8]: UserPermissions] = [:]
 
@@ -22,6 +26,7 @@ struct AuthState: Sendable {
     init(_ stored: StoredAuth) {
         isEnabled = stored.isEnabled
         revision = stored.revision ?? 1
+        passwordsKnownSince = revision
         // The names are the keys of a bucket, which are all different.
         users = Dictionary(uniqueKeysWithValues: stored.users.map { ($0.name, $0) })
         roles = Dictionary(uniqueKeysWithValues: stored.roles.map { ($0.name, $0) })
@@ -31,6 +36,14 @@ struct AuthState: Sendable {
     var roleNames: [[UInt8]] { roles.keys.sorted { $0.lexicographicallyPrecedes($1) } }
 
     func hasRootRole(_ user: [UInt8]) -> Bool { users[user]?.roles.contains(Self.root) ?? false }
+
+    /// Whether a login at that revision was made with the password that the user has now, and since
+    /// authentication was last off.
+    func isPresentLogin(_ identity: AuthIdentity) -> Bool {
+        if identity.revision >= revision { return true }
+        let since = max(passwordRevisions[identity.user] ?? 0, passwordsKnownSince)
+        return users[identity.user] != nil && identity.revision >= since
+    }
 
     /// Returns nil if there is no such user.
     mutating func permissions(of name: [UInt8]) -> UserPermissions? {
@@ -54,6 +67,7 @@ struct AuthState: Sendable {
     mutating func disable() -> [BucketChange] {
         if !isEnabled { return [] }
         isEnabled = false
+        passwordsKnownSince = revision + 1
         return commit([StoredAuth.enabledChange(false)])
     }
 
@@ -68,12 +82,14 @@ struct AuthState: Sendable {
         var user = AuthUser(name: name)
         user.hasNoPassword = hasNoPassword
         if !hasNoPassword { user.password = password }
+        passwordRevisions[name] = revision + 1
         return commit([store(user)])
     }
 
     mutating func deleteUser(_ name: [UInt8]) throws(StoreError) -> [BucketChange] {
         if isEnabled, name == Self.root { throw .invalidAuthManagement }
         guard users.removeValue(forKey: name) != nil else { throw .userNotFound }
+        passwordRevisions[name] = nil
         return commit([BucketChange(.authUsers, key: name, value: nil)])
     }
 
@@ -82,6 +98,7 @@ struct AuthState: Sendable {
     ) throws(StoreError) -> [BucketChange] {
         guard var user = users[name] else { throw .userNotFound }
         user.password = user.hasNoPassword == true ? [] : password
+        passwordRevisions[name] = revision + 1
         return commit([store(user)])
     }
 

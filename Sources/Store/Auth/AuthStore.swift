@@ -55,7 +55,7 @@ package final class AuthStore: Sendable {
     }
 
     /// Whose token it is. A simple one is as new as this moment; a web token says itself of which revision
-    /// it is, and has ended with that revision. Throws `invalidAuthToken`, `authOldRevision`.
+    /// it is, and ends with its password. Throws `invalidAuthToken`, `authOldRevision`.
     package func identity(token: [UInt8], at now: Duration) throws(StoreError) -> AuthIdentity {
         switch provider {
         case .none: break
@@ -63,7 +63,7 @@ package final class AuthStore: Sendable {
             if let user = tokens.use(token, at: now) { return AuthIdentity(user: user, revision: revision) }
         case .web(let tokens):
             guard let identity = tokens.verify(token) else { break }
-            if identity.revision < revision { throw .authOldRevision }
+            guard read({ $0.isPresentLogin(identity) }) else { throw .authOldRevision }
             return identity
         }
         throw .invalidAuthToken
