@@ -119,7 +119,10 @@ let package = Package(
         module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
         module(
             "MemberCore",
-            ["Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Telemetry", logging]),
+            [
+                "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
+                logging,
+            ]),
         module(
             "Server",
             [
@@ -142,7 +145,10 @@ let package = Package(
         .plugin(name: "CommitPlugin", capability: .buildTool(), path: "Sources/CommitPlugin"),
         module(
             "Simulation",
-            ["Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "EtcdAPI", "Wire", heap]),
+            [
+                "MemberCore", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "EtcdAPI", "Wire",
+                "Telemetry", logging, heap,
+            ]),
         .executableTarget(
             name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
 

@@ -9,6 +9,8 @@ package struct LogOutline: Sendable {
     package private(set) var snapshots: [SnapshotRecord] = []
     /// The lowest index that the oldest segment can contain.
     private let firstIndex: LogIndex
+    /// The member whose log this is.
+    package private(set) var memberID: MemberID?
     package private(set) var state = HardState()
     /// The last entry or snapshot.
     package private(set) var last = EntryID.zero
@@ -47,7 +49,7 @@ package struct LogOutline: Sendable {
         } catch .torn {
             // A torn record was never acknowledged.
         }
-        (state, last) = (audit.state, audit.last)
+        (memberID, state, last) = (audit.metadata?.memberID, audit.state, audit.last)
         snapshots = audit.snapshots.filter { $0.id.index <= audit.state.commit }
     }
 

@@ -27,6 +27,8 @@ package enum Letter: Sendable {
 
     /// Something was applied, and has to be flushed into the database in time.
     case flushLater
+    /// Everything applied so far is needed in the database. Answered by `SnapshotInput.flushed`.
+    case flushForSnapshot
 
     /// Messages for other members, none of them a snapshot. They may be lost.
     case messages([Message])

@@ -15,7 +15,7 @@ package enum SnapshotLoadError: Error {
 
 extension BulkLoad {
     /// Adds all records of a `.snap` file, and verifies its blocks, counts and digest.
-    package mutating func add(contentsOf path: String, on disk: any Disk) throws(SnapshotLoadError) {
+    mutating func add(contentsOf path: String, on disk: any Disk) throws(SnapshotLoadError) {
         var reader: SnapshotReader
         do throws(JournalError) { reader = try SnapshotReader(path: path, disk: disk) } catch {
             throw .journal(error)
@@ -58,12 +58,13 @@ private func copy(of bytes: borrowing RawSpan) -> [UInt8] {
     unsafe bytes.withUnsafeBytes { unsafe [UInt8]($0) }
 }
 
-/// The text for the log.
-package func describe(_ error: SnapshotLoadError) -> String {
-    switch error {
-    case .journal(let error): describe(error)
-    case .backend(let error): describe(error)
-    case .state(let error): describe(error)
-    case .unknownBucket(let path, let name): "snapshot \(path) has a bucket named \(name)"
+extension SnapshotLoadError: CustomStringConvertible {
+    package var description: String {
+        switch self {
+        case .journal(let error): describe(error)
+        case .backend(let error): describe(error)
+        case .state(let error): describe(error)
+        case .unknownBucket(let path, let name): "snapshot \(path) has a bucket named \(name)"
+        }
     }
 }

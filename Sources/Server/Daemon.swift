@@ -4,6 +4,7 @@ import Glibc
 import HTTP
 import Logging
 import MVCC
+import MemberCore
 import Net
 import Peers
 import Services
@@ -91,7 +92,8 @@ package enum Daemon {
         defer { notice.end() }
         let booted = try booter.boot()
         guard let budget = ConnectionBudget.ofDescriptorLimit() else {
-            throw BootError("file descriptor limit is too low: raise LimitNOFILE or ulimit -n above 150")
+            throw BootError.system(
+                "file descriptor limit is too low: raise LimitNOFILE or ulimit -n above 150")
         }
         let member = try Member(
             configuration: configuration, directory: directory, booted: booted,

@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Logging
+import MemberCore
 import Telemetry
 
 /// The log of one process: where its lines go, and the logger that writes them.
@@ -15,7 +16,7 @@ struct DaemonLog: Sendable {
         do throws(LogOutputError) {
             sink = try LogSink(logs.outputs, rotation: logs.rotation)
         } catch {
-            throw BootError("\(error)")
+            throw BootError.configuration("\(error)")
         }
         self.sink = sink
         logger = Logger(label: "etcd") { _ in ZapLogHandler(sink: sink, format: format, level: level) }

@@ -49,7 +49,8 @@ struct Sockets: Sendable {
                         takesPlain: schemes.contains(false), takesTLS: schemes.contains(true)))
             } catch {
                 let network = url.scheme.isSocketFile ? "unix" : "tcp"
-                throw BootError("--\(flag): listen \(network) \(url.address): \(describe(error))")
+                throw BootError.configuration(
+                    "--\(flag): listen \(network) \(url.address): \(describe(error))")
             }
         }
         return ports

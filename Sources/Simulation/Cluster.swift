@@ -1,5 +1,6 @@
 import Invariants
 import MVCC
+import MemberCore
 import Raft
 import Replication
 import Store
@@ -162,10 +163,14 @@ final class Cluster {
             member.decide(running)
         case .written(let boot):
             guard let (member, running) = living(boot) else { return false }
-            trace.event(now, 2, boot.member, running.writing?.sequence.rawValue ?? 0)
+            trace.event(now, 2, boot.member, UInt64(running.journaling.count))
             member.finishWrite(running)
         case .apply(let boot):
             guard let (member, running) = living(boot) else { return false }
+            if let end = member.endOfHang(.apply) {
+                queue.add(event, at: end)
+                return false
+            }
             member.apply(running)
             trace.event(now, 3, boot.member, running.machine.consistentIndex.rawValue)
         case .flush(let boot):
@@ -183,10 +188,10 @@ final class Cluster {
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 5, boot.member, 0)
             member.minister(running)
-        case .snapshotDrafted(let boot, let draft):
+        case .snapshotDrafted(let boot):
             guard let (member, running) = living(boot) else { return false }
-            trace.event(now, 14, boot.member, draft.metadata.id.index.rawValue)
-            member.finish(draft, running)
+            trace.event(now, 14, boot.member, 0)
+            member.finishDraft(running)
         case .housekeeping(let boot):
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 6, boot.member, 0)

@@ -1,4 +1,4 @@
-import Journal
+import MemberCore
 import Raft
 import Replication
 import Store
@@ -180,18 +180,5 @@ extension Member {
     private static func record(of place: Int, at address: Int, isLearner: Bool) -> ClusterMember {
         let url = "http://10.0.0.\(address + 1):2380"
         return ClusterMember(id: id(of: place), peerURLs: [url], isLearner: isLearner)
-    }
-}
-
-extension MembershipChange {
-    /// The proposal for this change, as Services encodes it.
-    func proposal(id: UInt64) -> ConfigurationProposal {
-        guard let kind = ConfigurationChange.Kind(rawValue: type) else {
-            fatalError("A change of the configuration has the unknown type \(type).")
-        }
-        let change = ConfigurationChange(kind, member)
-        let entry = ConfigurationEntry(id: id, change: change, context: context)
-        return ConfigurationProposal(
-            kind: .configurationChange, data: entry.data(kind: .configurationChange), change: change)
     }
 }

@@ -60,7 +60,7 @@ struct Scenario {
     var crashAfterAppendPermille: Int
     /// Leaders are taken down in the order of figure 8 of the Raft paper, and there are few other faults.
     var chasesLeaders = false
-    /// In the calm the leader's disk hangs for a while.
+    /// In the calm the leader's disk, its apply worker or its search for expired leases hangs for a while.
     var hangsLeader: Bool
     /// The longest time between two actions of the operator; 0: there is no operator.
     var changeInterval: UInt64
@@ -200,6 +200,12 @@ enum Torment: CaseIterable {
     case slowDisk
     /// The disk of the log does nothing for seconds, without an error.
     case hangDisk
+    /// No entry is applied for seconds.
+    case hangApply
+    /// Nothing looks for expired leases for seconds.
+    case hangExpiry
+    /// The power fails, and the database is gone afterwards.
+    case loseDatabase
     /// The process is paused for seconds.
     case pause
     /// A write or sync of the log fails, and the member stops.

@@ -44,9 +44,15 @@ struct Tormentor {
         case .split: cluster.network.split(cluster.members.map(\.place).filter { _ in chance.happens(500) })
         case .heal: cluster.network.heal()
         case .slowDisk: anyone(cluster).slowUntil = cluster.now + chance.between(100_000, 3_000_000)
-        case .hangDisk:
-            let end = cluster.now + chance.between(500_000, 8_000_000)
-            anyone(cluster).hungUntil = min(end, cluster.calmBegins)
+        case .hangDisk: hang(.disk, cluster)
+        case .hangApply: hang(.apply, cluster)
+        case .hangExpiry: hang(.expiry, cluster)
+        case .loseDatabase:
+            // The operator relies on the configuration in a database when it lets a disk be lost.
+            let member = anyone(cluster)
+            guard scenario.changeInterval == 0, member.running != nil else { return }
+            member.loseDatabase()
+            cluster.startLater(member)
         case .pause: cluster.pause(anyone(cluster), for: chance.skewed(50_000, 10_000_000))
         case .diskFailure:
             let disk = anyone(cluster).disk
@@ -69,6 +75,11 @@ struct Tormentor {
             let member = anyone(cluster)
             if let running = member.running { member.tell(.unreachable(other), in: running) }
         }
+    }
+
+    private mutating func hang(_ work: Impediment, _ cluster: Cluster) {
+        let end = cluster.now + chance.between(500_000, 8_000_000)
+        anyone(cluster).hangs[work] = min(end, cluster.calmBegins)
     }
 
     private mutating func anyone(_ cluster: Cluster) -> Member {

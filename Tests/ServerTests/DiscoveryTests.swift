@@ -1,4 +1,5 @@
 import DaemonConfiguration
+import MemberCore
 import Net
 import Testing
 
@@ -40,7 +41,8 @@ import Testing
         var silent = empty
         silent.find = { _ in nil }
         #expect(
-            throws: BootError("--discovery-srv: no name server answered for _etcd-server-ssl._tcp.d.test")
+            throws: BootError.cluster(
+                "--discovery-srv: no name server answered for _etcd-server-ssl._tcp.d.test")
         ) { try silent.initialCluster() }
     }
 }

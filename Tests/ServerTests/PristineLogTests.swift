@@ -2,6 +2,7 @@ import DaemonConfiguration
 import Glibc
 import Journal
 import Logging
+import MemberCore
 import Raft
 import TestSupport
 import Testing

@@ -34,7 +34,7 @@ package struct ShortPath: Sendable {
     package private(set) var decided: [ApplyInput] = []
     /// Nanoseconds for a write and sync of the log: a moving mean of the last few.
     private var writeTime: Int64 = 0
-    private(set) var isUnderWay = false
+    package private(set) var isUnderWay = false
 
     /// Whether these proposals may go the short path, as far as can be said without the workers.
     package static func suits(_ proposals: [ProposedEntry], _ keyspace: Keyspace) -> Bool {

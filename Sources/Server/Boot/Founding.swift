@@ -1,7 +1,7 @@
 import DaemonConfiguration
+import MemberCore
 import Peers
 import Raft
-import Services
 import Store
 import TLS
 
@@ -21,7 +21,7 @@ struct Founding {
             cluster = try InitialCluster.parse(configuration.cluster.initialCluster)
             try cluster.verify(configuration, resolve: resolve)
         } catch {
-            throw BootError(error.description)
+            throw BootError.configuration(error.description)
         }
         let token = configuration.cluster.token
         var founders: [ClusterMember] = []
@@ -32,15 +32,15 @@ struct Founding {
         }
         founders.sort { $0.id < $1.id }
         guard let local = founders.first(where: { $0.name == configuration.member.name }) else {
-            throw BootError("couldn't find local name \(configuration.member.name) in the initial cluster")
+            throw BootError.configuration(
+                "couldn't find local name \(configuration.member.name) in the initial cluster")
         }
         localID = local.id
         replacement = Replacement(of: local.id, configuration)
         clusterID = Store.clusterID(of: founders.map(\.id))
         self.founders = founders
         members = founders.map { founder in
-            let change = MembershipProposal(.add(founder))
-            return Node.BootstrapMember(id: founder.id, data: change.entryData(id: 0))
+            Node.BootstrapMember(id: founder.id, data: MembershipChange.add(founder).proposal(id: 0).data)
         }
     }
 
@@ -52,6 +52,6 @@ struct Founding {
         guard let view = views.first(where: { $0.knowsRun(of: localID) }) else { return }
         var replacement = replacement
         replacement.members = view.members
-        throw BootError("member \(localID.hex) has already been bootstrapped; \(replacement.text)")
+        throw BootError.cluster("member \(localID.hex) has already been bootstrapped; \(replacement.text)")
     }
 }

@@ -1,4 +1,5 @@
 import DaemonConfiguration
+import MemberCore
 import Peers
 import Raft
 import Services
@@ -21,14 +22,14 @@ struct Joining {
             cluster = try InitialCluster.parse(configuration.cluster.initialCluster)
             try cluster.verifyJoin(configuration)
         } catch {
-            throw BootError(error.description)
+            throw BootError.configuration(error.description)
         }
         let name = configuration.member.name
         let others = cluster.members.filter { $0.name != name }
         let view = try Self.view(others.flatMap(\.peerURLs).map(\.description), security)
         let pairs = try Self.pairs(cluster, view)
         guard let local = pairs[name] else {
-            throw BootError("couldn't find local name \(goQuoted(name)) in the initial cluster")
+            throw BootError.configuration("couldn't find local name \(goQuoted(name)) in the initial cluster")
         }
         localID = local
         clusterID = view.clusterID
@@ -39,7 +40,7 @@ struct Joining {
             !ClusterInquiry.views(of: urls, security: security)
                 .contains(where: { $0.knowsRun(of: local) })
         else {
-            throw BootError(
+            throw BootError.cluster(
                 "member \(local.hex) has run in this cluster, and there is no log of it in --data-dir: "
                     + "it must not vote again as if it had promised nothing; "
                     + Replacement(of: local, among: members, configuration).text)
@@ -54,7 +55,7 @@ struct Joining {
             return try ClusterInquiry.members(of: urls, security: security)
         } catch {
             let reasons = error.reasons.map { "\($0.url): \($0.reason)" }.joined(separator: "; ")
-            throw BootError(
+            throw BootError.cluster(
                 "cannot fetch cluster info from peer urls: could not retrieve cluster information from "
                     + "the given URLs (\(reasons))")
         }
@@ -66,7 +67,7 @@ struct Joining {
         _ cluster: InitialCluster, _ view: ClusterInquiry.View
     ) throws(BootError) -> [String: MemberID] {
         func mismatch(_ reason: String) -> BootError {
-            BootError("error validating peerURLs \(view.text): \(reason)")
+            BootError.cluster("error validating peerURLs \(view.text): \(reason)")
         }
         guard cluster.members.count == view.members.count else {
             throw mismatch("member count is unequal")
@@ -87,7 +88,7 @@ struct Joining {
         _ others: [ClusterMember], _ security: TLSIdentity?
     ) throws(BootError) {
         let answers = ClusterInquiry.versions(of: others.flatMap(\.peerURLs), security: security)
-        let refusal = BootError("incompatible with current running cluster")
+        let refusal = BootError.cluster("incompatible with current running cluster")
         guard let own = ClusterVersion(Version.etcd), !answers.isEmpty else { throw refusal }
         for answer in answers.values {
             // Not decided yet: then no member has reason to refuse this one.

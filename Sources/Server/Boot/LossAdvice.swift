@@ -2,6 +2,7 @@ import Backend
 import DaemonConfiguration
 import Glibc
 import Journal
+import MemberCore
 import Peers
 import Raft
 import Store

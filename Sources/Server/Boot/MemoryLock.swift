@@ -1,4 +1,5 @@
 import Glibc
+import MemberCore
 
 /// --memory-mlock
 enum MemoryLock {
@@ -7,7 +8,7 @@ enum MemoryLock {
         // The map of the database is far larger than its file. So pages are locked when they are first used.
         if mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0 { return }
         let reason = unsafe String(cString: strerror(errno))
-        throw BootError(
+        throw BootError.system(
             "--memory-mlock: \(reason); it needs the capability CAP_IPC_LOCK or LimitMEMLOCK=infinity")
     }
 }

@@ -1,25 +1,10 @@
 import DaemonConfiguration
 import Logging
-import Peers
+import MemberCore
 import Raft
 import Store
 
 extension Booter {
-    /// A member without a log: its identity, and the other members of its cluster.
-    struct Newcomer {
-        var localID: MemberID
-        var clusterID: UInt64
-        var start: Node.Start
-        var others: [PeerAddress]
-
-        init(_ localID: MemberID, _ clusterID: UInt64, _ start: Node.Start, _ members: [ClusterMember]) {
-            self.localID = localID
-            self.clusterID = clusterID
-            self.start = start
-            others = members.filter { $0.id != localID }.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
-        }
-    }
-
     /// Finds the identity of this member from --initial-cluster, or from the running members if it joins a
     /// cluster.
     func newcomer() throws(BootError) -> Newcomer {
@@ -29,10 +14,13 @@ extension Booter {
             let founding = try Founding(configuration, resolve: resolve)
             try founding.checkFirstStart(security)
             return Newcomer(
-                founding.localID, founding.clusterID, .bootstrap(founding.members), founding.founders)
+                localID: founding.localID, clusterID: founding.clusterID, start: .bootstrap(founding.members),
+                members: founding.founders)
         case .existing:
             let joining = try Joining(configuration, security)
-            return Newcomer(joining.localID, joining.clusterID, .join, joining.members)
+            return Newcomer(
+                localID: joining.localID, clusterID: joining.clusterID, start: .join, members: joining.members
+            )
         }
     }
 

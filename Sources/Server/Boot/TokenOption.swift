@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Glibc
+import MemberCore
 import Store
 import Telemetry
 import Wire
@@ -36,15 +37,17 @@ struct TokenOption: Sendable {
             throw refusal
         }
         guard let method = options["sign-method"].flatMap(SigningMethod.init(rawValue:)) else {
-            throw BootError("--auth-token: sign-method is missing or unknown")
+            throw BootError.configuration("--auth-token: sign-method is missing or unknown")
         }
         var timeToLive = Duration.seconds(300)
         if let text = options["ttl"] {
             guard let nanoseconds = GoDuration.nanoseconds(text) else {
-                throw BootError("--auth-token: ttl=\(text) is no duration")
+                throw BootError.configuration("--auth-token: ttl=\(text) is no duration")
             }
             timeToLive = .nanoseconds(nanoseconds)
-            guard timeToLive > .zero else { throw BootError("--auth-token: ttl must be positive") }
+            guard timeToLive > .zero else {
+                throw BootError.configuration("--auth-token: ttl must be positive")
+            }
         }
         return try withKeys { publicKey, privateKey throws(WebTokens.SetUpError) in
             try WebTokens(
@@ -71,29 +74,30 @@ struct TokenOption: Sendable {
         do throws(WebTokens.SetUpError) {
             return try body(keys.0, keys.1)
         } catch .noKey {
-            throw BootError("--auth-token: no key is given for sign-method \(method)")
+            throw BootError.configuration("--auth-token: no key is given for sign-method \(method)")
         } catch .encryptedPrivateKey {
             let path = options["priv-key"] ?? ""
-            throw BootError(
+            throw BootError.configuration(
                 "--auth-token: priv-key \(path) is encrypted, and nobody is asked for its password: write it "
                     + "without one (openssl pkey -in \(path) -out NEW)")
         } catch .keyMismatch {
-            throw BootError("--auth-token: public and private keys don't match: give pub-key of priv-key")
+            throw BootError.configuration(
+                "--auth-token: public and private keys don't match: give pub-key of priv-key")
         } catch .badPrivateKey {
-            throw BootError("--auth-token: priv-key holds no key for sign-method \(method)")
+            throw BootError.configuration("--auth-token: priv-key holds no key for sign-method \(method)")
         } catch {
-            throw BootError("--auth-token: pub-key holds no key for sign-method \(method)")
+            throw BootError.configuration("--auth-token: pub-key holds no key for sign-method \(method)")
         }
     }
 
     private func key(_ option: String) throws(BootError) -> [UInt8]? {
         guard let path = options[option] else { return nil }
         do { return try StartInputs.systemBytes(path) } catch {
-            throw BootError("--auth-token: cannot read \(path): \(text(of: error.number))")
+            throw BootError.configuration("--auth-token: cannot read \(path): \(text(of: error.number))")
         }
     }
 
     private var refusal: BootError {
-        BootError("--auth-token: invalid auth options \(goQuoted(given))")
+        BootError.configuration("--auth-token: invalid auth options \(goQuoted(given))")
     }
 }

@@ -82,7 +82,8 @@ final class Member: Sendable {
         _ booted: consuming Boot, peerSockets: [Sockets.Port], budget: ConnectionBudget,
         published: @escaping @Sendable () -> Void
     ) throws {
-        try startPeers(sockets: peerSockets, founders: booted.founders, budget: budget)
+        let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
+        try startPeers(sockets: peerSockets, founders: founders, budget: budget)
         let settings = settings(lastSnapshot: booted.lastSnapshot)
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
@@ -91,7 +92,7 @@ final class Member: Sendable {
         let fail = FailureEnd(
             localID: localID, fatal: telemetry.fatal, replacement: Replacement(of: localID, configuration))
         let journaler = Journaler(
-            log: booted.log, walsMax: Int(configuration.consensus.walsMax),
+            log: booted.intoLog(), walsMax: Int(configuration.consensus.walsMax),
             written: telemetry.metrics.disk.walWriteBytes)
         let replicaWorker = SharedWorker(
             ReplicaDriver(
@@ -111,14 +112,12 @@ final class Member: Sendable {
         let snapshots = SnapshotDirectory(
             directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots))
         try threads.start("snapshot") { [store, links, telemetry] in
+            let worker = SnapshotWorker(
+                directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
+            )
             var thread = SnapshotThread(
-                environment: environment, keyspace: store.keyspace,
-                directory: snapshots, newest: newestFile, switchboard: links.switchboard,
-                snapshotsMax: snapshotsMax,
-                logger: telemetry.logger, metrics: telemetry.metrics.snapshots,
-                answerPeer: { [links] answer in
-                    links.switchboard.deliver(.snapshotForPeer(answer), to: links.switchboard.replica)
-                })
+                worker, keyspace: store.keyspace, switchboard: links.switchboard,
+                metrics: telemetry.metrics.snapshots)
             thread.run()
         }
         try startWorkers()

@@ -94,7 +94,7 @@ private struct SelfMade: Sendable {
         do throws(TLSError) {
             return try SelfSigned.make(in: directory, hosts: hosts, years: years)
         } catch {
-            throw BootError("--\(flag): \(error)")
+            throw BootError.configuration("--\(flag): \(error)")
         }
     }
 }
@@ -163,7 +163,7 @@ private struct Side {
     func accepting(_ own: Pair?, _ protocols: [String]) throws(BootError) -> MemberSecurity.Use {
         guard let own else {
             let url = urls.first { $0.scheme.isSecure }.map { "\($0)" } ?? ""
-            throw BootError(
+            throw BootError.configuration(
                 "TLS key/cert (--\(prefix)cert-file, --\(prefix)key-file) must be provided for "
                     + "\(prefix.isEmpty ? "client" : "peer") url \(url) with HTTPS scheme")
         }
@@ -204,7 +204,7 @@ private struct Side {
         do throws(TLSError) {
             return MemberSecurity.Use(identity: try TLSIdentity(side, settings), flags: names)
         } catch {
-            throw BootError(names.describe(error))
+            throw BootError.configuration(names.describe(error))
         }
     }
 }

@@ -34,7 +34,7 @@ struct FailureEnd: Sendable {
                 + "again; if the database is damaged, replace the member"
         case .entryNotApplied(let error): "\(error)"
         case .snapshotNotInstalled(let path, let error):
-            "snapshot \(path) could not be installed: \(describe(error)). Check the disk and its "
+            "snapshot \(path) could not be installed: \(error). Check the disk and its "
                 + "free space, and start the member again"
         }
     }

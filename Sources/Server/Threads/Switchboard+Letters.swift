@@ -23,6 +23,7 @@ extension Switchboard {
         case .journal(let input): deliver(input, to: journal)
         case .snapshot(let input): deliver(input, to: snapshot)
         case .flushLater: flushDemand.applied()
+        case .flushForSnapshot: deliver(.forSnapshot, to: flush)
         case .messages(let messages):
             if peers.push(.send(messages)) { return }
             for member in Set(messages.map(\.to)).sorted() { replica.push(.event(.unreachable(member))) }

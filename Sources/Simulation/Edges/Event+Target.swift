@@ -8,7 +8,7 @@ extension Event {
     func target(in cluster: Cluster) -> Int? {
         switch self {
         case .tick(let boot), .turn(let boot), .written(let boot), .apply(let boot), .flush(let boot),
-            .snapshot(let boot), .snapshotDrafted(let boot, _), .snapshotSent(let boot, _, _),
+            .snapshot(let boot), .snapshotDrafted(let boot), .snapshotSent(let boot, _, _),
             .housekeeping(let boot), .expire(let boot, _, _), .showWatchers(let boot), .leave(let boot),
             .stop(let boot, _):
             boot.member

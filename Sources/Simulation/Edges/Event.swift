@@ -29,8 +29,8 @@ enum Event {
     /// The snapshot thread handles everything that has come.
     case snapshot(BootID)
     /// A `.snap` file is written.
-    case snapshotDrafted(BootID, SnapshotDraft)
-    /// The member looks for expired leases, and makes its own requests.
+    case snapshotDrafted(BootID)
+    /// The member makes its own requests.
     case housekeeping(BootID)
     /// Expired leases, found while the member led `term`, reach the replica.
     case expire(BootID, Term, [Int64])
@@ -60,9 +60,9 @@ enum Event {
     case crash(BootID)
     /// A member that is down is started.
     case start(member: Int)
-    /// The leader's disk begins to hang, in the calm.
+    /// Some work of the leader begins to hang, in the calm.
     case leaderHangs
-    /// The disk has hung for so long that another member must lead.
+    /// That work has hung for so long that another member must lead.
     case leaderHung
     /// The phase of the run changes.
     case phase(Phase)

@@ -57,6 +57,16 @@ package final class SimulatedDisk: Disk {
     /// Steps so far.
     package var steps: Int { state.withLock { $0.steps } }
 
+    /// Whether the step has come that was planned to fail.
+    var hasFailed: Bool {
+        state.withLock { state in
+            switch state.fault {
+            case .none: false
+            case .error(let step, _), .crash(let step): step < state.steps
+            }
+        }
+    }
+
     /// Plans what happens at a step that is still to come.
     package func arm(_ fault: Fault) { state.withLock { $0.fault = fault } }
 

@@ -1,4 +1,5 @@
 import MVCC
+import MemberCore
 import Raft
 import Replication
 import Store
@@ -28,7 +29,7 @@ extension Member {
             running.waiters[id] = waiter
             cluster.clients[waiter.client].proposed(id, call: waiter.call)
         }
-        tell(.propose([ProposedEntry(tag: id, data: operation.entry(id: id))]), in: running)
+        submit(ProposedEntry(tag: id, data: operation.entry(id: id)), running)
     }
 
     private func propose(_ change: MembershipChange, for waiter: Running.Waiter, _ running: Running) {
@@ -38,6 +39,16 @@ extension Member {
         running.waiters[id] = waiter
         cluster.clients[waiter.client].proposed(id, call: waiter.call)
         tell(.proposeConfigurationChange(tag: id, change.proposal(id: id)), in: running)
+    }
+
+    /// Takes what a turn of the apply worker means to the clients.
+    func take(_ batch: AppliedBatch, _ running: Running) {
+        for reply in batch.replies {
+            if reply.id == running.publishing { running.isPublished = true }
+            answer(reply.id, Answer(reply.outcome), in: running)
+        }
+        if batch.visible != nil { showLater(running) }
+        for token in batch.readable { evaluate(token, running) }
     }
 
     /// Answers the caller that waits for `id`, if there is one.
@@ -58,15 +69,6 @@ extension Member {
         } else {
             tell(.readIndex(token: token), in: running)
         }
-    }
-
-    func releaseReaders(_ running: Running) {
-        if running.readers.isEmpty { return }
-        let reached = running.machine.consistentIndex
-        let ready = running.readers.filter { $0.index <= reached }
-        if ready.isEmpty { return }
-        running.readers.removeAll { $0.index <= reached }
-        for reader in ready { evaluate(reader.token, running) }
     }
 
     private func evaluate(_ token: UInt64, _ running: Running) {
@@ -125,12 +127,18 @@ extension Member {
         cluster.answer(waiter.client, waiter.call, answer, after: chance.between(50, 2_000))
     }
 
-    /// Runs every 500 ms, in the daemon more often. Expired leases are revoked through the log, and the
-    /// member publishes its attributes.
+    /// Runs every 500 ms: the member publishes its attributes.
     func keepHouse(_ running: Running) {
         plan(.housekeeping(running.boot), in: 500_000)
         if !running.isPublished, running.replica.status.leader != nil { publish(running) }
-        let term = running.replica.status.term
+    }
+
+    /// Runs at every tick, unless the search hangs. Expired leases are revoked through the log.
+    func searchExpiredLeases(_ running: Running) {
+        guard endOfHang(.expiry) == nil else { return }
+        running.status.countExpiryPass()
+        guard running.status.standing.leader == id else { return }
+        let term = running.status.standing.term
         let expired = running.lessor.expired(at: leaseTime)
         // The replica is another thread, and may no longer lead when it gets this.
         if !expired.isEmpty {

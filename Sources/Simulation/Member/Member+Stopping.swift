@@ -1,6 +1,6 @@
 import Journal
+import MemberCore
 import Raft
-import Replication
 
 /// Takes a member down, and leaves its log as such an end would.
 extension Member {
@@ -20,12 +20,11 @@ extension Member {
         if death == .stopped { settle(running) }
         self.running = nil
         cluster.note("member \(place) goes down: \(death)")
-        if let write = running.writing, chance.happens(700) {
+        if running.replicaWorker.isWriteDue || !running.journaling.isEmpty, chance.happens(700) {
             // The write stops at one of its steps, or is finished.
             if chance.happens(700) { disk.arm(.crash(step: disk.steps + chance.below(4))) }
-            _ = save(write, in: running)
+            try? write(running)
         }
-        running.log = nil
         disk = death == .powerless ? disk.afterCrash(seed: chance.next()) : disk.afterExit()
         for (_, waiter) in running.waiters.sorted(by: { $0.key < $1.key }) {
             cluster.answer(waiter.client, waiter.call, .unknown, after: chance.between(100, 2_000))
@@ -33,24 +32,35 @@ extension Member {
         cluster.connectionsBreak(to: self)
     }
 
-    /// Finishes the work of each thread, from the last one to the first, as the daemon does.
-    private func settle(_ running: Running) {
-        if let write = running.writing.take() { _ = save(write, in: running) }
-        apply(running)
-        flush(running)
-        // If the log cannot be closed, it is left as by a crash.
-        if let log = running.log.take() { try? log.close() }
+    /// The daemon ends itself, because it is unknown what is on its disk. Any other failure is a bug: no disk
+    /// of a run loses data and works on.
+    func end(for failure: MemberFailure) {
+        guard case .logNotWritten = failure else {
+            return cluster.referee.fail("member \(place): \(failure)")
+        }
+        cluster.note("member \(place) stops: its log cannot be written")
+        die(.powerless)
+        cluster.startLater(self)
     }
 
-    /// Writes to the log. Returns false when the disk failed.
-    func save(_ write: Write, in running: Running) -> Bool {
-        do throws(JournalError) {
-            if let snapshot = write.snapshot { try running.log?.saveSnapshot(snapshot) }
-            try running.log?.save(write.entries, hardState: write.hardState, mustSync: write.mustSync)
-            if let snapshot = write.snapshot { try release(snapshot, running) }
-            return true
-        } catch {
-            return false
-        }
+    /// Takes the member down and removes its database, if its log has everything since a snapshot file.
+    func loseDatabase() {
+        die(.powerless)
+        guard let base = (try? LogOutline(of: directory.wal, disk: disk))?.snapshots.last?.id,
+            base == .zero || (try? snapshots.snapshots())?.contains(base) == true
+        else { return }
+        cluster.note("member \(place) loses its database")
+        try? SystemDisk().remove(directory.database)
+    }
+
+    /// Finishes the work of each thread, from the first one to the last, as the daemon does.
+    private func settle(_ running: Running) {
+        apply(running)
+        flush(running)
+        // If the log cannot be written or closed, it is left as by a crash.
+        if running.replicaWorker.isWriteDue { try? write(running) }
+        while !running.journaling.isEmpty { try? write(running) }
+        try? running.replicaWorker.end()
+        try? running.journalWorker.end()
     }
 }

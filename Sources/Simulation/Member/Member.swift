@@ -1,5 +1,5 @@
-import Backend
 import Journal
+import MemberCore
 import Raft
 import Replication
 import Store
@@ -13,9 +13,8 @@ final class Member {
     var chance: Chance
     /// The log and the snapshot files.
     var disk = SimulatedDisk()
-    /// The database; a real file without syncs, so a crash leaves the last commit, as a synced one would.
-    let database: String
-    let lock: ProcessLock
+    /// The database is a real file without syncs, so a crash leaves the last commit, as a synced one would.
+    let directory: DataDirectory
     var running: Running?
     var boots = 0
     /// Whether the member has founded the cluster, or was added later.
@@ -34,8 +33,8 @@ final class Member {
 
     /// The time until which the disk is slow.
     var slowUntil = Moment.start
-    /// The time until which no write of the log ends or fails.
-    var hungUntil = Moment.start
+    /// The time until which a kind of work neither ends nor fails.
+    var hangs: [Impediment: Moment] = [:]
     /// The time until which the process is paused, as by SIGSTOP. Its events wait meanwhile.
     var pausedUntil = Moment.start
     /// The number of the machine in the peer URLs. A member that replaces another one has the same number.
@@ -44,8 +43,6 @@ final class Member {
     let skew: Int64
     let clockOffset: UInt64
 
-    static let logDirectory = "/wal"
-    static let snapshotDirectory = "/snap"
     static let clusterID: UInt64 = 0xc1
     /// The time at which the clock begins after a reboot. It is far from 0, so that a wrong calculation is
     /// noticed.
@@ -58,13 +55,12 @@ final class Member {
         self.isFounder = isFounder
         self.chance = chance
         id = Member.id(of: place)
-        database = cluster.directory.path + "/db-\(place)"
-        lock = try ProcessLock(database: database)
+        directory = DataDirectory(root: "", wal: "", database: cluster.directory.path + "/db-\(place)")
         let permille = Int64(cluster.scenario.skewPermille)
         skew = permille == 0 ? 0 : Int64(self.chance.between(0, UInt64(2000 * permille))) - 1000 * permille
         clockOffset = self.chance.between(0, 1_000_000_000)
-        try disk.createDirectory(Member.snapshotDirectory)
-        try disk.syncDirectory("/")
+        for folder in [directory.member, directory.snapshots] { try disk.createDirectory(folder) }
+        for folder in ["/", directory.member] { try disk.syncDirectory(folder) }
     }
 
     /// Ids differ in their low 16 bits, which request ids carry.
@@ -76,6 +72,14 @@ final class Member {
         let drift = Int64(moment.microseconds) / 1_000_000 * skew
         return Member.clockOrigin + clockOffset + UInt64(Int64(moment.microseconds) + drift)
     }
+
+    /// The time that the workers are told.
+    var now: Instant { Instant(nanoseconds: Int64(clock(at: cluster.now)) * 1000) }
+
+    var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
+
+    /// The time at which this kind of work goes on, or nil if it does not hang.
+    func endOfHang(_ work: Impediment) -> Moment? { hangs[work].flatMap { cluster.now < $0 ? $0 : nil } }
 
     /// The lessor's time.
     var leaseTime: Duration { .microseconds(Int64(clock(at: cluster.now))) }

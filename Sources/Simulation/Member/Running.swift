@@ -1,71 +1,53 @@
-import Backend
 import Journal
 import MVCC
+import MemberCore
 import Raft
 import Replication
 import Store
+import Telemetry
 
 /// The memory of a running member, which a crash loses.
 ///
-/// The parts are the daemon's own. The threads of the daemon are queues here, emptied by events.
+/// The workers are the daemon's own. Their mailboxes are arrays here, emptied by events.
 final class Running {
     let boot: BootID
-    var replica: Replica
-    /// Nil only while a crash is handled.
-    var log: DurableLog?
-    let environment: Environment
-    let keyspace: Keyspace
-    let machine: StateMachine
-    let lessor: Lessor
-    let membership: Membership
-    var flusher: Flusher
-    let reader: KeyspaceReader
-    let hub: WatchHub
-    let screen: WatchScreen
-    var ids: RequestIDs
+    let store: MemberStore
+    let status = MemberStatus()
+    var outbox = Outbox()
 
-    // The replica's thread.
-    /// The events since the last turn of the replica.
-    var inbox: [Replica.Event] = []
+    var replicaWorker: ReplicaWorker
+    var inbox: [ReplicaInput] = []
     var isTurnPlanned = false
-    var effects = Replica.Effects()
-    /// The last applied index that the replica was told.
-    var seen = LogIndex(0)
+    /// When the replica worker began the write of its own that keeps it from all other work.
+    var ownWriteBegan: Instant?
+    /// When the tick was due that the next turn begins with.
+    var tickDue: Instant?
     var leads = false
-    /// The snapshot messages that wait for a file, by their receiver.
-    var snapshotsAsked: [MemberID: Message] = [:]
 
-    // The journal's.
-    /// The write that the disk is working on. The next one is collected in the effects.
-    var writing: Write?
-    /// The write that was not finished at the last tick, and the number of ticks for which it had lasted.
-    var watchedWrite: WriteSequence?
-    var stalledTicks: UInt64 = 0
-    /// Whether the replica was told that the disk hangs.
-    var isImpeded = false
-    /// A snapshot that is recorded after this write.
-    var recording: SnapshotMetadata?
+    var journalWorker = JournalWorker()
+    /// The disk is working on the first of them.
+    var journaling: [JournalInput] = []
 
-    // The state machine's, and that of the database.
-    var applying: [Member.ApplyInput] = []
+    var applyWorker: ApplyWorker
+    var applying: [ApplyInput] = []
     var isApplyPlanned = false
-    var isFlushPlanned = false
-    /// The last applied index, and the one at which the replica was last woken for it.
-    var published: LogIndex
-    var rung: LogIndex
-    var bytesSinceRung = 0
-    var results = ApplyResults()
     var appliesSinceCompared = 0
+    var flusher: Flusher
+    var isFlushPlanned = false
 
-    // That of snapshots.
-    var snapshotting: [Member.SnapshotInput] = []
+    var snapshotWorker: SnapshotWorker
+    var snapshotting: [SnapshotInput] = []
     var isSnapshotPlanned = false
-    var peers: PeerSnapshots
+    /// The snapshot file that is being written.
+    var draft: SnapshotWriter?
+    var isDrafting = false
 
     // Clients, and requests of its own.
+    let reader: KeyspaceReader
+    let hub: WatchHub
+    let screen = WatchScreen()
+    var ids: RequestIDs
     var isShowPlanned = false
-    /// The reads whose index is known and not applied yet.
-    var readers: [ReadState] = []
     var leaderLease: LeaderLease
     /// The callers that wait, by the id of their request or read.
     var waiters: [UInt64: Waiter] = [:]
@@ -85,37 +67,37 @@ final class Running {
         var term: Term?
     }
 
-    /// `newest`: the newest file the log has recorded.
-    init(
-        boot: BootID, replica: Replica, log: consuming DurableLog, store: OpenStore, ids: RequestIDs,
-        newest: SnapshotMetadata? = nil, tick: Duration
-    ) {
-        leaderLease = LeaderLease(tick: tick)
-        self.boot = boot
-        self.replica = replica
-        self.log = consume log
-        environment = store.environment
-        keyspace = store.keyspace
-        machine = store.machine
-        lessor = store.lessor
-        membership = store.membership
+    /// Puts the workers of `member` together from what its start has found.
+    init(_ member: Member, _ booted: consuming Boot, _ settings: MemberSettings) throws {
+        let scenario = member.cluster.scenario
+        let replica = try Replica(settings.replica, start: booted.start)
+        store = try MemberStore(
+            booted.keyspace, booted.state, localID: member.id, clusterID: Member.clusterID,
+            minimumTTL: scenario.minimumTTL, tokens: .none)
+        boot = BootID(member: member.place, number: member.boots)
+        let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
+        ids = source.ids(loop: 0)
+        applyWorker = ApplyWorker(
+            settings, machine: StateMachine(store, booted.state, boot: source), status: status,
+            snapshots: member.snapshots)
+        snapshotWorker = SnapshotWorker(
+            directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
+            logger: Member.logger)
+        replicaWorker = ReplicaWorker(
+            settings, replica: replica,
+            journaler: Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge()),
+            lessor: store.lessor, status: status, logger: Member.logger, lateHeartbeats: Counter(),
+            at: member.now)
         flusher = Flusher(store.keyspace)
         reader = store.keyspace.makeReader()
-        screen = WatchScreen()
         hub = WatchHub(reader: store.keyspace.makeReader(), number: 0)
-        self.ids = ids
-        published = store.state.consistentIndex
-        rung = published
-        peers = PeerSnapshots(newest: newest)
+        leaderLease = LeaderLease(tick: settings.heartbeatInterval)
     }
-}
 
-/// A member's state machine on its database.
-struct OpenStore {
-    let environment: Environment
-    let keyspace: Keyspace
-    let machine: StateMachine
-    let lessor: Lessor
-    let membership: Membership
-    let state: StoredState
+    var replica: Replica { replicaWorker.replica }
+    var machine: StateMachine { applyWorker.machine }
+    var keyspace: Keyspace { store.keyspace }
+    var lessor: Lessor { store.lessor }
+    var membership: Membership { store.membership }
+    var published: LogIndex { status.appliedIndex }
 }

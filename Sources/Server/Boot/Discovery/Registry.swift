@@ -1,6 +1,7 @@
 import DaemonConfiguration
 import Gateway
 import HTTP
+import MemberCore
 import Net
 import Peers
 import Store
@@ -40,7 +41,7 @@ struct Registry {
         do throws(TLSError) {
             security = try TLSIdentity(.client, settings)
         } catch {
-            throw BootError("--discovery-cert, --discovery-key, --discovery-cacert: \(error)")
+            throw BootError.cluster("--discovery-cert, --discovery-key, --discovery-cacert: \(error)")
         }
     }
 
@@ -113,6 +114,6 @@ struct Registry {
             case nil: reasons.append("\(url): no answer")
             }
         }
-        throw BootError("--discovery-endpoints: \(reasons.joined(separator: "; "))")
+        throw BootError.cluster("--discovery-endpoints: \(reasons.joined(separator: "; "))")
     }
 }

@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Logging
+import MemberCore
 import Net
 import Raft
 import Store
@@ -32,7 +33,7 @@ struct RegistryDiscovery {
             if founders.count == size { throw full }
             try registry.put(own, urls.map { "\(name)=\($0)" }.joined(separator: ","))
         }
-        guard let pause = try? Doorbell() else { throw BootError("discovery: too many open files") }
+        guard let pause = try? Doorbell() else { throw BootError.cluster("discovery: too many open files") }
         var known = -1
         while true {
             founders = try registry.entries(below: prefix + "members/").prefix(size)
@@ -50,17 +51,18 @@ struct RegistryDiscovery {
     }
 
     private var full: BootError {
-        BootError("discovery: cluster is full; add this member to the running cluster, or use another token")
+        BootError.cluster(
+            "discovery: cluster is full; add this member to the running cluster, or use another token")
     }
 
     private func clusterSize(_ registry: inout Registry) throws(BootError) -> Int {
         let key = prefix + "_config/size"
         let entries = try registry.entries(below: prefix + "_config/")
         guard let entry = entries.first(where: { $0.key == key }) else {
-            throw BootError("discovery: size key not found; put the number of members at \(key)")
+            throw BootError.cluster("discovery: size key not found; put the number of members at \(key)")
         }
         guard let size = Int(entry.value), size > 0 else {
-            throw BootError("discovery: size key is bad: \(entry.value)")
+            throw BootError.cluster("discovery: size key is bad: \(entry.value)")
         }
         return size
     }

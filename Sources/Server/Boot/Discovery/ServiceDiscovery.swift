@@ -1,4 +1,5 @@
 import DaemonConfiguration
+import MemberCore
 import Net
 
 /// Finds the founders of a cluster in the SRV records of a domain (--discovery-srv):
@@ -26,7 +27,7 @@ struct ServiceDiscovery {
             let query = "_\(service)\(suffix.isEmpty ? "" : "-\(suffix)")._tcp.\(domain)"
             asked.append(query)
             guard let records = find(query) else {
-                throw BootError("--discovery-srv: no name server answered for \(query)")
+                throw BootError.cluster("--discovery-srv: no name server answered for \(query)")
             }
             for record in records {
                 let url = ListenURL(scheme: scheme, host: record.target, port: record.port)
@@ -39,7 +40,8 @@ struct ServiceDiscovery {
             }
         }
         if members.isEmpty {
-            throw BootError("--discovery-srv: there are no SRV records of \(asked.joined(separator: " or "))")
+            throw BootError.cluster(
+                "--discovery-srv: there are no SRV records of \(asked.joined(separator: " or "))")
         }
         return members.joined(separator: ",")
     }

@@ -1,4 +1,3 @@
-import Glibc
 import Journal
 import Logging
 import Raft
@@ -9,6 +8,7 @@ import Transfer
 /// Finds the newest database that a real etcd has left in a data directory, and converts it.
 struct EtcdTakeover {
     let directory: DataDirectory
+    let disk: any Disk
     let log: LogOutline
     let logger: Logger
 
@@ -24,8 +24,8 @@ struct EtcdTakeover {
     /// first, then the newest.
     func candidates() throws(BootError) -> [EtcdDatabase] {
         let names: [String]
-        do throws(DiskError) { names = try SystemDisk().list(directory.snapshots) ?? [] } catch {
-            throw BootError(error.description)
+        do throws(DiskError) { names = try disk.list(directory.snapshots) ?? [] } catch {
+            throw .disk(error)
         }
         var found: [EtcdDatabase] = []
         for name in names where isDatabase(name) {
@@ -53,9 +53,9 @@ struct EtcdTakeover {
         if let database = try candidates().first { return try run(database) }
         let found: EtcdDatabase
         do throws(TransferError) { found = try EtcdDatabase(path: directory.database) } catch {
-            throw BootError(loss: "\(error)")
+            throw .lost(.etcdDatabase(reason: "\(error)"))
         }
-        let rebuilder = DatabaseRebuilder(directory: directory, log: log, logger: logger)
+        let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
         try rebuilder.catchUp(from: found.consistentIndex, of: .etcd)
     }
 
@@ -71,9 +71,9 @@ struct EtcdTakeover {
         let step = max(size / 10, 64 << 20)
         var next = step
         let failure = "cannot take over the database of etcd, which is left as it was"
-        let report = try Space(at: directory.snapshots).makeDatabase(of: database.source, failure: failure) {
+        let report = try directory.space.makeDatabase(of: path, failure: failure) {
             let takeover = Takeover(
-                of: database, log: log, in: SnapshotDirectory(directory.snapshots),
+                of: database, log: log, in: SnapshotDirectory(directory.snapshots, disk: disk),
                 newestVersion: Self.ownVersion)
             return try takeover.run { done in
                 guard done >= next else { return }

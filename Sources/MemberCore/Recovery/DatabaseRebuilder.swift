@@ -2,7 +2,6 @@ import Backend
 import Glibc
 import Journal
 import Logging
-import MemberCore
 import Raft
 import Transfer
 
@@ -13,6 +12,7 @@ import Transfer
 /// refused before anything is changed.
 struct DatabaseRebuilder {
     let directory: DataDirectory
+    let disk: any Disk
     let log: LogOutline
     let logger: Logger
 
@@ -27,8 +27,8 @@ struct DatabaseRebuilder {
     func rebuild(reason: String) throws(BootError) {
         let origin = try origin(reason)
         let path = directory.database
-        if unsafe rename(path, path + ".broken") != 0, errno != ENOENT {
-            throw BootError("cannot set \(path) aside: \(text(of: errno))")
+        do throws(DiskError) { try SystemDisk().rename(path, to: path + ".broken") } catch {
+            guard error.errno == ENOENT else { throw .disk(error) }
         }
         switch origin {
         case .snapshot(let snapshot):
@@ -37,11 +37,11 @@ struct DatabaseRebuilder {
         case .etcd(let database):
             report(reason, from: database.source.path)
             giveUp(path + ".broken", for: database.source.size)
-            try EtcdTakeover(directory: directory, log: log, logger: logger).run(database)
+            try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger).run(database)
         case .log:
             report(reason, from: "none: from the log alone")
             giveUp(path + ".broken", for: nil)
-            try Space(at: directory.snapshots).requireMinimum()
+            try directory.space.requireMinimum()
         }
     }
 
@@ -49,9 +49,7 @@ struct DatabaseRebuilder {
     /// member has received it, and stopped before it replaced the database. The file must not be open.
     func catchUp(from index: LogIndex, of file: DatabaseFile) throws(BootError) {
         guard index <= log.last.index else {
-            throw BootError(
-                loss: "database \(directory.database) is at index \(index.rawValue), ahead of the log in "
-                    + "\(directory.wal), which ends at \(log.last.index.rawValue)")
+            throw .lost(.logBehindDatabase(directory, last: log.last.index, database: index))
         }
         if let snapshot = try newestSnapshot(above: index) {
             let reason = "it ends at index \(index.rawValue), before a snapshot the member has received"
@@ -67,28 +65,22 @@ struct DatabaseRebuilder {
         if let snapshot = try newestSnapshot(above: LogIndex(0)), log.completes(snapshot.metadata.id.index) {
             return .snapshot(snapshot)
         }
-        let takeover = EtcdTakeover(directory: directory, log: log, logger: logger)
+        let takeover = EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger)
         if let database = try takeover.candidates().first { return .etcd(database) }
         guard log.completes(LogIndex(0)) else { throw impossible(reason) }
         return .log
     }
 
     /// The error for a state that cannot be rebuilt.
-    func impossible(_ reason: String) -> BootError {
-        let newest = log.snapshots.last.map { SnapshotDirectory(directory.snapshots).path(of: $0.id) }
-        let recorded = newest.map { " (the newest one recorded is \($0))" } ?? ""
-        return BootError(
-            loss: "database \(directory.database) cannot be used: \(reason). The log in \(directory.wal) "
-                + "does not hold everything that is missing, nor does a sound snapshot\(recorded)")
+    private func impossible(_ reason: String) -> BootError {
+        .lost(.database(directory, reason: reason, recorded: log.snapshots.last?.id))
     }
 
     private func newestSnapshot(above index: LogIndex) throws(BootError) -> SnapshotSummary? {
         let recorded = log.snapshots.map(\.id).filter { $0.index > index }
-        let choice: SnapshotDirectory.Choice
-        do throws(JournalError) {
-            choice = try SnapshotDirectory(directory.snapshots).newest(among: recorded, scrutiny: .everything)
-        } catch {
-            throw BootError(describe(error))
+        let choice = try journal { () throws(JournalError) in
+            try SnapshotDirectory(directory.snapshots, disk: disk).newest(
+                among: recorded, scrutiny: .everything)
         }
         for rejection in choice.rejected {
             // The snapshots of etcd contain no keys and are not needed.
@@ -108,16 +100,10 @@ struct DatabaseRebuilder {
 
     /// `replaced` is a file that the snapshot makes needless. It is removed if its space is needed.
     private func load(_ snapshot: SnapshotSummary, replaced: String?) throws(BootError) {
-        let source: StateSource
-        do throws(TransferError) { source = try StateSource(path: snapshot.path) } catch {
-            throw BootError("\(error)")
-        }
         if let replaced { giveUp(replaced, for: snapshot.rawSize) }
-        try Space(at: directory.snapshots).makeDatabase(of: source, failure: "cannot rebuild the database") {
+        try directory.space.makeDatabase(of: snapshot.path, failure: "cannot rebuild the database") {
             var load = try BulkLoad(replacing: directory.database)
-            do throws(SnapshotLoadError) { try load.add(contentsOf: snapshot.path, on: SystemDisk()) } catch {
-                throw BootError(describe(error))
-            }
+            try load.add(contentsOf: snapshot.path, on: disk)
             try load.finish()
         }
     }

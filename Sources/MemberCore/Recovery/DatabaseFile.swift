@@ -1,7 +1,6 @@
 import Glibc
 import Journal
 import Transfer
-import Wire
 
 /// The kind of the file at the path of the database, recognised by its first bytes.
 enum DatabaseFile: Equatable {
@@ -35,12 +34,9 @@ enum DatabaseFile: Equatable {
                 self = .own
                 return
             }
-            throw BootError(
-                "\(path) is neither a database of this server nor one of etcd, and is left as it is. If the "
-                    + "database is to be made anew from snapshots and log: "
-                    + "`mv \(path.shellWord) \((path + ".unknown").shellWord)`")
+            throw .unknownDatabase(path: path)
         } catch {
-            throw BootError("\(error)")
+            throw .database("\(error)")
         }
     }
 
@@ -67,14 +63,12 @@ final class EtcdClaim {
     /// Throws when an etcd has it.
     init(_ path: String) throws(BootError) {
         let descriptor = unsafe open(path, O_RDWR | O_CLOEXEC)
-        guard descriptor >= 0 else { throw BootError("open \(path): \(text(of: errno))") }
+        guard descriptor >= 0 else { throw .disk(DiskError(.open, path: path, errno: errno)) }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
             let reason = errno
             close(descriptor)
-            throw BootError(
-                reason == EWOULDBLOCK
-                    ? "database \(path) is locked: another process uses this data directory"
-                    : "flock \(path): \(text(of: reason))")
+            if reason == EWOULDBLOCK { throw .databaseLocked(path: path) }
+            throw .disk(DiskError(.lock, path: path, errno: reason))
         }
         self.descriptor = descriptor
     }

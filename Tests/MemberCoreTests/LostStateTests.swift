@@ -3,7 +3,7 @@ import Journal
 import Raft
 import Testing
 
-@testable import Server
+@testable import MemberCore
 
 /// A member never starts from a state older than its own directory proves to have existed.
 @Suite struct LostStateTests {
@@ -34,7 +34,6 @@ import Testing
         let text = refusal(home)
         #expect(text?.contains("cannot be used: it is missing") == true)
         #expect(text?.contains("0000000000000001-0000000000000001.snap") == true)
-        #expect(text?.contains("etcdutl snapshot restore") == true)
         try home.writeSnapshot(home.id(1, 1), version: "3.5.0")
         #expect(try home.boot().version == "3.5.0")
     }
@@ -56,13 +55,28 @@ import Testing
         #expect(refusal(home)?.contains("0000000000000002-0000000000000009.snap is of index 9") == true)
     }
 
-    @Test func `a database that is ahead of the log is named with what helps`() throws {
+    @Test func `a member may have received a snapshot while another one is the only voter`() throws {
+        let home = try MemberHome(voters: 2)
+        try home.writeDatabase(home.id(2, 3), version: "3.5.0")
+        try home.writeLog()
+        try home.writeSnapshot(home.id(2, 9), version: "3.5.0")
+        #expect(refusal(home) == nil)
+    }
+
+    @Test func `a caller can tell what is lost`() throws {
+        let home = try MemberHome()
+        try home.writeDatabase(home.id(2, 9), version: "3.5.0")
+        try home.writeLog()
+        let loss = BootError.Loss.logBehindDatabase(home.directory, last: LogIndex(5), database: LogIndex(9))
+        #expect(throws: BootError.lost(loss)) { _ = try home.boot() }
+    }
+
+    @Test func `a database that is ahead of the log is named`() throws {
         let home = try MemberHome()
         try home.writeDatabase(home.id(2, 9), version: "3.5.0")
         try home.writeLog()
         let text = refusal(home)
         #expect(text?.contains("is at index 9, ahead of the log") == true)
-        #expect(text?.contains("etcdutl snapshot restore \(home.directory.database)") == true)
     }
 
     @Test func `without a log nothing is founded where a member has been`() throws {

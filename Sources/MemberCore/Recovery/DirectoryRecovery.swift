@@ -1,29 +1,9 @@
 import Backend
-import DaemonConfiguration
 import Journal
 import Logging
 import MVCC
-import MemberCore
-import Peers
 import Raft
 import Store
-import TLS
-
-/// The state of a member before its threads are started.
-struct Boot: ~Copyable {
-    let log: DurableLog
-    let metadata: LogMetadata
-    let start: Node.Start
-    /// The index of the newest recorded snapshot, or 0 if there is none.
-    let lastSnapshot: LogIndex
-    /// The newest snapshot with a sound file, or nil.
-    let newestFile: SnapshotMetadata?
-    let environment: Environment
-    let keyspace: Keyspace
-    let state: StoredState
-    /// The other members as they are known before the log names them.
-    let founders: [PeerAddress]
-}
 
 /// Reads the data directory of a member, or creates a new member.
 ///
@@ -31,55 +11,67 @@ struct Boot: ~Copyable {
 /// or damaged database is rebuilt (`DatabaseRebuilder`), and that of a real etcd is converted
 /// (`EtcdTakeover`). The database must not be ahead of the log. If some file of the directory proves that
 /// there was a later state than the one found, the member does not start.
-struct Booter {
-    let configuration: ServerConfiguration
-    let directory: DataDirectory
-    let logger: Logger
-    /// The disk through which the log is written.
-    let disk: any Disk
-    /// The addresses of a host name, for the check of --initial-cluster.
-    let resolve: (String) -> [String]
-    /// The identity with which other members are called at https URLs.
-    var security: TLSIdentity?
+package struct DirectoryRecovery {
+    package typealias OutlineReading = @Sendable () throws(JournalError) -> LogOutline
 
-    func boot() throws(BootError) -> Boot {
-        do throws(BootError) { return try read() } catch {
-            guard error.isLoss else { throw error }
-            // The database is closed by now, so the advice can read it.
-            let advice = LossAdvice(configuration: configuration, directory: directory, security: security)
-            throw BootError(loss: "\(error). \(advice.text)")
-        }
+    let directory: DataDirectory
+    /// The disk of the log and the snapshots.
+    let disk: any Disk
+    private let logger: Logger
+    private let newcomer: () throws(BootError) -> Newcomer
+
+    package var logOptions = LogOptions()
+    package var databaseOptions = Environment.Options()
+    /// The number of applied entries that are read into memory for members that lag behind.
+    package var appliedMax = UInt64.max
+    /// Whether the member founds a cluster if it has promised nothing yet (--initial-cluster-state=new).
+    package var isFounder = true
+    /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
+    package var forcedPeerURL: String?
+    /// Begins to read the log beside the database, and returns what waits for the result. Without a second
+    /// thread the log is read when it is waited for.
+    package var meanwhile: (@escaping OutlineReading) -> OutlineReading = { $0 }
+    /// Called when the records of the database begin to be read. Its result is told how far that is.
+    package var loadProgress: () -> LoadProgress.Report = { { _, _ in } }
+
+    /// The folders of `directory` must exist. `newcomer` is asked for the identity of a member without a log.
+    package init(
+        directory: DataDirectory, disk: any Disk, logger: Logger,
+        newcomer: @escaping () throws(BootError) -> Newcomer
+    ) {
+        self.directory = directory
+        self.disk = disk
+        self.logger = logger
+        self.newcomer = newcomer
     }
 
-    private func read() throws(BootError) -> Boot {
-        try refuseFoundingBesideEtcd()
-        try directory.prepare()
+    var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
+
+    /// The directory stays locked as long as the database of the result is open.
+    package func run() throws(BootError) -> Boot {
+        try DataFormat.check(directory, on: disk)
         // The lock comes before anything is read or removed, because another process may be using the
         // directory.
         let lock = try backend { () throws(BackendError) in try ProcessLock(database: directory.database) }
         let found = try DatabaseFile(at: directory.database)
         let claim = found == .etcd ? try EtcdClaim(directory.database) : nil
         defer { withExtendedLifetime(claim) {} }
-        try journal { () throws(JournalError) in
-            try SnapshotDirectory(directory.snapshots).removeTemporaries()
-        }
+        try journal { () throws(JournalError) in try snapshots.removeTemporaries() }
         try backend { () throws(BackendError) in try removeLeftovers(of: directory.database) }
         let isInitialised = try journal { () throws(JournalError) in
-            try DurableLog.exists(in: directory.wal)
+            try DurableLog.exists(in: directory.wal, disk: disk)
         }
         let opener = DatabaseOpener(
-            configuration: configuration, directory: directory, lock: lock, logger: logger)
+            path: directory.database, options: databaseOptions, lock: lock, progress: loadProgress)
         return isInitialised ? try restart(opener, found) : try self.found(opener, found)
     }
-
-    private var logOptions: LogOptions { LogOptions(unsafeNoFsync: configuration.storage.unsafeNoFsync) }
 
     // A new member.
 
     private func found(_ opener: DatabaseOpener, _ file: DatabaseFile) throws(BootError) -> Boot {
         try refuseTraces(file)
         let newcomer = try newcomer()
-        if file != .own { try Space(at: directory.snapshots).requireMinimum() }
+        if file != .own { try directory.space.requireMinimum() }
         let database = try opener.openAsIs()
         let state = database.state
         guard state.consistentIndex == LogIndex(0) else { throw logMissing(beside: directory.database) }
@@ -109,12 +101,12 @@ struct Booter {
         // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
         let base = outline.snapshots.map(\.id).filter { $0.index <= state.consistentIndex }.max() ?? .zero
         let newest = try journal { () throws(JournalError) in
-            try SnapshotDirectory(directory.snapshots).newest(among: [base], scrutiny: .ends)
+            try snapshots.newest(among: [base], scrutiny: .ends)
         }
         let recovery = try journal { () throws(JournalError) in
             try DurableLog.recover(
                 in: directory.wal, from: base, applied: state.consistentIndex,
-                appliedMax: UInt64(configuration.consensus.snapshotCatchUpEntries), options: logOptions,
+                appliedMax: appliedMax, options: logOptions,
                 disk: disk)
         }
         report(recovery.report)
@@ -131,12 +123,13 @@ struct Booter {
         var entries = recovery.entries
         let isPristine = entries.isEmpty && recovery.hardState == HardState() && base == .zero
         var log = recovery.intoLog()
-        if isPristine, configuration.cluster.initialState == .new {
+        if isPristine, isFounder {
             return try foundAgain(log, metadata, database)
         }
-        if configuration.cluster.forceNewCluster {
+        if let forcedPeerURL {
             let forced = try ForcedCluster(
-                localID: metadata.memberID, base: compacted, entries: entries, hardState: hardState,
+                localID: metadata.memberID, peerURL: forcedPeerURL, base: compacted, entries: entries,
+                hardState: hardState,
                 configuration: applied.configuration, applied: state.consistentIndex)
             try force(forced, &entries, &hardState, &log)
         }
@@ -158,7 +151,7 @@ struct Booter {
         do throws(JournalError) {
             try log.save(forced.added, hardState: hardState, mustSync: true)
         } catch {
-            throw BootError(describe(error))
+            throw BootError(error)
         }
         logger.warning(
             "forcing a cluster of one member",
@@ -184,9 +177,7 @@ struct Booter {
     ) throws(BootError) -> Boot {
         let newcomer = try newcomer()
         guard newcomer.localID == metadata.memberID, newcomer.clusterID == metadata.clusterID else {
-            throw BootError(
-                "the empty log in \(directory.wal) is of member \(metadata.memberID.hex), "
-                    + "which --initial-cluster does not name; remove \(directory.member) to found another")
+            throw .logOfAnother(metadata.memberID, directory)
         }
         return Boot(
             log: log, metadata: metadata, start: newcomer.start, lastSnapshot: LogIndex(0), newestFile: nil,
@@ -196,12 +187,8 @@ struct Booter {
 
     /// Refuses the start of a member that was removed from its cluster.
     private func refuseIfRemoved(_ id: MemberID, _ state: StoredState) throws(BootError) {
-        guard state.removed.contains(id), !configuration.cluster.forceNewCluster else { return }
-        throw BootError(
-            "the member has been permanently removed from the cluster; "
-                + "the data-dir \(directory.root) used by this member must be removed. To use this machine "
-                + "again, add it with `etcdctl member add` first, and start it with what that prints"
-        )
+        guard state.removed.contains(id), forcedPeerURL == nil else { return }
+        throw .removed(directory)
     }
 
     private func report(_ report: RecoveryReport) {
@@ -219,28 +206,26 @@ struct Booter {
     private func database(
         _ opener: DatabaseOpener, _ file: DatabaseFile
     ) throws(BootError) -> (OpenDatabase, LogOutline) {
-        let outline = { @Sendable [directory] () throws(JournalError) in
-            try LogOutline(of: directory.wal)
+        let outline = { @Sendable [directory, disk] () throws(JournalError) in
+            try LogOutline(of: directory.wal, disk: disk)
         }
-        var reading: Meanwhile<LogOutline, JournalError>?
+        var reading: OutlineReading = outline
         var (opened, damage): (OpenDatabase?, String?) = (nil, nil)
         if file == .own {
             do throws(DatabaseOpener.Failure) {
                 // The database has the disk first. The log is read while the processors build the index.
-                opened = try opener.open(checked: { reading = Meanwhile("outline", outline) })
+                opened = try opener.open(checked: { reading = meanwhile(outline) })
             } catch .damaged(let reason) {
                 damage = reason
             } catch {
                 throw error.bootError
             }
         }
-        let log = try journal { () throws(JournalError) in
-            if let reading { try reading.value() } else { try outline() }
-        }
-        let rebuilder = DatabaseRebuilder(directory: directory, log: log, logger: logger)
+        let log = try journal(reading)
+        let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
         switch file {
         case .missing: try rebuilder.rebuild(reason: "it is missing")
-        case .etcd: try EtcdTakeover(directory: directory, log: log, logger: logger).run()
+        case .etcd: try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger).run()
         case .own:
             if let damage { try rebuilder.rebuild(reason: damage) }
             guard let index = opened?.state.consistentIndex else { break }
@@ -257,16 +242,6 @@ struct Booter {
     }
 
     private func backend<R>(_ body: () throws(BackendError) -> R) throws(BootError) -> R {
-        do throws(BackendError) { return try body() } catch { throw BootError(describe(error)) }
-    }
-
-    private func journal<R: ~Copyable>(_ body: () throws(JournalError) -> R) throws(BootError) -> R {
-        do throws(JournalError) { return try body() } catch .disk(let error) {
-            throw BootError(Space.describe(error))
-        } catch .locked(let path) {
-            throw BootError(describe(JournalError.locked(path: path)))
-        } catch {
-            throw BootError(loss: describe(error))
-        }
+        do throws(BackendError) { return try body() } catch { throw BootError(error) }
     }
 }

@@ -1,8 +1,5 @@
 import Backend
-import DaemonConfiguration
-import Logging
 import MVCC
-import MemberCore
 import Raft
 import Store
 
@@ -21,29 +18,21 @@ struct DatabaseOpener {
         /// The file is damaged. The text is the reason, for the log.
         case damaged(String)
         /// The system or the configuration is.
-        case other(String)
+        case other(BackendError)
 
         var bootError: BootError {
             switch self {
-            case .damaged(let reason), .other(let reason): BootError(reason)
+            case .damaged(let reason): .database(reason)
+            case .other(let error): BootError(error)
             }
         }
     }
 
-    private let options: Environment.Options
-    private let path: String
-    private let lock: ProcessLock
-    private let logger: Logger
-
-    /// `lock` is the lock of the data directory. It is held while the database is open.
-    init(configuration: ServerConfiguration, directory: DataDirectory, lock: ProcessLock, logger: Logger) {
-        var options = Environment.Options()
-        options.isSynced = !configuration.storage.unsafeNoFsync
-        self.options = options
-        path = directory.database
-        self.lock = lock
-        self.logger = logger
-    }
+    let path: String
+    let options: Environment.Options
+    /// The lock of the data directory. It is held while the database is open.
+    let lock: ProcessLock
+    let progress: () -> LoadProgress.Report
 
     /// Reads everything that can show damage before it is used. `checked` is called when the pages of the
     /// file are found sound; from then on it is in the page cache, if it fits.
@@ -57,8 +46,7 @@ struct DatabaseOpener {
         checked()
         let keyspace: Keyspace
         do throws(MVCCError) {
-            let log = LoadingLog(logger, path: path)
-            keyspace = try Keyspace(environment: environment) { log.note(done: $0, of: $1) }
+            keyspace = try Keyspace(environment: environment, progress: progress())
         } catch .backend(let error) {
             throw failure(error)
         } catch {
@@ -96,6 +84,6 @@ struct DatabaseOpener {
     }
 
     private func failure(_ error: BackendError) -> Failure {
-        error.isDamage ? .damaged(describe(error)) : .other(describe(error))
+        error.isDamage ? .damaged(describe(error)) : .other(error)
     }
 }

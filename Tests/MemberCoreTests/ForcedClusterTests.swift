@@ -2,7 +2,7 @@ import Journal
 import Raft
 import Testing
 
-@testable import Server
+@testable import MemberCore
 
 @Suite struct ForcedClusterTests {
     let local = MemberID(1)
@@ -16,7 +16,7 @@ import Testing
 
     private func forced(_ voters: [UInt64], _ entries: [Entry], commit: UInt64) throws -> ForcedCluster {
         try ForcedCluster(
-            localID: local, base: .zero, entries: entries,
+            localID: local, peerURL: "http://localhost:2380", base: .zero, entries: entries,
             hardState: HardState(term: Term(5), vote: MemberID(3), commit: LogIndex(commit)),
             configuration: ConfigurationState(voters: voters.map { MemberID($0) }), applied: LogIndex(1))
     }

@@ -1,7 +1,5 @@
-import DaemonConfiguration
 import Journal
 import Raft
-import Services
 import Store
 
 /// The log after --force-new-cluster: its committed part, followed by entries that remove all other members.
@@ -13,10 +11,11 @@ struct ForcedCluster {
     let hardState: HardState
 
     /// - Parameters:
+    ///   - peerURL: with which the member is added if it is no voter.
     ///   - entries: of the log, without holes, behind `base`.
     ///   - configuration: at `applied`, an index at or after `base` and at most the commit index.
     init(
-        localID: MemberID, base: EntryID, entries: [Entry], hardState: HardState,
+        localID: MemberID, peerURL: String, base: EntryID, entries: [Entry], hardState: HardState,
         configuration: ConfigurationState, applied: LogIndex
     ) throws(BootError) {
         let committed = entries.prefix { $0.index <= hardState.commit }
@@ -28,13 +27,13 @@ struct ForcedCluster {
         }
         var changes: [MembershipChange] = []
         if !members.isVoter(localID) {
-            changes.append(.add(ClusterMember(id: localID, peerURLs: [ListenURL.defaultPeer.description])))
+            changes.append(.add(ClusterMember(id: localID, peerURLs: [peerURL])))
         }
         for member in members.members where member != localID { changes.append(.remove(member)) }
         added = changes.enumerated().map { offset, change in
             let id = EntryID(term: hardState.term, index: kept.index + UInt64(offset + 1))
             return Entry(
-                id: id, kind: .configurationChange, data: MembershipProposal(change).entryData(id: 0))
+                id: id, kind: .configurationChange, data: change.proposal(id: 0).data)
         }
         var state = hardState
         state.commit = kept.index + UInt64(added.count)
@@ -50,7 +49,7 @@ struct ForcedCluster {
             let decoded = unsafe try ConfigurationEntry(decoding: entry.data.span.bytes, kind: entry.kind)
             return (try? members.applying(decoded.change)) ?? members
         } catch {
-            throw BootError("configuration change at index \(entry.index.rawValue): \(error)")
+            throw .database("configuration change at index \(entry.index.rawValue): \(error)")
         }
     }
 }

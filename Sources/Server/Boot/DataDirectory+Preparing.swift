@@ -1,37 +1,8 @@
 import Glibc
+import MemberCore
 
-/// Why a member cannot start; `description` is the sentence for the log.
-struct BootError: Error, Equatable, CustomStringConvertible {
-    var description: String
-    /// Whether the member has lost a part of its state. `Booter.boot` then adds the `LossAdvice`.
-    var isLoss = false
-
-    init(_ description: String) { self.description = description }
-
-    init(loss description: String) {
-        self.description = description
-        isLoss = true
-    }
-}
-
-/// The folders of one member (docs/formats.md).
-///
-///     <data-dir>/member/snap/db            database
-///     <data-dir>/member/snap/*.snap        snapshots
-///     <data-dir>/member/wal/*.wal          log, unless --wal-dir says otherwise
-struct DataDirectory: Equatable, Sendable {
-    let root: String
-    let wal: String
-
-    init(root: String, wal: String) {
-        self.root = root
-        self.wal = wal.isEmpty ? root + "/member/wal" : wal
-    }
-
-    var member: String { root + "/member" }
-    var snapshots: String { member + "/snap" }
-    var database: String { snapshots + "/db" }
-
+/// What the daemon does with its data directory before the recovery reads it.
+extension DataDirectory {
     /// The root as it has to be written in a command that is run in any directory.
     var absoluteRoot: String {
         var path = root
@@ -45,7 +16,6 @@ struct DataDirectory: Equatable, Sendable {
     func prepare() throws(BootError) {
         for path in [root, member, snapshots, parent(of: wal)] { try makeDirectory(path) }
         for path in [root, member, snapshots, parent(of: wal)] { try probe(path) }
-        try DataFormat.check(self)
     }
 
     private func parent(of path: String) -> String {
@@ -57,7 +27,7 @@ struct DataDirectory: Equatable, Sendable {
         var status = stat()
         if unsafe stat(path, &status) == 0 {
             guard status.st_mode & S_IFMT == S_IFDIR else {
-                throw BootError("cannot use data directory: \(path) is not a directory")
+                throw .system("cannot use data directory: \(path) is not a directory")
             }
             return
         }
@@ -67,7 +37,7 @@ struct DataDirectory: Equatable, Sendable {
             if unsafe mkdir(path, 0o700) == 0 { return try sync(above) }
             if errno == EEXIST { return }
         }
-        throw BootError("cannot access data directory: mkdir \(path): \(text(of: errno))")
+        throw .system("cannot access data directory: mkdir \(path): \(text(of: errno))")
     }
 
     /// Syncs a folder, so that a power cut cannot remove a new data directory.
@@ -76,12 +46,12 @@ struct DataDirectory: Equatable, Sendable {
         // One may be allowed to make names in a folder that one may not read.
         if descriptor < 0, errno == EACCES { return }
         guard descriptor >= 0 else {
-            throw BootError("cannot access data directory: open \(path): \(text(of: errno))")
+            throw .system("cannot access data directory: open \(path): \(text(of: errno))")
         }
         defer { close(descriptor) }
         while fsync(descriptor) != 0 {
             guard errno == EINTR else {
-                throw BootError("cannot access data directory: sync \(path): \(text(of: errno))")
+                throw .system("cannot access data directory: sync \(path): \(text(of: errno))")
             }
         }
     }
@@ -90,7 +60,7 @@ struct DataDirectory: Equatable, Sendable {
         let file = path + "/.touch"
         let descriptor = unsafe open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
-            throw BootError("cannot write to data directory: open \(file): \(text(of: errno))")
+            throw .system("cannot write to data directory: open \(file): \(text(of: errno))")
         }
         close(descriptor)
         unsafe unlink(file)

@@ -2,7 +2,7 @@ import Journal
 import Transfer
 
 /// The free space of one file system, and what a start says when there is too little.
-struct Space {
+package struct Space {
     private let path: String
 
     /// What a start needs at least: the files of an empty database, and the first records of the log.
@@ -16,25 +16,24 @@ struct Space {
     /// full disk ends the process with SIGBUS.
     func requireMinimum() throws(BootError) {
         if let shortage = shortage(of: Self.minimum) {
-            throw BootError("no space left on device: \(shortage)")
+            throw .noSpace("no space left on device: \(shortage)")
         }
     }
 
-    /// Runs `body`, which writes the state of `source` into a new database. If that fails, the error begins
-    /// with `failure`, and says how much space is missing.
-    func makeDatabase<R>(of source: StateSource, failure: String, _ body: () throws -> R) throws(BootError)
-        -> R
-    {
+    /// Runs `body`, which writes the state of the file `source` into a new database. If that fails, the error
+    /// begins with `failure`, and says how much space is missing.
+    func makeDatabase<R>(of source: String, failure: String, _ body: () throws -> R) throws(BootError) -> R {
         var reason = "no space left on device"
         if free >= Self.minimum {
             do { return try body() } catch { reason = "\(error)" }
         }
-        let needed = ((try? source.databaseSizeMax()) ?? 0) + Self.minimum
-        throw BootError("\(failure): \(reason)" + (shortage(of: needed).map { "; \($0)" } ?? ""))
+        let needed = ((try? StateSource(path: source).databaseSizeMax()) ?? 0) + Self.minimum
+        guard let shortage = shortage(of: needed) else { throw .database("\(failure): \(reason)") }
+        throw .noSpace("\(failure): \(reason); \(shortage)")
     }
 
     /// The sentence for a failed call. If the disk is full, it says how much space a start needs.
-    static func describe(_ error: DiskError) -> String {
+    package static func describe(_ error: DiskError) -> String {
         let folder = error.path.lastIndex(of: "/").map { String(error.path[..<$0]) } ?? "."
         guard error.isOutOfSpace, let shortage = Space(at: folder).shortage(of: minimum) else {
             return error.description

@@ -1,13 +1,12 @@
 import Backend
 import Journal
 import MVCC
-import MemberCore
 import Raft
 import Replication
 import Store
 import Testing
 
-@testable import Server
+@testable import MemberCore
 
 @Suite struct ApplyWorkerTests {
     @Test func `a snapshot may overtake entries that are applied in the same turn`() throws {

@@ -1,5 +1,4 @@
 import Backend
-import DaemonConfiguration
 import Glibc
 import Journal
 import Logging
@@ -7,7 +6,7 @@ import Raft
 import Store
 import TestSupport
 
-@testable import Server
+@testable import MemberCore
 
 /// The data directory of member 1, removed with this object.
 final class MemberHome {
@@ -18,7 +17,9 @@ final class MemberHome {
     init(voters ids: UInt64...) throws {
         voters = ConfigurationState(voters: (ids.isEmpty ? [1] : ids).map { MemberID($0) })
         directory = DataDirectory(root: scratch.database, wal: "")
-        try directory.prepare()
+        for folder in [directory.root, directory.member, directory.snapshots] {
+            try SystemDisk().createDirectory(folder)
+        }
     }
 
     func id(_ term: UInt64, _ index: UInt64) -> EntryID {
@@ -85,12 +86,11 @@ final class MemberHome {
         version: String?, restart: Node.Restart, newest: EntryID?
     ) {
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        let booter = Booter(
-            configuration: ServerConfiguration(), directory: other ?? directory, logger: logger,
-            disk: SystemDisk(),
-            resolve: { _ in [] })
-        let boot = try booter.boot()
-        guard case .restart(let restart) = boot.start else { throw BootError("founded") }
+        let recovery = DirectoryRecovery(directory: other ?? directory, disk: SystemDisk(), logger: logger) {
+            Newcomer(localID: MemberID(1), clusterID: 7, start: .join, members: [])
+        }
+        let boot = try recovery.run()
+        guard case .restart(let restart) = boot.start else { throw BootError.cluster("founded") }
         return (boot.state.clusterVersion?.text, restart, boot.newestFile?.id)
     }
 }

@@ -1,5 +1,5 @@
-import DaemonConfiguration
 import Glibc
+import Journal
 
 /// The number of the format in which a member stores its database, log and snapshots.
 ///
@@ -13,19 +13,20 @@ enum DataFormat {
     static let newest = 1
 
     /// Refuses what a later release has written, before anything is changed.
-    static func check(_ directory: DataDirectory) throws(BootError) {
+    static func check(_ directory: DataDirectory, on disk: any Disk) throws(BootError) {
         let path = directory.member + "/format"
-        let bytes: [UInt8]
-        do { bytes = try StartInputs.systemBytes(path) } catch {
-            if error.number == ENOENT { return }
-            throw BootError("cannot read \(path): \(text(of: error.number))")
+        var bytes: [UInt8] = []
+        do throws(DiskError) {
+            let file = try disk.open(path, .read)
+            defer { disk.close(file) }
+            try disk.read(file, at: 0, count: 40, into: &bytes)
+        } catch {
+            if error.errno == ENOENT { return }
+            throw .disk(error)
         }
-        let found = String(decoding: bytes.prefix(40).prefix { $0 > 0x20 }, as: UTF8.self)
+        let found = String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
         guard let number = Int(found), (1...newest).contains(number) else {
-            throw BootError(
-                "\(path) says that the member's files have format \(found); this release knows formats up to "
-                    + "\(newest). Start the later release that wrote them, or carry the data over with its "
-                    + "etcdutl snapshot export")
+            throw .laterFormat(path: path, found: found)
         }
     }
 }

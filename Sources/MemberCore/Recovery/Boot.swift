@@ -1,0 +1,39 @@
+import Backend
+import Journal
+import MVCC
+import Raft
+import Store
+
+/// The state of a member before its threads are started.
+package struct Boot: ~Copyable {
+    let log: DurableLog
+    package let metadata: LogMetadata
+    package let start: Node.Start
+    /// The index of the newest recorded snapshot, or 0 if there is none.
+    package let lastSnapshot: LogIndex
+    /// The newest snapshot with a sound file, or nil.
+    package let newestFile: SnapshotMetadata?
+    package let environment: Environment
+    package let keyspace: Keyspace
+    package let state: StoredState
+    /// The other members as they are known before the log names them.
+    package let founders: [ClusterMember]
+
+    /// Returns the log. New records are appended to it.
+    package consuming func intoLog() -> DurableLog { log }
+}
+
+/// A member without a log: its identity, and the other members of its cluster.
+package struct Newcomer {
+    let localID: MemberID
+    let clusterID: UInt64
+    let start: Node.Start
+    let others: [ClusterMember]
+
+    package init(localID: MemberID, clusterID: UInt64, start: Node.Start, members: [ClusterMember]) {
+        self.localID = localID
+        self.clusterID = clusterID
+        self.start = start
+        others = members.filter { $0.id != localID }
+    }
+}

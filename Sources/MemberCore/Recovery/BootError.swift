@@ -1,0 +1,126 @@
+import Backend
+import Journal
+import Raft
+import Store
+import Wire
+
+/// Why a member cannot start; `description` is the sentence for the log.
+package enum BootError: Error, Equatable {
+    /// A flag, or a file or an address that one names, cannot be used.
+    case configuration(String)
+    /// The other members cannot be found, or what they say forbids this start.
+    case cluster(String)
+    /// The system refuses what a member needs, such as a folder, memory or descriptors.
+    case system(String)
+    case disk(DiskError)
+    /// The text says how much is missing.
+    case noSpace(String)
+
+    /// Another process uses the data directory.
+    case databaseLocked(path: String)
+    case logLocked(path: String)
+    /// A later release has written the files. `path` is the one that says so.
+    case laterFormat(path: String, found: String)
+    /// The file at the place of the database is none.
+    case unknownDatabase(path: String)
+    /// The database cannot be opened, rebuilt or converted, although nothing is known to be lost.
+    case database(String)
+    /// --wal-dir names a folder without a log, and the usual one has a log.
+    case logElsewhere(named: String, found: String)
+    /// The log is empty, and of another member than the one that is to be founded.
+    case logOfAnother(MemberID, DataDirectory)
+    /// The member was removed from its cluster.
+    case removed(DataDirectory)
+    /// A part of the member's state is lost. The daemon adds what its operator can do.
+    case lost(Loss, advice: String? = nil)
+
+    /// What is missing or damaged, and cannot be made from the other files of the directory.
+    package enum Loss: Equatable, Sendable {
+        case logDamaged(JournalError)
+        /// `trace` is a file that only a member with a log leaves.
+        case logMissing(DataDirectory, trace: String)
+        /// The log ends at `last`, before a snapshot that was made from it.
+        case logBehindSnapshot(DataDirectory, last: LogIndex, snapshot: EntryID)
+        case logBehindDatabase(DataDirectory, last: LogIndex, database: LogIndex)
+        /// Neither the log nor a snapshot can replace the database. `recorded` is the newest one in the log.
+        case database(DataDirectory, reason: String, recorded: EntryID?)
+        case etcdDatabase(reason: String)
+    }
+
+    init(_ error: JournalError) {
+        switch error {
+        case .disk(let failure): self = .disk(failure)
+        case .locked(let path): self = .logLocked(path: path)
+        default: self = .lost(.logDamaged(error))
+        }
+    }
+
+    init(_ error: BackendError) {
+        if case .locked(let path) = error {
+            self = .databaseLocked(path: path)
+        } else {
+            self = .database(error.description)
+        }
+    }
+}
+
+extension BootError: CustomStringConvertible {
+    package var description: String {
+        switch self {
+        case .configuration(let text), .cluster(let text), .system(let text), .noSpace(let text),
+            .database(let text):
+            text
+        case .disk(let error): Space.describe(error)
+        case .databaseLocked(let path): BackendError.locked(path: path).description
+        case .logLocked(let path): JournalError.locked(path: path).description
+        case .laterFormat(let path, let found):
+            "\(path) says that the member's files have format \(found); this release knows formats up to "
+                + "\(DataFormat.newest). Start the later release that wrote them, or carry the data over "
+                + "with its etcdutl snapshot export"
+        case .unknownDatabase(let path):
+            "\(path) is neither a database of this server nor one of etcd, and is left as it is. If the "
+                + "database is to be made anew from snapshots and log: "
+                + "`mv \(path.shellWord) \((path + ".unknown").shellWord)`"
+        case .logElsewhere(let named, let found):
+            "there is no log in \(named), but one in \(found): move its files there, or start without "
+                + "--wal-dir"
+        case .logOfAnother(let member, let directory):
+            "the empty log in \(directory.wal) is of member \(member.hex), "
+                + "which --initial-cluster does not name; remove \(directory.member) to found another"
+        case .removed(let directory):
+            "the member has been permanently removed from the cluster; "
+                + "the data-dir \(directory.root) used by this member must be removed. To use this machine "
+                + "again, add it with `etcdctl member add` first, and start it with what that prints"
+        case .lost(let loss, let advice): loss.text + (advice.map { ". " + $0 } ?? "")
+        }
+    }
+}
+
+extension BootError.Loss {
+    fileprivate var text: String {
+        switch self {
+        case .logDamaged(let error): return error.description
+        case .logMissing(let directory, let trace):
+            return "there is no log in \(directory.wal), but \(trace) is of a member that had one. "
+                + "If the log is somewhere else, name it with --wal-dir"
+        case .logBehindSnapshot(let directory, let last, let snapshot):
+            let path = SnapshotDirectory(directory.snapshots).path(of: snapshot)
+            return "the log in \(directory.wal) ends at index \(last.rawValue), but there was more: "
+                + "\(path) is of index \(snapshot.index.rawValue)"
+        case .logBehindDatabase(let directory, let last, let index):
+            return "database \(directory.database) is at index \(index.rawValue), ahead of the log in "
+                + "\(directory.wal), which ends at \(last.rawValue)"
+        case .database(let directory, let reason, let recorded):
+            let path = recorded.map(SnapshotDirectory(directory.snapshots).path(of:))
+            let newest = path.map { " (the newest one recorded is \($0))" } ?? ""
+            return "database \(directory.database) cannot be used: \(reason). The log in \(directory.wal) "
+                + "does not hold everything that is missing, nor does a sound snapshot\(newest)"
+        case .etcdDatabase(let reason): return reason
+        }
+    }
+}
+
+/// Runs a step of the journal for a start.
+func journal<R: ~Copyable>(_ body: () throws(JournalError) -> R) throws(BootError) -> R {
+    do throws(JournalError) { return try body() } catch { throw BootError(error) }
+}

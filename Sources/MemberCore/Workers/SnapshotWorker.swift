@@ -1,0 +1,139 @@
+import Journal
+import Logging
+import Raft
+import Replication
+
+/// Decides when a `.snap` file is written, which member gets which file, and which files are removed.
+///
+///     wanted ──▶ flushForSnapshot ──▶ flushed ──▶ file written ──▶ journal records it ──▶ recorded
+///       ──▶ older files purged, replica told, peers that waited answered
+///
+/// The order matters (docs/architecture.md): the file is complete, synced and renamed before the log records
+/// it, and recorded before older files are removed.
+///
+/// While `isFileDue` the driver writes a file at its own pace (`SnapshotWriter.dump`), and reports it by
+/// `saved` or `failed`. The worker takes inputs meanwhile.
+package struct SnapshotWorker {
+    /// The largest share of one processor core that snapshots may use while nothing waits for them.
+    package static let processorShare = 0.1
+
+    package let directory: SnapshotDirectory
+    private let snapshotsMax: Int
+    private let logger: Logger
+    private var peers: PeerSnapshots
+    private var filesDue = 0
+    /// When the present turn began to verify a whole file, and the earliest time at which one does so again.
+    private var verificationBegan: Instant?
+    private var verificationDue = Instant(nanoseconds: .min)
+    package private(set) var isStopping = false
+
+    /// `newest` is the newest file the log has recorded. `snapshotsMax` files are kept; 0 keeps all.
+    package init(directory: SnapshotDirectory, newest: SnapshotMetadata?, snapshotsMax: Int, logger: Logger) {
+        self.directory = directory
+        self.snapshotsMax = snapshotsMax
+        self.logger = logger
+        peers = PeerSnapshots(newest: newest)
+    }
+
+    package var isFileDue: Bool { filesDue > 0 && !isStopping }
+
+    /// Whether another member waits for the next file.
+    package var isAwaited: Bool { peers.isAwaited }
+
+    package mutating func take(_ input: SnapshotInput, at now: Instant, into outbox: inout Outbox) {
+        switch input {
+        case .wanted: outbox.send(.flushForSnapshot)
+        case .flushed: filesDue += 1
+        case .recorded(let metadata):
+            // This is sent first, because it ends all earlier demands.
+            outbox.send(.replica(.event(.snapshotted(metadata.id))))
+            take(metadata, into: &outbox)
+        case .received(let metadata): take(metadata, into: &outbox)
+        case .wantedForPeer(let want): take(want, at: now, into: &outbox)
+        case .sent(let member): peers.sent(to: member)
+        case .stop: isStopping = true
+        }
+    }
+
+    /// Has to be called after the inputs of a turn.
+    package mutating func endTurn(at now: Instant) {
+        guard let began = verificationBegan.take() else { return }
+        let period = Double(now.nanoseconds - began.nanoseconds) / Self.processorShare
+        verificationDue = Instant(nanoseconds: began.nanoseconds + Int64(period))
+    }
+
+    /// The file that was due is complete on disk.
+    package mutating func saved(_ summary: SnapshotSummary, into outbox: inout Outbox) {
+        filesDue -= 1
+        logger.info(
+            "saved snapshot",
+            metadata: [
+                "snapshot-index": .stringConvertible(summary.metadata.id.index.rawValue),
+                "records": .stringConvertible(summary.recordCount),
+                "bytes": .stringConvertible(summary.fileSize), "path": "\(summary.path)",
+            ])
+        outbox.send(.replica(.record(summary.metadata)))
+    }
+
+    /// The file that was due could not be written.
+    package mutating func failed(_ error: any Error, into outbox: inout Outbox) {
+        filesDue -= 1
+        logger.error("failed to save snapshot", metadata: ["error": "\(error)"])
+        outbox.send(.replica(.event(.snapshotFailed)))
+        for member in peers.failed() { outbox.send(.replica(.snapshotForPeer(.failed(member)))) }
+    }
+
+    /// Gives a recorded file to the members that wait for it, and removes older files.
+    private mutating func take(_ metadata: SnapshotMetadata, into outbox: inout Outbox) {
+        let verdict = peers.recorded(metadata)
+        purge()
+        if let newest = peers.newest {
+            for member in verdict.served { give(newest, to: member, into: &outbox) }
+        }
+        for member in verdict.refused { outbox.send(.replica(.snapshotForPeer(.failed(member)))) }
+        if peers.isAwaited { outbox.send(.replica(.event(.snapshotDemanded))) }
+    }
+
+    private mutating func take(_ want: PeerSnapshots.Want, at now: Instant, into outbox: inout Outbox) {
+        if let newest = peers.newest, let fault = fault(of: newest.id, for: want.member, at: now) {
+            logger.warning(
+                "snapshot cannot be sent; a new one is made",
+                metadata: ["path": "\(directory.path(of: newest.id))", "error": "\(fault)"])
+            peers.forgetNewest()
+        }
+        if let file = peers.take(want) { return give(file, to: want.member, into: &outbox) }
+        outbox.send(.replica(.event(.snapshotDemanded)))
+    }
+
+    private func give(_ file: SnapshotMetadata, to member: MemberID, into outbox: inout Outbox) {
+        outbox.send(.replica(.snapshotForPeer(.ready(member, path: directory.path(of: file.id), file))))
+    }
+
+    /// Returns why a file cannot be sent, or nil if no reason is found. A damaged file is set aside.
+    ///
+    /// The receiver verifies what it gets. So the whole file is read here only after a transfer has failed,
+    /// and for no more than `processorShare` of the time, because transfers can fail many times a second.
+    private mutating func fault(of file: EntryID, for member: MemberID, at now: Instant) -> String? {
+        let isThorough =
+            peers.wasNewestGiven(to: member) && verificationBegan == nil
+            && now.nanoseconds >= verificationDue.nanoseconds
+        if isThorough { verificationBegan = now }
+        do throws(JournalError) {
+            let choice = try directory.newest(among: [file], scrutiny: isThorough ? .everything : .ends)
+            if choice.snapshot != nil { return nil }
+            return choice.rejected.first.map { describe($0.reason) } ?? "it is missing"
+        } catch {
+            return describe(error)
+        }
+    }
+
+    private func purge() {
+        do throws(JournalError) {
+            for path in try directory.purge(maxSnapshots: snapshotsMax, held: peers.held) {
+                logger.info("purged", metadata: ["path": "\(path)"])
+            }
+        } catch {
+            logger.error("failed to purge snapshots", metadata: ["error": "\(describe(error))"])
+        }
+    }
+}
