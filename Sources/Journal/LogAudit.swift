@@ -65,8 +65,16 @@ package struct LogAudit {
             snapshots.append(snapshot)
             // A snapshot of entries that the log does not hold came from the leader and replaced all there
             // was.
-            if replaces(snapshot.id) { restart(after: snapshot.id) }
+            if !isFromRemovedSegment(snapshot.id, path: path), replaces(snapshot.id) { restart(after: snapshot.id) }
         }
+    }
+
+    /// 1. A snapshot is begun at index 100. 2. The log is cut at 120, and the snapshot is recorded before the
+    /// next entry. 3. The older segments are removed, so the log begins with snapshot 100 and entry 121.
+    private func isFromRemovedSegment(_ snapshot: EntryID, path: String) -> Bool {
+        guard last == .zero, let file = path.split(separator: "/").last, let name = SegmentName(String(file))
+        else { return false }
+        return snapshot.index + 1 < name.firstIndex
     }
 
     private func replaces(_ snapshot: EntryID) -> Bool {

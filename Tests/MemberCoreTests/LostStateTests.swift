@@ -63,6 +63,25 @@ import Testing
         #expect(refusal(home) == nil)
     }
 
+    @Test func `the oldest segment may begin with a snapshot of entries that were purged`() throws {
+        let home = try MemberHome()
+        try home.writeDatabase(home.id(2, 5), version: "3.5.0")
+        var log = try DurableLog.create(
+            in: home.directory.wal, metadata: LogMetadata(memberID: MemberID(1), clusterID: 7),
+            options: LogOptions(segmentSize: 1024, preparation: .onTheSpot))
+        // Each entry fills a segment, so the record of snapshot 1 comes first in that of entry 4.
+        for index: UInt64 in 1...5 {
+            if index == 4 { try home.record(home.id(2, 1), in: &log) }
+            let entry = Entry(id: home.id(2, index), data: [UInt8](repeating: 1, count: 1100))
+            try log.save([entry], hardState: home.hardState(2, index), mustSync: true)
+        }
+        try home.record(home.id(2, 5), in: &log)
+        log.release(upTo: LogIndex(5))
+        #expect(try log.purge(maxWALs: 1).count == 3)
+        try log.close()
+        #expect(try home.boot().restart.applied.id == home.id(2, 5))
+    }
+
     @Test func `a caller can tell what is lost`() throws {
         let home = try MemberHome()
         try home.writeDatabase(home.id(2, 9), version: "3.5.0")
