@@ -65,7 +65,9 @@ package struct LogAudit {
             snapshots.append(snapshot)
             // A snapshot of entries that the log does not hold came from the leader and replaced all there
             // was.
-            if !isFromRemovedSegment(snapshot.id, path: path), replaces(snapshot.id) { restart(after: snapshot.id) }
+            if !isFromRemovedSegment(snapshot.id, path: path), replaces(snapshot.id) {
+                restart(after: snapshot.id)
+            }
         }
     }
 
