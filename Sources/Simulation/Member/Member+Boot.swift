@@ -17,6 +17,7 @@ extension Member {
         invariant(running == nil && !isRetired, "A member was started that is running or was removed.")
         boots += 1
         do {
+            try verifySnapshotFiles()
             let booted = try recovery.run()
             let settings = settings(lastSnapshot: booted.lastSnapshot)
             let running = try Running(self, booted, settings)
@@ -34,6 +35,14 @@ extension Member {
             cluster.referee.fail("member \(place) cannot start: \(error)")
         }
         return false
+    }
+
+    /// No crash leaves a damaged file under the name of a snapshot. The recovery would pass over one.
+    private func verifySnapshotFiles() throws(JournalError) {
+        for file in try snapshots.snapshots() {
+            var reader = try SnapshotReader(path: snapshots.path(of: file), disk: disk)
+            try reader.verify()
+        }
     }
 
     private var recovery: DirectoryRecovery {
