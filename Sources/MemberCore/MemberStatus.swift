@@ -18,7 +18,7 @@ package final class MemberStatus: Sendable {
 
     private struct State {
         var standing = Standing()
-        /// True while this member is the only voter, and leads.
+        /// True while this member is the only one, and leads.
         var isSoleLeader = false
         /// The term whose first entry this member has applied as its leader.
         var termReached = Term(0)
@@ -52,6 +52,9 @@ package final class MemberStatus: Sendable {
     /// after it has applied the first entry of its term, which follows everything that was acknowledged
     /// before. This becomes false before the member sends a vote or counts a second voter, so that no other
     /// leader can have acknowledged a write yet (Raft thesis §6.4).
+    ///
+    /// It is false beside a learner too. 1. The learner applies its promotion before the leader does. 2. It
+    /// accepts a write, and answers it. 3. A read of the leader's state would not see that write.
     package var allowsLocalReads: Bool { readsLocally.load(ordering: .sequentiallyConsistent) }
 
     private func look(at state: State) {
@@ -59,8 +62,9 @@ package final class MemberStatus: Sendable {
         readsLocally.store(allows, ordering: .sequentiallyConsistent)
     }
 
-    /// Publishes the status of Raft. True when the known leader has changed.
-    func publish(_ status: Node.Status, at now: Instant) -> Bool {
+    /// Publishes the status of Raft. `isAlone`: the cluster has no other member. True when the known leader
+    /// has changed.
+    func publish(_ status: Node.Status, isAlone: Bool, at now: Instant) -> Bool {
         state.withLock { state in
             let isChanged = state.standing.leader != status.leader
             if isChanged, status.leader != nil { state.leaderChanges += 1 }
@@ -70,7 +74,7 @@ package final class MemberStatus: Sendable {
             state.standing.term = status.term
             state.standing.committed = status.committed
             state.standing.hasOfferedLeadership = status.hasOfferedLeadership
-            state.isSoleLeader = status.isSoleVoter && status.role == .leader
+            state.isSoleLeader = isAlone && status.isSoleVoter && status.role == .leader
             look(at: state)
             return isChanged
         }

@@ -33,6 +33,7 @@ package struct ReplicaWorker: ~Copyable {
     private var handedOn = LogIndex(0)
     private var applied = LogIndex(0)
     private var isLeading = false
+    private var isAlone = false
     /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
     private var snapshotsAsked: [MemberID: Message] = [:]
     package var shortPath = ShortPath()
@@ -57,7 +58,7 @@ package struct ReplicaWorker: ~Copyable {
 
     /// Has to be called once, before the first turn.
     package mutating func begin(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
-        moveLogIfNotAlone(into: &outbox)
+        followConfiguration(into: &outbox)
         publish(replica.status, at: now, into: &outbox)
         // A member that decides alone disturbs no other by its election: it begins at once.
         if journaler != nil { replica.handle(.campaign, into: &effects) }
@@ -218,7 +219,7 @@ package struct ReplicaWorker: ~Copyable {
             effects.droppedReads.removeAll(keepingCapacity: true)
         }
         if !effects.node.configurations.isEmpty {
-            moveLogIfNotAlone(into: &outbox)
+            followConfiguration(into: &outbox)
             publish(replica.status, at: now, into: &outbox)
             effects.node.configurations.removeAll(keepingCapacity: true)
         }
@@ -228,9 +229,10 @@ package struct ReplicaWorker: ~Copyable {
         if shortPath.isUnderWay { shortPath.keep(input) } else { outbox.send(.apply(input)) }
     }
 
-    private mutating func moveLogIfNotAlone(into outbox: inout Outbox) {
-        guard replica.configuration.members.contains(where: { $0 != localID }) else { return }
-        guard let journaler = journaler.take() else { return }
+    /// Notes whether there are other members, and hands the log to the journal worker if there are.
+    private mutating func followConfiguration(into outbox: inout Outbox) {
+        isAlone = replica.configuration.members.allSatisfy { $0 == localID }
+        guard !isAlone, let journaler = journaler.take() else { return }
         outbox.send(.journal(.adopt(OwnershipTransfer(journaler))))
     }
 
@@ -284,7 +286,7 @@ package struct ReplicaWorker: ~Copyable {
     private mutating func publish(_ news: Node.Status, at now: Instant, into outbox: inout Outbox) {
         // Of a status that says nothing new of the leadership nothing is asked: one comes with every batch.
         if leadership.isNews(news) { leadership.changed(to: news, stall: stalls.present(at: now), at: now) }
-        if status.publish(news, at: now) { outbox.send(.leaderChanged) }
+        if status.publish(news, isAlone: isAlone, at: now) { outbox.send(.leaderChanged) }
         // This follows the status, because the apply thread makes the lessor primary and then reads the
         // status again.
         if isLeading, news.role != .leader { lessor.demote() }
