@@ -27,7 +27,7 @@ def plain(text, server):
     text = text.replace(server.endpoint, "ENDPOINT").replace(str(server.peer_port), "PEER")
     text = re.sub(r"\b([0-9a-f]{12,16}|\d{12,20})\b", "ID", text)  # leading zeros are not printed
     text = re.sub(r"\d+(\.\d+)?[mµu]s\b", "T", text)
-    text = re.sub(r" +", " ", re.sub(r"-+", "-", text))
+    text = re.sub(r" +", " ", re.sub(r"[-─]+", "-", text))
     text = re.sub(r"\d+(\.\d+)? [kMG]?B", "SIZE", text)
     text = re.sub(r"remaining\(\d+s\)", "remaining(S)", text)
     text = re.sub(

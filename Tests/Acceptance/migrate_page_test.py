@@ -90,9 +90,10 @@ def packages(tmp_path_factory):
         f"Size: {each.stat().st_size}\nSHA256: {hashlib.sha256(each.read_bytes()).hexdigest()}\n"
         for each in folder.glob("*.deb")]
     (folder / "Packages").write_text("\n".join(index))
+    scratch = next((each for each in PROGRAMS.parents if (each / "checkouts").is_dir()), REPOSITORY / ".build")
     subprocess.run(
         [REPOSITORY / "tools/make-deb", folder, *(PROGRAMS / each for each in ("etcd", "etcdctl", "etcdutl"))],
-        env={**os.environ, "DPKG_DEB_COMPRESSOR_TYPE": "none"}, check=True)
+        env={**os.environ, "DPKG_DEB_COMPRESSOR_TYPE": "none", "SCRATCH_PATH": str(scratch)}, check=True)
     yield folder
     shutil.rmtree(folder)
 

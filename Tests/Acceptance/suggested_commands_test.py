@@ -52,10 +52,12 @@ def test_the_commands_in_the_text_of_a_page_work_and_keep_the_data(page, tmp_pat
 
 def test_a_removed_member_is_added_again_as_its_refusal_says():
     with Cluster("--strict-reconfig-check=false") as cluster:
-        leader, removed = cluster.leader(), cluster.followers()[0]
-        put_many(leader, KEYS)
-        assert removed.etcdctl("member", "remove", cluster.ids()[removed.name])[0] == 0
+        # Only a leader is sure to apply its own removal.
+        removed = cluster.leader()
+        put_many(removed, KEYS)
+        removed.etcdctl("member", "remove", cluster.ids()[removed.name])
         removed.process.wait(timeout=60)
+        leader = cluster.leader()
         (command,) = commands(refusal(removed))
         shell(
             f"rm -r {removed.data}/d", f"export ETCDCTL_ENDPOINTS={leader.endpoint}",
