@@ -1,9 +1,10 @@
 """Random operations to our server and to a real etcd; any difference beyond ids, terms and times fails.
 
 The seed is printed on failure; DIFFERENTIAL_SEED and DIFFERENTIAL_OPERATIONS replay or lengthen a run.
-The oracle is Debian's etcd 3.4: where later releases changed an answer on purpose, the operation avoids it.
+Where later releases of etcd changed an answer on purpose, the operation avoids it.
 """
 
+import contextlib
 import os
 import queue
 import random
@@ -12,7 +13,7 @@ import threading
 import pytest
 
 from rpc import Client, message, outcome
-from servers import OURS, REAL, Server
+from servers import OURS, REAL, Server, eventually
 
 SEED = int(os.environ.get("DIFFERENTIAL_SEED", "20261122"))
 OPERATIONS = int(os.environ.get("DIFFERENTIAL_OPERATIONS", "20000"))
@@ -226,9 +227,9 @@ class Watches:
         self.canceled = {}
         self.seen = 0
         self.changed = threading.Condition()
-        stream = client.stream(
+        self.stream = client.stream(
             "etcdserverpb.Watch", "Watch", iter(self.requests.get, None), "WatchRequest", "WatchResponse")
-        self.reader = threading.Thread(target=self._read, args=(stream,), daemon=True)
+        self.reader = threading.Thread(target=self._read, args=(self.stream,), daemon=True)
         self.reader.start()
 
     def _read(self, stream):
@@ -258,6 +259,8 @@ class Watches:
 
     def end(self):
         self.requests.put(None)
+        # A server goes on sending events to a client that has only closed its own side.
+        self.stream.cancel()
 
 
 def compare_watches(clients, generator, marker):
@@ -290,9 +293,8 @@ def compare_watches(clients, generator, marker):
         watches.wait(lambda: watches.seen >= generator.revision)
     ours, real = gathered
     settle = lambda: ours.events == real.events and ours.canceled == real.canceled
-    for watches in gathered:
-        with watches.changed:
-            watches.changed.wait_for(settle, timeout=5)
+    with contextlib.suppress(AssertionError):  # the comparisons below tell more
+        eventually(settle, seconds=10)
     for watches in gathered:
         watches.end()
     assert ours.created == real.created, wanted
@@ -302,7 +304,7 @@ def compare_watches(clients, generator, marker):
 
 def test_random_operations_have_the_same_outcome_on_both_servers():
     generator = Generator(SEED)
-    with Server(OURS) as ours, Server(REAL) as real:
+    with Server(OURS) as ours, Server(REAL, "--unsafe-no-fsync") as real:
         clients = [Client(ours.start().endpoint), Client(real.start().endpoint)]
         for number in range(OPERATIONS):
             name, call = generator.next()

@@ -63,8 +63,8 @@ def read(member, prefix, **options):
 
 
 def wait_for_writes(member, count=20):
-    before = member.status().header.revision
-    eventually(lambda: member.status().header.revision >= before + count, seconds=60)
+    before = member.status(timeout=60).header.revision
+    eventually(lambda: member.status(timeout=60).header.revision >= before + count, seconds=60)
 
 
 def assert_written_once(member, *reports):
@@ -96,7 +96,8 @@ def sorting(members):
     done = threading.Event()
 
     def sort(member):
-        with contextlib.closing(member.client()) as client:
+        # A shared connection would make other clients wait out its pause after a member was killed.
+        with contextlib.closing(Client(member.endpoint, ("grpc.use_local_subchannel_pool", 1))) as client:
             rest = 0
             while not done.wait(rest):
                 began = time.monotonic()
@@ -140,7 +141,7 @@ def test_no_write_is_applied_twice_under_pauses_slow_disks_and_lost_leaders(go_c
             leader.start()
 
         def move_leader():
-            target = chance.choice(cluster.followers()).status().header.member_id
+            target = chance.choice(cluster.followers()).status(timeout=60).header.member_id
             cluster.leader().etcdctl("move-leader", f"{target:x}")
 
         with (
@@ -152,6 +153,7 @@ def test_no_write_is_applied_twice_under_pauses_slow_disks_and_lost_leaders(go_c
             for fault in [slow_disks, pause_follower, pause_leader, kill_leader, move_leader] * 2:
                 wait_for_writes(cluster.leader())
                 fault()
+        assert cluster.running == cluster.members
         assert brief["Errors"], "no deadline has passed, so nothing was tried"
         assert_written_once(cluster.leader(), brief, patient, proxied)
 
