@@ -1,14 +1,16 @@
+import EtcdAPI
+import FoundationEssentials
 import HTTP
 import Raft
 import Services
 import Store
+import SwiftProtobuf
 import Wire
 
 /// `LeaderQuery` and its answer as the helper pages of the peer port have them.
 ///
-///     POST /leases                LeaseKeepAliveRequest {1 ID} -> LeaseKeepAliveResponse {2 ID, 3 TTL}
-///     POST /leases/internal       {1: LeaseTimeToLiveRequest {1 ID, 2 keys}}
-///                                 -> {1: LeaseTimeToLiveResponse {1 header, 2 ID, 3 TTL, 4 granted, 5 key*}}
+///     POST /leases                LeaseKeepAliveRequest -> LeaseKeepAliveResponse
+///     POST /leases/internal       LeaseInternalRequest -> LeaseInternalResponse
 ///     POST /members/promote/<id>  -> the member list as JSON
 ///     POST /members/change        the entry's ConfChange {1 id, 2 type, 3 node_id, 4 context} and 5 strict,
 ///                                 6 most learners -> a note as text, or 409 and a gRPC status `CODE TEXT`
@@ -40,16 +42,13 @@ enum LeaderWire {
     static func encode(_ request: LeaderQuery) -> Request {
         switch request {
         case .keepAlive(let lease):
-            var body: [UInt8] = []
-            body.appendField(1, lease)
-            return Request(path: keepAlivePath, body: body)
+            return Request(path: keepAlivePath, body: LeaseKeepAliveRequest.with { $0.id = lease }.encoded)
         case .timeToLive(let lease, let wantsKeys):
-            var inner: [UInt8] = []
-            inner.appendField(1, lease)
-            inner.appendField(2, wantsKeys)
-            var body: [UInt8] = []
-            body.appendField(1, always: inner)
-            return Request(path: timeToLivePath, body: body)
+            let body = LeaseInternalRequest.with {
+                $0.leaseTimeToLiveRequest.id = lease
+                $0.leaseTimeToLiveRequest.keys = wantsKeys
+            }
+            return Request(path: timeToLivePath, body: body.encoded)
         case .promote(let id, let token):
             return Request(path: promotePath + String(id.rawValue)).with(token: token)
         case .change(let request, let token):
@@ -66,31 +65,23 @@ enum LeaderWire {
         }
         if path == changePath { return MembershipRequest(decoding: bytes).map { .change($0, token: token) } }
         if path == keepAlivePath {
-            return (try? TwoNumbers(decoding: bytes)).map { .keepAlive(lease: $0.first) }
+            return (try? LeaseKeepAliveRequest(serializedBytes: body)).map { .keepAlive(lease: $0.id) }
         }
-        guard let inner = try? message(1, in: bytes),
-            let numbers = try? TwoNumbers(decoding: bytes.extracting(inner))
-        else { return nil }
-        return .timeToLive(lease: numbers.first, wantsKeys: numbers.second != 0)
+        let asked = try? LeaseInternalRequest(serializedBytes: body).leaseTimeToLiveRequest
+        return asked.map { .timeToLive(lease: $0.id, wantsKeys: $0.keys) }
     }
 
     static func encode(_ answer: LeaderAnswer, to request: LeaderQuery) -> WebResponse {
         switch (answer, request) {
         case (.renewed(let ttl), .keepAlive(let lease)):
-            var body: [UInt8] = []
-            body.appendField(2, lease)
-            body.appendField(3, ttl)
-            return protobuf(body)
+            return protobuf(LeaseKeepAliveResponse.with { ($0.id, $0.ttl) = (lease, ttl) })
         case (.timeToLive(let found), .timeToLive(let lease, _)):
-            var inner: [UInt8] = []
-            inner.appendField(1, always: [])
-            inner.appendField(2, lease)
-            inner.appendField(3, found.remaining)
-            inner.appendField(4, found.granted)
-            for key in found.keys { inner.appendField(5, always: key) }
-            var body: [UInt8] = []
-            body.appendField(1, always: inner)
-            return protobuf(body)
+            let lease = LeaseTimeToLiveResponse.with {
+                $0.header = ResponseHeader()
+                ($0.id, $0.ttl, $0.grantedTtl) = (lease, found.remaining, found.granted)
+                $0.keys = found.keys.map { Data($0) }
+            }
+            return protobuf(LeaseInternalResponse.with { $0.leaseTimeToLiveResponse = lease })
         case (.members(let all), .promote):
             return WebResponse(
                 status: 200, headers: [WebHeader("Content-Type", "application/json")],
@@ -128,9 +119,14 @@ enum LeaderWire {
     static func decode(_ response: WebResponse, to request: LeaderQuery) -> LeaderAnswer? {
         switch (request, response.status) {
         case (.keepAlive, 200):
-            // The span does not outlive the body.
-            return (try? number(3, in: unsafe response.body.span.bytes)).map { .renewed(ttl: $0) }
-        case (.timeToLive, 200): return (try? timeToLive(response.body)).map { .timeToLive($0) }
+            return (try? LeaseKeepAliveResponse(serializedBytes: response.body)).map { .renewed(ttl: $0.ttl) }
+        case (.timeToLive, 200):
+            let found = try? LeaseInternalResponse(serializedBytes: response.body).leaseTimeToLiveResponse
+            return found.map {
+                .timeToLive(
+                    Lessor.TimeToLive(
+                        remaining: $0.ttl, granted: $0.grantedTtl, keys: $0.keys.map { Array($0) }))
+            }
         case (.promote, 200): return ClusterMember.list(parsing: response.body).map { .members($0) }
         case (.change, _): return decodeChange(response)
         case (.promote, 404): return .failed(.memberNotFound)
@@ -159,46 +155,9 @@ enum LeaderWire {
         }
     }
 
-    private static func timeToLive(_ body: [UInt8]) throws(WireError) -> Lessor.TimeToLive {
-        // The spans do not outlive `body`.
-        let bytes = unsafe body.span.bytes
-        let inner = bytes.extracting(try message(1, in: bytes))
-        var found = Lessor.TimeToLive(remaining: 0, granted: 0, keys: [])
-        var cursor = WireCursor()
-        while let field = try cursor.next(in: inner) {
-            switch (field.number, field.value) {
-            case (3, .varint(let value)): found.remaining = Int64(bitPattern: value)
-            case (4, .varint(let value)): found.granted = Int64(bitPattern: value)
-            case (5, .bytes(let at)): found.keys.append(inner.extracting(at).copied())
-            default: break
-            }
-        }
-        return found
-    }
-
-    /// Where the last message field of that number lies; an empty range when there is none.
-    private static func message(_ number: Int, in bytes: borrowing RawSpan) throws(WireError) -> Range<Int> {
-        var found = 0..<0
-        var cursor = WireCursor()
-        while let field = try cursor.next(in: bytes) {
-            if field.number == number, case .bytes(let at) = field.value { found = at }
-        }
-        return found
-    }
-
-    private static func number(_ number: Int, in bytes: borrowing RawSpan) throws(WireError) -> Int64 {
-        var found: Int64 = 0
-        var cursor = WireCursor()
-        while let field = try cursor.next(in: bytes) {
-            if field.number == number, case .varint(let value) = field.value {
-                found = Int64(bitPattern: value)
-            }
-        }
-        return found
-    }
-
-    private static func protobuf(_ body: [UInt8]) -> WebResponse {
-        WebResponse(status: 200, headers: [WebHeader("Content-Type", "application/protobuf")], body: body)
+    private static func protobuf(_ message: some SwiftProtobuf.Message) -> WebResponse {
+        WebResponse(
+            status: 200, headers: [WebHeader("Content-Type", "application/protobuf")], body: message.encoded)
     }
 
     private static func text(_ status: Int, _ words: String) -> WebResponse { .text(status, words) }

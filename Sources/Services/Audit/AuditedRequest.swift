@@ -1,6 +1,8 @@
 import EtcdAPI
+import FoundationEssentials
 import HTTP
 import Store
+import SwiftProtobuf
 import Wire
 
 /// A call that is to change something, as it is remembered until its answer.
@@ -32,26 +34,47 @@ struct AuditedRequest {
     var leaseKeys: [[UInt8]] = []
 
     /// What is changed; with the answer only what was. A call that names nothing changes one thing.
-    func changes(answer: [UInt8]?) -> [Change] {
-        guard let fields = try? Fields(decoding: request) else { return [Change(fields: [])] }
+    func changes(answer: [UInt8]?) -> [Change] { (try? namedChanges(answer: answer)) ?? [Change(fields: [])] }
+
+    private func namedChanges(answer: [UInt8]?) throws -> [Change] {
+        func read<M: SwiftProtobuf.Message>(_: M.Type) throws -> M { try M(serializedBytes: request) }
+        func key(_ key: Data, _ end: Data = Data()) -> [Change] { [.key(Array(key), Array(end))] }
+        func member(_ id: UInt64) -> [Change] { [Change(fields: [("member", Self.hex(id))])] }
         switch method {
-        case .put, .unlock: return [.key(fields.bytes(1))]
-        case .deleteRange: return [.key(fields.bytes(1), fields.bytes(2))]
+        case .put: return key(try read(PutRequest.self).key)
+        case .deleteRange:
+            let range = try read(DeleteRangeRequest.self)
+            return key(range.key, range.rangeEnd)
         case .txn:
             guard let transaction = try? unsafe Transaction(decoding: request.span.bytes) else { return [] }
             return changes(of: transaction, answer: answer.flatMap { try? Fields(decoding: $0) })
-        case .lock, .campaign: return [.key(fields.bytes(1))]
-        case .proclaim, .resign: return [.key(fields.message(1)?.bytes(2) ?? [])]
+        case .lock: return key(try read(LockRequest.self).name)
+        case .unlock: return key(try read(UnlockRequest.self).key)
+        case .campaign: return key(try read(CampaignRequest.self).name)
+        case .proclaim: return key(try read(ProclaimRequest.self).leader.key)
+        case .resign: return key(try read(ResignRequest.self).leader.key)
         case .leaseRevoke:
-            let lease = ("lease", Self.hex(fields.number(1)))
+            let lease = ("lease", Self.hex(try read(LeaseRevokeRequest.self).id))
             if leaseKeys.isEmpty { return [Change(fields: [lease])] }
             return leaseKeys.map { Change(fields: [("key", $0), lease]) }
         case .leaseGrant:
-            let given = answer.flatMap { try? Fields(decoding: $0) }?.number(2)
-            return [Change(fields: [("lease", Self.hex(given ?? fields.number(2)))])]
-        case .memberRemove, .memberUpdate, .memberPromote, .moveLeader:
-            return [Change(fields: [("member", Self.hex(fields.number(1)))])]
-        case .memberAdd: return [Change(fields: fields.all(1).map { ("peer_url", $0) })]
+            let given = answer.flatMap { try? LeaseGrantResponse(serializedBytes: $0) }?.id
+            return [Change(fields: [("lease", Self.hex(try given ?? read(LeaseGrantRequest.self).id))])]
+        case .memberRemove: return member(try read(MemberRemoveRequest.self).id)
+        case .memberUpdate: return member(try read(MemberUpdateRequest.self).id)
+        case .memberPromote: return member(try read(MemberPromoteRequest.self).id)
+        case .moveLeader: return member(try read(MoveLeaderRequest.self).targetID)
+        case .memberAdd:
+            return [
+                Change(fields: try read(MemberAddRequest.self).peerUrls.map { ("peer_url", Array($0.utf8)) })
+            ]
+        default: return changes(ofAuth: try Fields(decoding: request))
+        }
+    }
+
+    /// Names of users and roles may be no UTF-8, which the generated messages refuse.
+    private func changes(ofAuth fields: Fields) -> [Change] {
+        switch method {
         case .authenticate, .userAdd, .userDelete, .userChangePassword:
             return [Change(fields: [("name", fields.bytes(1))])]
         case .userGrantRole, .userRevokeRole:
@@ -72,8 +95,10 @@ struct AuditedRequest {
 
     /// With the answer those of the branch that was taken, in nested ones as well.
     private func changes(of transaction: Transaction, answer: Fields?) -> [Change] {
-        let taken = answer.map { $0.number(2) != 0 ? transaction.success : transaction.failure }
-        let answers = answer?.all(3) ?? []
+        let taken = answer.map {
+            $0.number(TxnResponse.Field.succeeded) != 0 ? transaction.success : transaction.failure
+        }
+        let answers = answer?.all(TxnResponse.Field.responses) ?? []
         var changes: [Change] = []
         for (place, operation) in (taken ?? transaction.success + transaction.failure).enumerated() {
             switch operation {
@@ -81,7 +106,7 @@ struct AuditedRequest {
             case .deleteRange(let command): changes.append(.key(command.key, command.rangeEnd))
             case .transaction(let nested):
                 let inner = answers.indices.contains(place) ? try? Fields(decoding: answers[place]) : nil
-                changes += self.changes(of: nested, answer: inner?.message(4))
+                changes += self.changes(of: nested, answer: inner?.message(ResponseOp.Field.responseTxn))
             case .range, .empty: break
             }
         }
@@ -90,14 +115,14 @@ struct AuditedRequest {
 
     /// Of the header that begins every answer.
     static func revision(of answer: [UInt8]) -> Int64? {
-        guard let header = (try? Fields(decoding: answer))?.message(1), header.number(3) > 0 else {
-            return nil
-        }
-        return header.number(3)
+        guard let fields = try? Fields(decoding: answer),
+            let header = try? ResponseHeader(serializedBytes: fields.bytes(TxnResponse.Field.header))
+        else { return nil }
+        return header.revision > 0 ? header.revision : nil
     }
 
-    private static func hex(_ number: Int64) -> [UInt8] {
-        Array(String(UInt64(bitPattern: number), radix: 16).utf8)
+    private static func hex(_ number: some BinaryInteger) -> [UInt8] {
+        Array(String(UInt64(truncatingIfNeeded: number), radix: 16).utf8)
     }
 }
 
@@ -110,7 +135,7 @@ extension Responder {
         if context.auth.isEnabled, let user = (try? access.identity(of: call))?.user, !user.isEmpty {
             request.user = user
         }
-        if method == .leaseRevoke, let lease = (try? TwoNumbers(decoding: bytes))?.first {
+        if method == .leaseRevoke, let lease = try? LeaseRevokeRequest(serializedBytes: request.request).id {
             request.leaseKeys = context.lessor.keys(of: lease)
         }
         audited[call.id] = request
@@ -118,8 +143,7 @@ extension Responder {
 
     /// The leader revokes a lease that is over, with the keys that it has now.
     func beginAudit(expiryOf lease: Int64) {
-        var request: [UInt8] = []
-        request.appendField(1, lease)
+        let request = LeaseRevokeRequest.with { $0.id = lease }.encoded
         expiring[lease] = AuditedRequest(
             method: .leaseRevoke, request: request, leaseKeys: context.lessor.keys(of: lease))
     }

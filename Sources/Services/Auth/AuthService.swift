@@ -1,4 +1,5 @@
 import EtcdAPI
+import FoundationEssentials
 import HTTP
 import MVCC
 import Store
@@ -119,9 +120,10 @@ final class AuthService {
                 return responder.finish(call, .roleGet, GRPCStatus(error))
             }
         }
-        var permission: [UInt8] = []
-        permission.appendField(1, UInt64(2))
-        permission.appendField(3, [0])
+        let permission = Permission.with {
+            $0.permType = .readwrite
+            $0.rangeEnd = Data([0])
+        }.encoded
         let revision = context.keyspace.currentRevision
         respondAuth(call, .roleGet, .permissions(revision: revision, [permission]))
     }

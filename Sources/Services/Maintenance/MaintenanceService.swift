@@ -26,16 +26,14 @@ final class MaintenanceService {
     }
 
     func alarm(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard let fields = try? Fields(decoding: bytes) else {
+        var known = BinaryDecodingOptions()
+        known.discardUnknownFields = true
+        guard var request = try? AlarmRequest(serializedBytes: bytes.copied(), options: known) else {
             return responder.finish(call, .alarm, .malformedRequest)
         }
-        var request: [UInt8] = []
-        request.appendField(1, fields.number(1))
-        request.appendField(2, fields.number(2))
         // An unknown alarm counts as none. Members of etcd would end if it were raised.
-        request.appendField(
-            3, AlarmRecord.Kind(rawValue: Int(fields.number(3))) == nil ? 0 : fields.number(3))
-        requests.proposeOrRefuse(call, .alarm, .alarm, request, .alarm(call))
+        if case .UNRECOGNIZED = request.alarm { request.alarm = .none }
+        requests.proposeOrRefuse(call, .alarm, .alarm, request.encoded, .alarm(call))
     }
 
     func hashKV(_ call: GRPCCall, _ bytes: borrowing RawSpan) {

@@ -1,6 +1,7 @@
 import EtcdAPI
+import FoundationEssentials
 import HTTP
-import Wire
+import SwiftProtobuf
 
 /// Sends a copy of the database in blobs of 32 KiB, then one message whose blob is the SHA-256 of all
 /// of them.
@@ -13,7 +14,7 @@ final class SnapshotStream: GRPCHandler {
     private let responder: Responder
     private let call: GRPCCall
     private let copy: SnapshotCopy
-    private let version: [UInt8]
+    private let version: String
     private let waitForWriter: (SnapshotStream) -> Void
     /// Bytes of the database that were not sent yet.
     private var remaining: UInt64
@@ -28,7 +29,7 @@ final class SnapshotStream: GRPCHandler {
         self.responder = responder
         self.call = call
         self.copy = copy
-        self.version = Array(version.utf8)
+        self.version = version
         self.waitForWriter = waitForWriter
         remaining = size
     }
@@ -64,11 +65,11 @@ final class SnapshotStream: GRPCHandler {
     }
 
     private func send(_ blob: [UInt8]) {
-        var message: [UInt8] = []
-        message.reserveCapacity(blob.count + 32)
-        message.appendField(2, remaining)
-        message.appendField(3, blob)
-        message.appendField(4, version)
+        let message = SnapshotResponse.with {
+            $0.remainingBytes = remaining
+            $0.blob = Data(blob)
+            $0.version = version
+        }.encoded
         responder.send(call, .snapshot, message)
     }
 

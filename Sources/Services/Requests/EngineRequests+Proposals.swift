@@ -54,10 +54,7 @@ extension EngineRequests {
         if context.alarms.list(.noSpace).contains(where: { $0.member == context.member }) {
             return responder.finish(call, method, GRPCStatus(.noSpace))
         }
-        var request: [UInt8] = []
-        request.appendField(1, UInt64(1))  // action ACTIVATE
-        request.appendField(2, context.member.rawValue)
-        request.appendField(3, UInt64(1))  // alarm NOSPACE
+        let request = AlarmRecord(member: context.member, kind: .noSpace).activation
         proposeOrRefuse(call, method, .alarm, request, .noSpace(call, method))
     }
 

@@ -1,5 +1,6 @@
 import EtcdAPI
 import Raft
+import SwiftProtobuf
 import Wire
 
 /// What a member tells the cluster through the log, in the form of etcd 3.5 or in the bare one of 3.4.
@@ -26,18 +27,18 @@ package enum Announcement: Sendable, Equatable {
 
     /// The data of the entry. `isBare` chooses the only form that etcd 3.4 can apply.
     package func entry(id: UInt64, by asker: AuthIdentity, isBare: Bool) -> [UInt8] {
-        var data: [UInt8] = []
         if isBare {
-            data.appendField(1, id)
-            data.appendField(2, always: Array("PUT".utf8))
-            data.appendField(3, always: Array(bare.path.utf8))
-            data.appendField(4, always: Array(bare.value.utf8))
-        } else {
-            let (kind, message) = request
-            // The span does not outlive `message`.
-            unsafe data.appendInternalRaftRequest(
-                kind, message.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
+            return V2Request.with {
+                $0.id = id
+                $0.method = "PUT"
+                ($0.path, $0.val) = bare
+            }.encoded
         }
+        let (kind, message) = request
+        var data: [UInt8] = []
+        // The span does not outlive `message`.
+        unsafe data.appendInternalRaftRequest(
+            kind, message.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
         return data
     }
 
@@ -53,21 +54,18 @@ package enum Announcement: Sendable, Equatable {
         }
     }
 
-    /// A ClusterMemberAttrSetRequest {1 member_ID, 2 Attributes {1 name, 2 client_urls}}, or a
-    /// ClusterVersionSetRequest {1 ver}.
     private var request: (InternalRaftRequest.Kind, [UInt8]) {
-        var message: [UInt8] = []
         switch self {
         case .attributes(let member, let name, let urls):
-            var attributes: [UInt8] = []
-            attributes.appendField(1, always: Array(name.utf8))
-            for url in urls { attributes.appendField(2, always: Array(url.utf8)) }
-            message.appendField(1, member.rawValue)
-            message.appendField(2, always: attributes)
+            var message = MembershipClusterMemberAttrSetRequest.with {
+                $0.memberID = member.rawValue
+                $0.memberAttributes.name = name
+                $0.memberAttributes.clientUrls = urls
+            }.encoded
             message.appendField(Self.markNumber, true)
             return (.clusterMemberAttrSet, message)
         case .clusterVersion(let version), .noEtcdLeft(let version):
-            message.appendField(1, always: Array(version.text.utf8))
+            var message = MembershipClusterVersionSetRequest.with { $0.ver = version.text }.encoded
             message.appendField(Self.markNumber, self == .noEtcdLeft(version))
             return (.clusterVersionSet, message)
         }

@@ -1,4 +1,6 @@
+import EtcdAPI
 import Raft
+import SwiftProtobuf
 import Synchronization
 import Wire
 
@@ -40,13 +42,13 @@ package struct AlarmRecord: Sendable, Hashable, Comparable {
         return bytes
     }
 
-    /// The AlarmRequest that raises it: {1 action ACTIVATE, 2 memberID, 3 alarm}.
+    /// The AlarmRequest that raises it.
     package var activation: [UInt8] {
-        var request: [UInt8] = []
-        request.appendField(1, UInt64(1))
-        request.appendField(2, member.rawValue)
-        request.appendField(3, UInt64(kind.rawValue))
-        return request
+        AlarmRequest.with {
+            $0.action = .activate
+            $0.memberID = member.rawValue
+            $0.alarm = kind == .noSpace ? .nospace : .corrupt
+        }.encoded
     }
 
     package static func < (a: AlarmRecord, b: AlarmRecord) -> Bool {
