@@ -156,8 +156,8 @@ let package = Package(
         module(
             "OfflineCommands",
             [
-                "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft", "Telemetry",
-                "Terminal", "Wire", arguments,
+                "MemberCore", "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft",
+                "Telemetry", "Terminal", "Wire", arguments, logging,
             ]),
         .executableTarget(
             name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),

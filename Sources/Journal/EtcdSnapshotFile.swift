@@ -12,6 +12,21 @@ package struct EtcdSnapshotFile: Sendable {
     /// The v2 store, JSON.
     package let store: [UInt8]
 
+    package init(metadata: SnapshotMetadata, store: [UInt8]) {
+        self.metadata = metadata
+        self.store = store
+    }
+
+    /// The contents of the file.
+    fileprivate var bytes: [UInt8] {
+        var (snapshot, file): ([UInt8], [UInt8]) = ([], [])
+        // The spans end with the calls.
+        unsafe snapshot.appendSnapshot(metadata, data: store.span.bytes)
+        unsafe file.appendField(1, always: UInt64(crc32c(0, snapshot.span.bytes)))
+        file.appendField(2, always: snapshot)
+        return file
+    }
+
     /// Nil when it is no such file, or a damaged one.
     init?(_ file: [UInt8]) {
         guard !file.isEmpty else { return nil }
@@ -38,6 +53,18 @@ package struct EtcdSnapshotFile: Sendable {
 }
 
 extension SnapshotDirectory {
+    /// Writes the file durably, in place of another one of its position.
+    package func save(_ snapshot: EtcdSnapshotFile) throws(DiskError) {
+        let (temporary, bytes) = (temporaryPath(of: snapshot.metadata.id), snapshot.bytes)
+        let file = try disk.open(temporary, .create(permissions: 0o600))
+        defer { disk.close(file) }
+        // The span does not outlive the bytes.
+        try unsafe disk.write(file, at: 0, bytes.span.bytes)
+        try disk.sync(file)
+        try disk.rename(temporary, to: path(of: snapshot.metadata.id))
+        try disk.syncDirectory(path)
+    }
+
     /// etcd's own file of that position; nil when there is none, a damaged one, or one of this server.
     package func etcdSnapshot(_ id: EntryID) throws(JournalError) -> EtcdSnapshotFile? {
         guard try snapshots().contains(id) else { return nil }

@@ -14,6 +14,8 @@ package struct LogOutline: Sendable {
     package private(set) var state = HardState()
     /// The last entry or snapshot.
     package private(set) var last = EntryID.zero
+    /// The highest index of an entry. It is above `last` if a new leader has replaced entries by fewer.
+    package private(set) var highest = LogIndex(0)
     /// The changes of the configuration that no later entry has replaced, in the order of the log.
     package private(set) var changes: [Entry] = []
     /// The first entry of each term.
@@ -55,6 +57,7 @@ package struct LogOutline: Sendable {
 
     private mutating func note(_ id: EntryID, _ kind: Entry.Kind, _ data: borrowing RawSpan) {
         drop(from: id.index)
+        highest = max(highest, id.index)
         if terms.last?.term != id.term { terms.append(id) }
         if kind == .normal {
             firstRequest = min(firstRequest ?? id.index, id.index)

@@ -104,9 +104,19 @@ package struct SnapshotDirectory: Sendable {
         return removed
     }
 
-    func temporaryPath(of snapshot: EntryID) -> String {
-        joined(path, Self.temporaryPrefix + "-" + Self.name(of: snapshot))
+    /// Undoes `setAside`, if the file is there and its name is free. A real etcd sets aside every file of this
+    /// server that it finds.
+    package func takeBack(_ snapshot: EntryID) throws(JournalError) {
+        let (name, names) = (Self.name(of: snapshot), try list())
+        guard names.contains(name + ".broken"), !names.contains(name) else { return }
+        let path = path(of: snapshot)
+        try onDisk { () throws(DiskError) in try disk.rename(path + ".broken", to: path) }
     }
+
+    /// Where the file `name` is written until it is complete. A start removes what is left there.
+    package func temporaryPath(of name: String) -> String { joined(path, Self.temporaryPrefix + "-" + name) }
+
+    func temporaryPath(of snapshot: EntryID) -> String { temporaryPath(of: Self.name(of: snapshot)) }
 
     /// A temporary name for what another member sends; `number` tells apart what comes at the same time.
     func receivingPath(_ number: UInt64) -> String {

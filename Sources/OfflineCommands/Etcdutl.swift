@@ -12,7 +12,8 @@ package struct Etcdutl: ParsableCommand {
         commandName: "etcdutl",
         abstract: "Works on data directories and snapshots, without a running member.",
         subcommands: [
-            SnapshotCommand.self, Defrag.self, HashKV.self, Migrate.self, Completion.self, ShowVersion.self,
+            SnapshotCommand.self, Defrag.self, HashKV.self, Migrate.self, Revert.self, Completion.self,
+            ShowVersion.self,
         ])
 
     package init() {}
@@ -41,10 +42,15 @@ struct CommonOptions: ParsableArguments {
     /// Runs `body`, printing a transfer's failure like any other. Where another process uses the database,
     /// which is found out before anything is changed, it tries again until `--timeout` is over.
     func transferring<R>(_ body: () throws(TransferError) -> R) throws -> R {
+        try waiting(while: { if case .backend(.locked) = $0 { true } else { false } }, body)
+    }
+
+    /// The same for work with another type of error.
+    func waiting<R, E>(while isLocked: (E) -> Bool, _ body: () throws(E) -> R) throws -> R {
         let end = ContinuousClock.now + .nanoseconds(GoDuration.nanoseconds(timeout) ?? 0)
         while true {
-            do throws(TransferError) { return try body() } catch {
-                guard case .backend(.locked) = error, ContinuousClock.now < end else {
+            do throws(E) { return try body() } catch {
+                guard isLocked(error), ContinuousClock.now < end else {
                     throw Failure("\(error)")
                 }
                 // Nothing is waited for but the time.

@@ -10,6 +10,10 @@ import grpc
 from rpc import Client, message
 
 
+def connect(member):
+    return member.client() if hasattr(member, "client") else Client(member.endpoint)
+
+
 class Writers:
     """Threads that put, each through its own member, and go to the next one when theirs fails.
 
@@ -64,7 +68,7 @@ class Writers:
         serial = 0
         while not self._stop.is_set():
             if client is None:
-                client = Client(self.members[turn % len(self.members)].endpoint)
+                client = connect(self.members[turn % len(self.members)])
             serial += 1
             key, value = b"load/%d" % rng.randrange(100), b"%d-%d-" % (number, serial) + rng.randbytes(20)
             begun = time.monotonic()
@@ -123,7 +127,7 @@ class Watcher:
 
     def _watch(self):
         while not self._stop.is_set():
-            client = Client(self.member.endpoint)
+            client = connect(self.member)
             try:
                 self._follow(client)
             except grpc.RpcError:

@@ -55,6 +55,12 @@ struct EtcdTakeover {
         do throws(TransferError) { found = try EtcdDatabase(path: directory.database) } catch {
             throw .lost(.etcdDatabase(reason: "\(error)"))
         }
+        // 1. An operator renames `db.etcd` to `db`, long after the takeover, and starts etcd.
+        // 2. That etcd ends, because the log is purged. Before that it sets our snapshots aside.
+        let snapshots = SnapshotDirectory(directory.snapshots, disk: disk)
+        for record in log.snapshots where record.id.index > found.consistentIndex {
+            try journal { () throws(JournalError) in try snapshots.takeBack(record.id) }
+        }
         let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
         try rebuilder.catchUp(from: found.consistentIndex, of: .etcd)
     }

@@ -3,7 +3,7 @@ package struct EtcdRelease: Sendable {
     /// For each minor version from 3.5 on, the first release with the fewest differences.
     package static let safest = [v(5, 33), v(6, 14), v(7, 1)]
 
-    private let version: ClusterVersion
+    let version: ClusterVersion
 
     /// `version` has the patch number.
     package init(_ version: ClusterVersion) { self.version = version }

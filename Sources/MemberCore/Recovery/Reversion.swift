@@ -1,0 +1,183 @@
+import Journal
+import Logging
+import MVCC
+import Raft
+import Store
+import Transfer
+
+/// Turns the data directory of a stopped member into that of etcd, with the same ids, vote and log.
+///
+/// 1. The directory is recovered as at a start.
+/// 2. The database is written as a bbolt file, under a temporary name.
+/// 3. A `.snap` file of etcd is written for the index of the database, and the log records it.
+/// 4. The bbolt file is renamed over `db`.
+/// 5. The files that only this server reads are removed.
+///
+/// After a crash before 4 the directory is this server's, which passes over a `.snap` file of etcd. After 4
+/// it is etcd's, which reads only the newest `.snap` file.
+package struct Reversion {
+    private let directory: DataDirectory
+    private let target: ClusterVersion
+    private let logger: Logger
+    private let disk = SystemDisk()
+
+    /// What etcd will find.
+    package struct Report: Sendable {
+        package var member: MemberID
+        package var index: LogIndex
+        package var revision: Int64
+    }
+
+    /// Why the directory is still this server's.
+    package enum Failure: Error {
+        case boot(BootError)
+        case transfer(TransferError)
+        case noMember(DataDirectory)
+        /// The member has applied no entry, or its database is older than its snapshots.
+        case unfinished
+        case version(cluster: ClusterVersion, target: ClusterVersion)
+        case unknownEntry(LogIndex, target: ClusterVersion)
+        /// The log has entries up to this index that a new leader has replaced by fewer.
+        case replacedEntries(until: LogIndex, last: LogIndex)
+    }
+
+    /// `target` is the major and minor version of the etcd that is to run there.
+    package init(of directory: DataDirectory, to target: ClusterVersion, logger: Logger) {
+        self.directory = directory
+        self.target = target
+        self.logger = logger
+    }
+
+    /// Returns nil if the directory is etcd's already. `progress` gets the bytes of the new database that are
+    /// written, and the size that it will have.
+    package func run(progress: @escaping (UInt64, UInt64) -> Void) throws(Failure) -> Report? {
+        do {
+            guard try DurableLog.exists(in: directory.wal) else { throw Failure.noMember(directory) }
+            guard try DatabaseFile(at: directory.database) == .etcd else { return try convert(progress) }
+            let index = try EtcdDatabase(path: directory.database).consistentIndex
+            guard try LogOutline(of: directory.wal).snapshots.allSatisfy({ $0.id.index <= index }) else {
+                throw Failure.unfinished
+            }
+            return nil
+        } catch {
+            throw Failure(error)
+        }
+    }
+
+    private func convert(_ progress: @escaping (UInt64, UInt64) -> Void) throws -> Report {
+        var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: logger) {
+            () throws(BootError) in throw .configuration("the member has never been part of a cluster")
+        }
+        recovery.isFounder = false
+        recovery.appliedMax = 0
+        recovery.logOptions.preparation = .onTheSpot
+        let boot = try recovery.run()
+        let (environment, state) = (boot.environment, boot.state)
+        guard case .restart(let restart) = boot.start, state.consistentIndex > LogIndex(0) else {
+            throw Failure.unfinished
+        }
+        try check(restart, clusterVersion: state.clusterVersion)
+        let report = Report(
+            member: boot.metadata.memberID, index: state.consistentIndex,
+            revision: boot.keyspace.currentRevision)
+
+        let snapshots = SnapshotDirectory(directory.snapshots)
+        let temporary = snapshots.temporaryPath(of: "db")
+        defer { try? disk.remove(temporary) }
+        try write(BoltView(of: environment), to: temporary, progress)
+        let tree = V2Tree.encode(
+            members: state.members, removed: state.removed, clusterVersion: state.clusterVersion)
+        try snapshots.save(EtcdSnapshotFile(metadata: restart.applied, store: tree))
+        var log = boot.intoLog()
+        try log.saveSnapshot(restart.applied)
+        try log.close()
+        try disk.rename(temporary, to: directory.database)
+        try disk.syncDirectory(directory.snapshots)
+        removeOwnFiles(keeping: snapshots.path(of: restart.applied.id))
+        // The directory is locked while the database is open.
+        withExtendedLifetime(environment) {}
+        return report
+    }
+
+    /// Throws if etcd would end on this state, or would read it otherwise.
+    private func check(_ restart: Node.Restart, clusterVersion: ClusterVersion?) throws {
+        if let clusterVersion, clusterVersion > Compatibility.provisionalVersion,
+            !(0...1).contains(target.minor - clusterVersion.minor)
+        {
+            throw Failure.version(cluster: clusterVersion, target: target)
+        }
+        let (applied, release) = (restart.applied.id.index, EtcdRelease(target))
+        if let entry = restart.entries.first(where: { $0.index > applied && !release.canApply($0) }) {
+            throw Failure.unknownEntry(entry.index, target: target)
+        }
+        // etcd passes over every entry up to its snapshot, so it would not see that these replace later ones.
+        let outline = try LogOutline(of: directory.wal)
+        if outline.last.index == applied, outline.highest > applied {
+            throw Failure.replacedEntries(until: outline.highest, last: applied)
+        }
+    }
+
+    private func write(
+        _ view: consuming BoltView, to path: String, _ progress: @escaping (UInt64, UInt64) -> Void
+    ) throws {
+        let (file, size) = (try disk.open(path, .create(permissions: 0o600)), view.size)
+        defer { disk.close(file) }
+        var offset: UInt64 = 0
+        try view.send { [disk] pages throws(DiskError) in
+            // The span does not outlive the pages.
+            try unsafe disk.write(file, at: offset, pages.span.bytes)
+            offset += UInt64(pages.count)
+            progress(offset, size)
+        }
+        try disk.sync(file)
+    }
+
+    /// A file that stays does no harm, so failures are not told.
+    private func removeOwnFiles(keeping snapshot: String) {
+        for name in (try? disk.list(directory.snapshots)) ?? [] {
+            let path = directory.snapshots + "/" + name
+            let isOwn = name.hasPrefix("db.etcd") || name == "db-lock" || name == "db.lock"
+            if isOwn || name.hasSuffix(".snap") && path != snapshot { try? disk.remove(path) }
+        }
+    }
+}
+
+extension Reversion.Failure: CustomStringConvertible {
+    fileprivate init(_ error: any Error) {
+        switch error {
+        case let error as Self: self = error
+        case let error as BootError: self = .boot(error)
+        case let error as JournalError: self = .boot(BootError(error))
+        case let error as DiskError: self = .transfer(.journal(.disk(error)))
+        case let error as TransferError: self = .transfer(error)
+        default: fatalError("A reversion failed with an error of an unexpected type.")
+        }
+    }
+
+    package var description: String {
+        let again = "Start the member, wait until `etcdctl endpoint health` succeeds, stop it, and try again"
+        func name(_ version: ClusterVersion) -> String { "\(version.major).\(version.minor)" }
+        switch self {
+        case .boot(let error): return error.description
+        case .transfer(let error): return error.description
+        case .noMember(let directory):
+            return
+                "there is no log in \(directory.wal). Name the member's data directory with --data-dir, and "
+                + "its log with --wal-dir if that is somewhere else"
+        case .unfinished: return "the database is not up to date. \(again)"
+        case .version(let cluster, let target) where target < cluster:
+            return "--target-version \(name(target)): the cluster has version \(name(cluster)), so etcd "
+                + "\(name(target)) cannot be a member. Use etcd \(name(cluster)), or start the member again "
+                + "and lower the version with `etcdctl downgrade enable`"
+        case .version(let cluster, let target):
+            return "--target-version \(name(target)): the cluster has version \(name(cluster)), and etcd is "
+                + "upgraded by one version at a time. Use etcd \(name(cluster))"
+        case .unknownEntry(let index, let target):
+            return "etcd \(name(target)) cannot apply entry \(index.rawValue) of the log. \(again)"
+        case .replacedEntries(let until, let last):
+            return "the log still has entries that a new leader has replaced, and etcd would take them for "
+                + "valid. Start the member, let the cluster take \(until - last) more writes, stop it, and "
+                + "try again"
+        }
+    }
+}
