@@ -64,6 +64,7 @@ let package = Package(
         .systemLibrary(name: "CCrypt", providers: [.apt(["libcrypt-dev"])]),
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
         .target(name: "CPlatform", linkerSettings: [.linkedLibrary("resolv")]),
+        .target(name: "COpenSSLStart", linkerSettings: [.linkedLibrary("crypto")]),
         .target(name: "CAllocator", linkerSettings: [.linkedLibrary("jemalloc")]),
 
         // Ground.
@@ -88,7 +89,7 @@ let package = Package(
 
         // Floor 2.
         module("Replication", ["Raft"]),
-        module("Journal", ["Raft", "Wire", "CZlib", "CPlatform", "COpenSSL"]),
+        module("Journal", ["Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
         module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform"]),

@@ -43,13 +43,27 @@ static inline void openssl_set_versions(SSL_CTX *context, int oldest, int newest
   SSL_CTX_set_max_proto_version(context, newest);
 }
 
-/// No renegotiation, no session kept, and no buffers held by an idle connection.
+/// Keeps OpenSSL from reading the host's openssl.cnf, unless it has done so already.
+static inline void openssl_ignore_configuration(void) {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
+}
+
+/// No renegotiation, no session kept, and no buffers held by an idle connection. The algorithms are Go's, in
+/// its order. They are listed here and the strength of keys is checked by the module TLS, so no security
+/// level applies.
 static inline void openssl_configure(SSL_CTX *context, int oldest, int newest) {
-  SSL_CTX_set_default_passwd_cb(context, openssl_no_password);
+  SSL_CTX_set_security_level(context, 0);
+  SSL_CTX_set1_sigalgs_list(
+      context,
+      "rsa_pss_rsae_sha256:ecdsa_secp256r1_sha256:ed25519:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:"
+      "rsa_pkcs1_sha256:rsa_pkcs1_sha384:rsa_pkcs1_sha512:ecdsa_secp384r1_sha384:ecdsa_secp521r1_sha512");
+  SSL_CTX_set_ciphersuites(
+      context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+  SSL_CTX_set_options(context, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
   openssl_set_versions(context, oldest, newest);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_num_tickets(context, 0);
 }
 
@@ -87,26 +101,38 @@ static inline void openssl_bio_set_retry_read(BIO *bio, int retry) {
   if (retry) BIO_set_retry_read(bio);
 }
 
-/// The names (subjectAltName) of a certificate; null where it has none, otherwise the caller's to free.
-static inline GENERAL_NAMES *openssl_names(const X509 *certificate) {
-  return (GENERAL_NAMES *)X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+/// How many certificates the other side has sent. Its own is the first one.
+static inline int openssl_presented_count(const X509_STORE_CTX *check) {
+  const int count = sk_X509_num(X509_STORE_CTX_get0_untrusted(check));
+  return count < 0 ? 0 : count;
 }
 
-static inline int openssl_name_count(const GENERAL_NAMES *names) { return sk_GENERAL_NAME_num(names); }
-
-/// The kind (GEN_DNS, GEN_IPADD, …) and the bytes of a name; the bytes are null for other kinds.
-static inline int openssl_name(
-    const GENERAL_NAMES *names, int place, const unsigned char **bytes, int *count) {
-  const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, place);
-  const ASN1_STRING *text = name->type == GEN_DNS || name->type == GEN_IPADD ? name->d.ia5 : NULL;
-  *bytes = text ? ASN1_STRING_get0_data(text) : NULL;
-  *count = text ? ASN1_STRING_length(text) : 0;
-  return name->type;
+static inline X509 *openssl_presented(const X509_STORE_CTX *check, int place) {
+  return sk_X509_value(X509_STORE_CTX_get0_untrusted(check), place);
 }
 
-/// How many certificates lead from the other side's to one that is trusted, with both.
-static inline int openssl_chain_length(const X509_STORE_CTX *check) {
-  return sk_X509_num(X509_STORE_CTX_get0_chain(check));
+static inline X509 *openssl_decode_certificate(const unsigned char *bytes, long size) {
+  return d2i_X509(NULL, &bytes, size);
+}
+
+/// A private key in the form of PKCS #1, PKCS #8 or SEC 1.
+static inline EVP_PKEY *openssl_decode_private_key(const unsigned char *bytes, long size) {
+  return d2i_AutoPrivateKey(NULL, &bytes, size);
+}
+
+/// Appends a certificate to those that are sent behind the own one. Returns 1 on success.
+static inline int openssl_add_to_chain(SSL_CTX *context, const unsigned char *bytes, long size) {
+  X509 *certificate = openssl_decode_certificate(bytes, size);
+  const int result = certificate && SSL_CTX_add1_chain_cert(context, certificate);
+  X509_free(certificate);
+  return result;
+}
+
+/// Renames the key usage in the parsed form of a certificate. The bytes that are sent and signed are kept
+/// apart from that form, and stay as they are.
+static inline void openssl_hide_key_usage(X509 *certificate) {
+  X509_EXTENSION *usage = X509_get_ext(certificate, X509_get_ext_by_NID(certificate, NID_key_usage, -1));
+  if (usage) X509_EXTENSION_set_object(usage, OBJ_nid2obj(NID_netscape_comment));
 }
 
 static inline int openssl_revoked_count(X509_CRL *list) {

@@ -1,33 +1,80 @@
 import COpenSSL
+import CPlatform
+import Glibc
 
-/// Reads from certificates, revocation lists and keys what libssl does not report by itself.
-enum PEMFile {
-    /// Calls `body` with every certificate of a file, in the order of the file, and returns its results.
-    static func certificates<Value>(_ path: String, _ body: (OpaquePointer) -> Value) -> [Value] {
-        guard let file = unsafe BIO_new_file(path, "r") else { return [] }
-        defer { unsafe BIO_free(file) }
-        var values: [Value] = []
-        while let certificate = unsafe PEM_read_bio_X509(file, nil, nil, nil) {
-            unsafe values.append(body(certificate))
-            unsafe X509_free(certificate)
-        }
-        ERR_clear_error()  // the end of the file is one
-        return values
+/// The blocks of a file of certificates or keys (RFC 7468).
+///
+/// As in Go's encoding/pem, a block may have any label and lines of any length, and text between the blocks
+/// and damaged blocks are skipped.
+struct PEMFile {
+    struct Block {
+        let label: String
+        /// Whether a password protects it: a header says so in the old form, the label in the new one.
+        var isEncrypted: Bool
+        var bytes: [UInt8] = []
     }
 
-    /// Whether the key is protected by a password: a header says so in the old form, the label in the new
-    /// one.
-    static func isEncrypted(_ path: String) -> Bool {
-        guard let file = unsafe BIO_new_file(path, "r") else { return false }
-        defer { unsafe BIO_free(file) }
-        var start = [CChar](repeating: 0, count: 4096)
-        let count = unsafe BIO_read(file, &start, Int32(start.count))
-        let text = String(
-            decoding: start.prefix(Int(max(count, 0))).map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        return text.split(whereSeparator: \.isNewline).contains {
-            $0.contains("BEGIN ENCRYPTED PRIVATE KEY")
-                || $0.hasPrefix("Proc-Type:") && $0.contains("ENCRYPTED")
+    private(set) var blocks: [Block] = []
+
+    /// A larger file is refused. The bundles of distributions have about 200 KiB.
+    private static let sizeMax = 16 << 20
+
+    /// Reads a file. An error is about the setting `part`.
+    init(_ path: String, _ part: TLSSettings.Part) throws(TLSError) {
+        var open: Block?
+        let text = try Self.contents(path, part)
+        let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
+        for line in text.dropFirst(text.starts(with: byteOrderMark) ? 3 : 0).split(separator: 10) {
+            if let label = Self.label(line, "BEGIN") {
+                open = Block(label: label, isEncrypted: label.hasPrefix("ENCRYPTED"))
+            } else if let label = Self.label(line, "END") {
+                if var block = open.take(), block.label == label, let bytes = Self.decode(block.bytes) {
+                    block.bytes = bytes
+                    blocks.append(block)
+                }
+            } else if line.contains(UInt8(ascii: ":")) {
+                if line.starts(with: "Proc-Type: 4,ENCRYPTED".utf8) { open?.isEncrypted = true }
+            } else {
+                open?.bytes += line.filter { $0 > 32 }
+            }
         }
+    }
+
+    var certificates: [[UInt8]] { blocks.filter { $0.label == "CERTIFICATE" }.map(\.bytes) }
+
+    static func contents(_ path: String, _ part: TLSSettings.Part) throws(TLSError) -> [UInt8] {
+        func failure(_ call: String, _ code: Int32) -> TLSError {
+            .material(part, "\(call) \(path): \(unsafe String(cString: platform_error_text(code)))")
+        }
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw failure("open", errno) }
+        defer { close(descriptor) }
+        var contents: [UInt8] = []
+        var piece = [UInt8](repeating: 0, count: 16 * 1024)
+        while contents.count <= sizeMax {
+            let count = unsafe read(descriptor, &piece, piece.count)
+            if count == 0 { return contents }
+            if count < 0, errno != EINTR { throw failure("read", errno) }
+            contents += piece.prefix(max(count, 0))
+        }
+        throw failure("read", EFBIG)
+    }
+
+    /// The label in a line `-----BEGIN LABEL-----` or `-----END LABEL-----`.
+    private static func label(_ line: ArraySlice<UInt8>, _ word: String) -> String? {
+        guard line.first == UInt8(ascii: "-"), let last = line.lastIndex(where: { $0 > 32 }) else {
+            return nil
+        }
+        let (text, start) = (line[...last].text, "-----\(word) ")
+        guard text.hasPrefix(start), text.hasSuffix("-----") else { return nil }
+        return String(text.dropFirst(start.count).dropLast(5))
+    }
+
+    private static func decode(_ base64: [UInt8]) -> [UInt8]? {
+        var bytes = [UInt8](repeating: 0, count: base64.count)
+        let count = Int(unsafe EVP_DecodeBlock(&bytes, base64, Int32(base64.count)))
+        let padding = base64.suffix(2).count { $0 == UInt8(ascii: "=") }
+        return count < padding ? nil : Array(bytes[..<(count - padding)])
     }
 
     /// The serial numbers of all revocation lists in a file (one in DER, or any number in PEM), or nil when
@@ -60,26 +107,5 @@ enum PEMFile {
         guard let number = unsafe number else { return [] }
         return unsafe Array(
             UnsafeBufferPointer(start: ASN1_STRING_get0_data(number), count: Int(ASN1_STRING_length(number))))
-    }
-
-    /// The last common name of a certificate's subject, as Go reads it.
-    static func commonName(_ certificate: OpaquePointer?) -> String? {
-        guard let certificate = unsafe certificate, let subject = unsafe X509_get_subject_name(certificate)
-        else {
-            return nil
-        }
-        var place: Int32 = -1
-        while true {
-            let next = unsafe X509_NAME_get_index_by_NID(subject, NID_commonName, place)
-            if next < 0 { break }
-            place = next
-        }
-        guard place >= 0 else { return nil }
-        var text: UnsafeMutablePointer<UInt8>?
-        let count = unsafe ASN1_STRING_to_UTF8(
-            &text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, place)))
-        guard count >= 0 else { return nil }
-        defer { unsafe openssl_free(text) }
-        return unsafe String(decoding: UnsafeBufferPointer(start: text, count: Int(count)), as: UTF8.self)
     }
 }

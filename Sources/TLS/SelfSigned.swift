@@ -14,6 +14,7 @@ package enum SelfSigned {
     package static func make(
         in directory: String, hosts: [String], years: UInt
     ) throws(TLSError) -> (certificate: String, key: String) {
+        openssl_ignore_configuration()
         let (certificate, key) = ("\(directory)/cert.pem", "\(directory)/key.pem")
         if holds(certificate), unsafe access(key, R_OK) == 0 { return (certificate, key) }
         ERR_clear_error()
@@ -34,10 +35,10 @@ package enum SelfSigned {
     }
 
     private static func holds(_ file: String) -> Bool {
-        let day = 86_400
-        var limit = time(nil) + day
-        return unsafe PEMFile.certificates(file) { unsafe X509_cmp_time(X509_get0_notAfter($0), &limit) > 0 }
-            .first ?? false
+        guard let encoded = try? PEMFile(file, .certificate).certificates.first,
+            let certificate = try? Certificate(encoded)
+        else { return false }
+        return certificate.notAfter > Int64(time(nil)) + 86_400
     }
 
     private static func fill(_ certificate: OpaquePointer, _ hosts: [String], _ years: UInt) -> Bool {
@@ -63,7 +64,7 @@ package enum SelfSigned {
     }
 
     private static func addNames(_ hosts: [String], to certificate: OpaquePointer) -> Bool {
-        let names = hosts.map { (Verdict.isAddress($0) ? "IP:" : "DNS:") + $0 }
+        let names = hosts.map { (IPAddress(text: $0) == nil ? "DNS:" : "IP:") + $0 }
         return unsafe names.isEmpty
             || add(NID_subject_alt_name, names.joined(separator: ","), to: certificate)
     }

@@ -113,14 +113,14 @@ package final class TLSAcceptor {
     /// against it. Otherwise returns a function that looks the names up and reports the problem later, or nil
     /// for none. Source: etcd client/pkg/transport/listener_tls.go.
     func addressCheck(
-        _ certificate: OpaquePointer?, _ peer: SocketAddress
+        _ certificate: Certificate?, _ peer: SocketAddress
     ) -> ((@escaping (String?) -> Void) -> Void)? {
-        guard let hosts, let certificate = unsafe certificate, let host = peer.host else { return nil }
-        let (names, addresses) = unsafe Verdict.names(certificate)
+        guard let hosts, let certificate, let host = peer.host else { return nil }
+        let (names, addresses) = (certificate.hostNames, certificate.addresses)
         if names.isEmpty && addresses.isEmpty { return nil }
-        if unsafe !addresses.isEmpty && Verdict.isFor(host, certificate) { return nil }
+        if !addresses.isEmpty && certificate.isValid(for: host) { return nil }
         if names.isEmpty {
-            let text = unsafe "x509: " + Verdict.mismatch(certificate, host)
+            let text = "x509: " + certificate.mismatch(host).text
             return { [loop] answer in loop.schedule(after: .zero) { answer(text) } }
         }
         return { answer in

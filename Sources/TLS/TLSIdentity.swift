@@ -61,7 +61,7 @@ package final class TLSIdentity: Sendable {
 
 /// Identifies the version of a file: a replaced file has another inode, and a changed one another time. Links
 /// are followed.
-package struct FileStamp: Sendable, Equatable {
+package struct FileStamp: Sendable, Hashable {
     private let device: UInt64
     private let number: UInt64
     private let size: Int64

@@ -39,8 +39,7 @@ import Net
     /// The common name of the other side's certificate, if that certificate had to be signed.
     package private(set) var peerCommonName: [UInt8]?
     /// The error found in the other side's certificate.
-    private var verdict: String?
-    private var objection: String?
+    private var rejection: TLSError?
     private(set) var refusedName: String?
     private let start: MonotonicTime
 
@@ -95,7 +94,7 @@ import Net
         switch context.side {
         case .client:
             unsafe SSL_set_connect_state(ssl)
-            expect(self.host)
+            ask(for: self.host)
         case .server: unsafe SSL_set_accept_state(ssl)
         }
         do throws(NetError) {
@@ -106,20 +105,14 @@ import Net
 
     deinit { unsafe SSL_free(ssl) }
 
-    /// Requires that the certificate is valid for this name or address.
-    private func expect(_ host: String) {
-        let isAddress = Verdict.isAddress(host)
-        if !isAddress { unsafe openssl_ask_for_host(ssl, host) }
-        guard credentials.verifiesPeer else { return }
-        let rules = unsafe SSL_get0_param(ssl)
-        unsafe X509_VERIFY_PARAM_set_hostflags(rules, Verdict.hostRules)
-        let result =
-            isAddress
-            ? unsafe X509_VERIFY_PARAM_set1_ip_asc(rules, host)
-            : unsafe X509_VERIFY_PARAM_set1_host(rules, host, 0)
-        invariant(
-            result == 1,
-            "OpenSSL refused the host name \(host), so the server's certificate could not be checked.")
+    /// Tells the server which host is meant (SNI). RFC 6066 section 3 allows neither an address nor a final
+    /// dot.
+    private func ask(for host: String) {
+        var name = host.prefix { $0 != "%" }
+        while name.hasSuffix(".") { name.removeLast() }
+        if !name.isEmpty, IPAddress(text: String(name)) == nil {
+            unsafe openssl_ask_for_host(ssl, String(name))
+        }
     }
 
     package var isSecure: Bool { state == .secure }
@@ -252,12 +245,17 @@ import Net
         ERR_clear_error()
         let result = unsafe SSL_do_handshake(ssl)
         if result == 1 {
-            let certificate = unsafe SSL_get0_peer_certificate(ssl)
-            if credentials.verifiesPeer {
-                peerCommonName = unsafe PEMFile.commonName(certificate).map { Array($0.utf8) }
+            // After a resumption the certificate comes from the ticket.
+            var certificate: Certificate?
+            if credentials.verifiesPeer, let x509 = unsafe SSL_get0_peer_certificate(ssl) {
+                certificate = unsafe try? Certificate(received: x509)
             }
+            if credentials.verifiesPeer, certificate == nil {
+                return fail(.untrusted("malformed certificate"))
+            }
+            peerCommonName = certificate?.subject.commonName.map { Array($0.utf8) }
             state = .secure
-            if let check = unsafe acceptor?.addressCheck(certificate, connection.peer) {
+            if let check = acceptor?.addressCheck(certificate, connection.peer) {
                 state = .checking
                 connection.pauseReading()
                 check { [self] problem in checked(problem) }
@@ -333,28 +331,28 @@ import Net
     }
 
     /// The reason for which the last call has failed.
-    private func error() -> TLSError {
-        // The result of the check comes first, because OpenSSL also lists errors of its cryptography.
-        if let objection { return .refused(objection) }
-        if let verdict { return .untrusted(verdict) }
-        return .last
-    }
+    private func error() -> TLSError { rejection ?? .last }
 
-    /// Records that the certificate of the other side has failed the check, or, with `objection`, that it has
-    /// a valid signature and is refused nevertheless.
-    func refused(_ check: OpaquePointer, _ objection: String? = nil) {
-        if let objection {
-            self.objection = objection
-        } else {
-            verdict = unsafe Verdict.text(check, host: host)
-        }
-        refusedName = unsafe PEMFile.commonName(X509_STORE_CTX_get0_cert(check))
-        // The alert for the other side (RFC 8446 section 6.2) is the one that Go's server sends.
-        let result = unsafe X509_STORE_CTX_get_error(check)
-        if objection != nil || result == X509_V_ERR_INVALID_PURPOSE {
-            unsafe X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED)
-        } else if result == X509_V_ERR_CERT_NOT_YET_VALID {
-            unsafe X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_HAS_EXPIRED)
+    /// Examines the certificates that the other side has sent. Returns nil if they are accepted.
+    func examine(_ received: [OpaquePointer]) -> Rejection? {
+        var presented: [Certificate] = []
+        do throws(Rejection) {
+            for place in unsafe received.indices {
+                do throws(CertificateError) {
+                    presented.append(unsafe try Certificate(received: received[place]))
+                } catch {
+                    throw Rejection(error)
+                }
+            }
+            presented.first?.hideKeyUsageFromLibrary()
+            guard credentials.verifiesPeer else { return nil }
+            try credentials.judge(presented, host: context.side == .client ? host : nil)
+            return nil
+        } catch {
+            guard credentials.verifiesPeer else { return nil }
+            rejection = error.error
+            refusedName = presented.first?.subject.commonName
+            return error
         }
     }
 

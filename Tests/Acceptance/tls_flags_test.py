@@ -80,7 +80,7 @@ def spoken(server, *arguments):
 @pytest.mark.parametrize("rules, expected", [
     (["--tls-max-version=TLS1.2", "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"],
      {"-tls1_2": "New, TLSv1.2, Cipher is ECDHE-ECDSA-AES256-GCM-SHA384", "-tls1_3": None}),
-    (["--tls-min-version=TLS1.3"], {"-tls1_2": None, "-tls1_3": "New, TLSv1.3, Cipher is TLS_AES_256_GCM_SHA384"}),
+    (["--tls-min-version=TLS1.3"], {"-tls1_2": None, "-tls1_3": "New, TLSv1.3, Cipher is TLS_AES_128_GCM_SHA256"}),
 ], ids=["old", "new"])
 def test_versions_and_ciphers_are_those_that_are_allowed(pki, rules, expected):
     with SecureServer(pki["authority"], pki["server"], *rules) as server:

@@ -59,10 +59,8 @@ import Testing
             .server, TLSSettings(certificateFile: made.certificate, keyFile: made.key, peer: .anyone))
         let days = (try #require(identity.current.expiries.first).seconds - Int64(time(nil))) / 86_400
         #expect((728...730).contains(days))
-        let fits = PEMFile.certificates(made.certificate) { certificate in
-            (hosts + ["other"]).map { Verdict.isFor($0, certificate) }
-        }
-        #expect(fits == [[true, true, true, false]])
+        let certificate = try KeyPair(certificateFile: made.certificate, keyFile: made.key).leaf
+        #expect((hosts + ["other"]).map(certificate.isValid) == [true, true, true, false])
     }
 }
 

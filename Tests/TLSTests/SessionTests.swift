@@ -172,7 +172,7 @@ import Testing
             problem(pair.certificate, nil).hasPrefix(
                 "KeyFile and CertFile must both be present[key: , cert: "))
         #expect(problem(pair.certificate, other.key) == "tls: private key does not match public key")
-        #expect(problem(pair.key, pair.key).contains("failed to find any PEM data in certificate input"))
+        #expect(problem(pair.key, pair.key).contains("PEM inputs may have been switched"))
         let locked = certificates.locked(pair, password: "secret")
         #expect(problem(pair.certificate, locked).contains("the private key in \(locked) is encrypted"))
         #expect(problem(nil, nil, .signed(by: pair.key)).contains("certificate authority input"))

@@ -20,6 +20,8 @@ struct Renewal {
     private var refused: Set<String> = []
     /// For each file the number of remaining days in the last warning.
     private var announced: [String: Int] = [:]
+    /// The warnings about short keys that were logged.
+    private var weaknesses: Set<String> = []
 
     private static let interval: Duration = .milliseconds(500)
     /// From this number of remaining days on there is a warning each day.
@@ -85,6 +87,17 @@ struct Renewal {
                 metadata: ["error": "\(problem)"])
         }
         tellEnds()
+        warnOfShortKeys()
+    }
+
+    private mutating func warnOfShortKeys() {
+        for use in security.uses {
+            for (part, text) in use.identity.current.weaknesses where weaknesses.insert(text).inserted {
+                logger.warning(
+                    "a certificate has a short key",
+                    metadata: ["flag": "--\(use.flag(part))", "advice": "\(text)"])
+            }
+        }
     }
 
     private mutating func tellEnds() {

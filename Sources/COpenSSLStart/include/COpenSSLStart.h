@@ -1,0 +1,3 @@
+#pragma once
+
+// SwiftPM wants a header in every C target. This one declares nothing: see start.c.
