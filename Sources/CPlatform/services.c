@@ -6,9 +6,11 @@
 
 static int number(const unsigned char *bytes) { return bytes[0] << 8 | bytes[1]; }
 
-int platform_find_services(const char *name, platform_service *services, int most) {
+int platform_find_records(const char *name, bool is_service, platform_service *records, int most) {
+    // In an SRV record, priority, weight and port come before the target.
+    const int wanted = is_service ? T_SRV : T_PTR, head = is_service ? 6 : 0;
     unsigned char answer[65536];
-    int length = res_query(name, C_IN, T_SRV, answer, sizeof answer);
+    int length = res_query(name, C_IN, wanted, answer, sizeof answer);
     if (length < 0) return h_errno == HOST_NOT_FOUND || h_errno == NO_DATA ? 0 : -1;
     if (length > (int)sizeof answer) length = sizeof answer;
     if (length < HFIXEDSZ) return -1;
@@ -25,13 +27,11 @@ int platform_find_services(const char *name, platform_service *services, int mos
         place += size + 10;
         int type = number(place - 10), data = number(place - 2);
         if (end - place < data) return -1;
-        if (type == T_SRV && data > 6) {
-            platform_service *service = &services[count];
-            service->priority = number(place);
-            service->weight = number(place + 2);
-            service->port = number(place + 4);
-            if (dn_expand(answer, end, place + 6, service->target, sizeof service->target) < 0) return -1;
-            count++;
+        if (type == wanted && data > head) {
+            platform_service *record = &records[count];
+            record->priority = is_service ? number(place) : 0;
+            record->port = is_service ? number(place + 4) : 0;
+            if (dn_expand(answer, end, place + head, record->target, sizeof record->target) > 0) count++;
         }
         place += data;
     }

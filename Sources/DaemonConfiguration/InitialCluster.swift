@@ -86,12 +86,7 @@ package struct InitialCluster: Sendable, Equatable {
         let advertised = configuration.cluster.advertisePeerURLs
         let initial = member(named: name)?.peerURLs ?? []
         if Set(advertised) == Set(initial) { return }
-        if advertised.count == initial.count
-            && Set(advertised.flatMap { InitialCluster.resolved($0, resolve) })
-                == Set(initial.flatMap { InitialCluster.resolved($0, resolve) })
-        {
-            return
-        }
+        if ListenURL.areSame(advertised, initial, resolve: resolve) { return }
         let advertisedText = advertised.map(\.description).joined(separator: ",")
         let missing = initial.filter { !advertised.contains($0) }.map { "\(name)=\($0)" }
         if !missing.isEmpty {
@@ -104,13 +99,5 @@ package struct InitialCluster: Sendable, Equatable {
         throw Problem(
             description: "--initial-advertise-peer-urls has \(extra.joined(separator: ",")) but missing "
                 + "from --initial-cluster=\(own)")
-    }
-
-    /// The URL with each address of its host. A URL with an IP address or an unknown name stays as it is.
-    private static func resolved(_ url: ListenURL, _ resolve: (String) -> [String]) -> [String] {
-        if url.scheme.isSocketFile || IPAddress.isLiteral(url.host) { return [url.description] }
-        let addresses = resolve(url.host)
-        if addresses.isEmpty { return [url.description] }
-        return addresses.map { ListenURL(scheme: url.scheme, host: $0, port: url.port).description }
     }
 }

@@ -15,10 +15,9 @@ package enum ProxyProgram {
         case .refused(let reason):
             fail("\(reason)\nRun 'etcd grpc-proxy start --help' for usage.")
         case .start(let options):
-            // Before any thread exists, so that all of them leave these signals to this one.
-            let signals = Signals()
+            Signals.block()
             do {
-                try run(options, signals)
+                try run(options, try Signals())
             } catch {
                 fail("\(error)")
             }
@@ -42,6 +41,7 @@ package enum ProxyProgram {
         let logger = Logger(label: "etcd") { _ in
             ZapLogHandler(sink: sink, format: .json, level: options.isVerbose ? .debug : .info)
         }
+        signals.started()
         let doorbell = try Doorbell()
         let stopping = Mailbox<Int32>(doorbell: doorbell, capacity: 1)
         let thread = try Thread(name: "proxy") {

@@ -1,5 +1,3 @@
-import CPlatform
-
 /// Finds out whether an address belongs to one of some names, by asking the name service both ways, in a
 /// thread for each question.
 package final class HostCheck {
@@ -59,17 +57,13 @@ package final class HostCheck {
     }
 
     private static func look(_ peer: SocketAddress, _ names: [String]) -> Bool {
-        if let own = peer.lookUpName() {
+        for own in HostNames.names(of: peer) {
             for name in names where name == own || name.hasPrefix("*.") && own.hasSuffix(name.dropFirst()) {
                 return true
             }
         }
-        for name in names where !name.hasPrefix("*.") {
-            guard case .success(let addresses) = Resolver.lookUp(Resolver.Name(host: name, port: 0)) else {
-                continue
-            }
-            if addresses.contains(where: { $0.host == peer.host }) { return true }
+        return names.contains { name in
+            !name.hasPrefix("*.") && HostNames.resolve(name).contains { $0 == peer.host }
         }
-        return false
     }
 }

@@ -26,6 +26,9 @@ package enum NetLimits {
     static let linger: Duration = .seconds(1)
     /// The number of addresses of one name that are tried.
     static let addressesMax = 16
+    /// The time after which the next address of a name is dialled beside those that have not answered. It is
+    /// the fallback delay of Go's net.Dialer.
+    static let nextAddressDelay: Duration = .milliseconds(300)
     /// The number of addresses of one name that are compared with those of another. No DNS answer holds more.
     static let comparedAddressesMax = 4096
     /// The number of names that one resolver looks up at once, each on its own thread. Further ones fail with

@@ -49,7 +49,7 @@ final class Resolver {
                 throw .resolution(host: name.host, code: Self.tryAgain)
             }
             lookup.thread = try Thread(name: "lookup") { [found] in
-                found.push(Found(name: name, answer: Self.lookUp(name)))
+                found.push(Found(name: name, answer: HostNames.addresses(of: name.host, port: name.port)))
             }
             lookups[name] = lookup
         } catch {
@@ -65,24 +65,5 @@ final class Resolver {
             lookup.thread.take()?.join()  // it has pushed its answer and is at its end
             for answer in lookup.waiting { answer(found.answer) }
         }
-    }
-
-    static func lookUp(_ name: Name, limit: Int = NetLimits.addressesMax) -> Answer {
-        var addresses = [platform_address](repeating: platform_address(), count: limit)
-        var code: Int32 = 0
-        let count = unsafe platform_resolve(
-            name.host, name.port, &addresses, Int32(addresses.count), &code)
-        guard count > 0 else { return .failure(.resolution(host: name.host, code: code)) }
-        return .success(addresses.prefix(Int(count)).map { SocketAddress($0) })
-    }
-}
-
-/// The resolver for callers that have no event loop.
-package enum HostNames {
-    /// The addresses of a name, or none if it is unknown. Blocks.
-    package static func resolve(_ name: String) -> [String] {
-        let answer = Resolver.lookUp(
-            Resolver.Name(host: name, port: 0), limit: NetLimits.comparedAddressesMax)
-        return (try? answer.get())?.compactMap(\.host) ?? []
     }
 }

@@ -54,13 +54,12 @@ extension SocketAddress: CustomStringConvertible {
         return String(host.hasPrefix("[") ? host.dropFirst().dropLast() : host)
     }
 
-    /// The name the name service has for the address, if any. Blocks.
-    func lookUpName() -> String? {
-        var address = address
-        var name = [CChar](repeating: 0, count: 1025)  // NI_MAXHOST
-        guard unsafe platform_name_of(&address, &name, Int32(name.count)) == 0 else { return nil }
-        let text = String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        return text.hasSuffix(".") ? String(text.dropLast()) : text
+    /// The name under which the DNS has the PTR records of the address (RFC 1035 §3.5, RFC 3596 §2.5).
+    var reverseName: String {
+        let bytes = groups.flatMap { [$0 >> 8, $0 & 0xff] }
+        if address.family == 4 { return bytes[..<4].reversed().map { "\($0)." }.joined() + "in-addr.arpa." }
+        let digits = bytes.flatMap { [$0 >> 4, $0 & 0xf] }
+        return digits.reversed().map { String($0, radix: 16) + "." }.joined() + "ip6.arpa."
     }
 
     private var groups: [UInt16] {

@@ -23,6 +23,16 @@ package struct Thread: ~Copyable, Sendable {
     /// Releases the thread, so that nothing has to wait for its end.
     package consuming func detach() { platform_thread_detach(handle) }
 
+    /// Blocks the calling thread, which must have nothing else to do.
+    package static func pause(for time: Duration) {
+        let end = MonotonicTime.now() + time
+        // A word that nobody else knows is never woken.
+        var word: UInt32 = 0
+        while case let rest = end - .now(), rest > .zero {
+            unsafe platform_futex_wait(&word, 0, rest.saturatedNanoseconds)
+        }
+    }
+
     private final class Body: Sendable {
         let run: @Sendable () -> Void
         init(_ run: @escaping @Sendable () -> Void) { self.run = run }

@@ -41,8 +41,7 @@ package enum Daemon {
     }
 
     private static func run(_ configuration: ServerConfiguration, _ notices: [ConfigurationNotice]) -> Never {
-        // This comes before any thread is started, so that all threads leave these signals to this one.
-        let signals = Signals()
+        Signals.block()
         let daemonLog: DaemonLog
         do {
             daemonLog = try DaemonLog(configuration.logs)
@@ -53,7 +52,12 @@ package enum Daemon {
         let logger = daemonLog.logger
         log(notices, to: logger)
         do {
-            let member = try start(configuration, daemonLog)
+            let signals = try Signals { number in
+                let name = Signals.name(number)
+                logger.info("received signal; abandoning the start", metadata: ["signal": "\(name)"])
+                daemonLog.flush()
+            }
+            let member = try start(configuration, daemonLog, signals)
             let number = signals.wait()
             _ = ServiceNotifier.stopping(socket: environment("NOTIFY_SOCKET"))
             if !member.ending.isRemoved {
@@ -70,7 +74,9 @@ package enum Daemon {
         }
     }
 
-    private static func start(_ configuration: ServerConfiguration, _ log: DaemonLog) throws -> Member {
+    private static func start(_ configuration: ServerConfiguration, _ log: DaemonLog, _ signals: Signals)
+        throws -> Member
+    {
         let logger = log.logger
         if configuration.storage.memoryLock { try MemoryLock.take() }
         let security = try MemberSecurity(configuration, logger)
@@ -91,6 +97,7 @@ package enum Daemon {
         let notice = try StartNotice(socket: environment("NOTIFY_SOCKET"))
         defer { notice.end() }
         let booted = try booter.boot()
+        signals.started()
         guard let budget = ConnectionBudget.ofDescriptorLimit() else {
             throw BootError.system(
                 "file descriptor limit is too low: raise LimitNOFILE or ulimit -n above 150")

@@ -1,16 +1,13 @@
 """Members that were not told of each other found a cluster: through another etcd, and through DNS."""
 
 import os
-import pathlib
-import socket
-import struct
 import subprocess
-import sys
 
 import pytest
 
 from certificates import make
 from clusters import Cluster, Member, NamespaceCluster, in_own_network
+from name_service import NameService
 from servers import ETCDCTL, OURS, REAL, Server
 from tools import PROGRAMS
 
@@ -77,41 +74,6 @@ def test_a_registry_asks_for_its_user():
 
 # DNS.
 
-SERVICE, ADDRESS = 33, 1
-
-
-def name_bytes(name):
-    return b"".join(bytes([len(part)]) + part.encode() for part in name.split(".")) + b"\x00"
-
-
-def answer(query, services, hosts):
-    """The answer to one question (RFC 1035): SRV records by name, and the addresses of their targets."""
-    end = query.index(b"\x00", 12)
-    parts, at = [], 12
-    while query[at]:
-        parts.append(query[at + 1:at + 1 + query[at]].decode())
-        at += 1 + query[at]
-    name, kind = ".".join(parts), struct.unpack(">H", query[end + 1:end + 3])[0]
-    if kind == SERVICE:
-        data = [struct.pack(">HHH", 0, 0, port) + name_bytes(target) for target, port in services.get(name, [])]
-    else:
-        data = [socket.inet_aton(hosts[name])] if kind == ADDRESS and name in hosts else []
-    known = name in hosts or name in services
-    head = query[:2] + struct.pack(">HHHHH", 0x8180 | (0 if known else 3), 1, len(data), 0, 0)
-    records = [b"\xc0\x0c" + struct.pack(">HHIH", kind, 1, 60, len(each)) + each for each in data]
-    return head + query[12:end + 5] + b"".join(records)
-
-
-def serve_names(address, services, hosts):
-    """A name server for two names and what they need; runs in a process of its own until it is killed."""
-    server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    server.bind((address, 53))
-    print("ready", flush=True)
-    while True:
-        query, client = server.recvfrom(4096)
-        server.sendto(answer(query, services, hosts), client)
-
-
 class NamedCluster(NamespaceCluster):
     """Its members ask a name server that stands beside them."""
 
@@ -138,23 +100,18 @@ def test_the_domain_knows_the_founders(service, tmp_path):
     cluster = NamedCluster("--discovery-srv=example.test", "--discovery-srv-name=one")
     if "ssl" in service:
         secured(cluster, tmp_path)
-    hosts = {f"{each.name}.example.test": each.host for each in cluster.members}
-    services = {
-        f"{service}._tcp.example.test": [
-            (f"{each.name}.example.test", each.peer_port) for each in cluster.members],
-        "_etcd-client-one._tcp.example.test": [
-            (f"{each.name}.example.test", each.client_port) for each in cluster.members]}
-    folders = [pathlib.Path("/etc/netns") / each.space for each in cluster.members]
+    names = NameService(tmp_path, address="10.77.0.254")
+    for each in cluster.members:
+        each.prefix += names.prefix
+        names.host(f"{each.name}.example.test", each.host)
+    names.service(
+        f"{service}._tcp.example.test", *((f"{each.name}.example.test", each.peer_port) for each in cluster.members))
+    names.service(
+        "_etcd-client-one._tcp.example.test",
+        *((f"{each.name}.example.test", each.client_port) for each in cluster.members))
     place = cluster.members[0]
-    script = f"import discovery_test; discovery_test.serve_names({place.host!r}, {services!r}, {hosts!r})"
-    names = subprocess.Popen(
-        [*place.prefix, sys.executable, "-c", script], stdout=subprocess.PIPE, cwd=pathlib.Path(__file__).parent)
 
     try:
-        for folder in folders:  # what `ip netns exec` shows as /etc/resolv.conf
-            folder.mkdir(parents=True)
-            (folder / "resolv.conf").write_text(f"nameserver {place.host}\noptions timeout:1\n")
-        assert names.stdout.readline() == b"ready\n"
         lost = subprocess.run(
             [*place.prefix, OURS, "--discovery-srv=other.test", f"--data-dir={cluster.folder}/lost"],
             capture_output=True, text=True, timeout=30)
@@ -182,9 +139,4 @@ def test_the_domain_knows_the_founders(service, tmp_path):
                 proxy.kill()
                 proxy.communicate()
     finally:
-        names.kill()
-        names.wait()
         cluster.__exit__()
-        for folder in folders:
-            (folder / "resolv.conf").unlink(missing_ok=True)
-            folder.rmdir()

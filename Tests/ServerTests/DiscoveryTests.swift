@@ -1,4 +1,5 @@
 import DaemonConfiguration
+import Logging
 import MemberCore
 import Net
 import Testing
@@ -11,8 +12,11 @@ import Testing
     ) throws -> ServiceDiscovery {
         ServiceDiscovery(
             domain: "d.test", suffix: suffix, name: "me", advertised: try ListenURL.list(advertised),
-            resolve: { ["a.d.test": ["10.0.0.1"], "b.d.test": ["10.0.0.2"]][$0] ?? [] },
-            find: { records[$0] ?? [] })
+            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, find: { records[$0] ?? [] })
+    }
+
+    private func resolve(_ host: String) -> [String] {
+        ["a.d.test": ["10.0.0.1"], "b.d.test": ["10.0.0.2"]][host] ?? []
     }
 
     @Test func `are numbered, but for this member`() throws {
@@ -22,7 +26,7 @@ import Testing
                 ServiceRecord(target: "b.d.test", port: 2390),
             ]
         ]
-        let found = try discovery("http://10.0.0.2:2380", records).initialCluster()
+        let found = try discovery("http://10.0.0.2:2380", records).initialCluster(resolve: resolve)
         #expect(found == "0=http://a.d.test:2380,me=http://b.d.test:2380,1=http://b.d.test:2390")
     }
 
@@ -31,18 +35,30 @@ import Testing
         let records = [
             "_etcd-server-ssl-one._tcp.d.test": [record], "_etcd-server-one._tcp.d.test": [record],
         ]
-        let found = try discovery("https://a.d.test:2380", records, suffix: "one").initialCluster()
-        #expect(found == "me=https://a.d.test:2380,0=http://a.d.test:2380")
+        let found = try discovery("https://a.d.test:2380", records, suffix: "one").initialCluster(
+            resolve: resolve)
+        #expect(found == "me=https://a.d.test:2380")
+    }
+
+    @Test func `have a URL of each service if this member has`() throws {
+        func both(_ port: UInt16) -> [ServiceRecord] {
+            ["a.d.test", "b.d.test"].map { ServiceRecord(target: $0, port: port) }
+        }
+        let records = ["_etcd-server-ssl._tcp.d.test": both(1), "_etcd-server._tcp.d.test": both(2)]
+        let found = try discovery("https://10.0.0.1:1,http://10.0.0.1:2", records).initialCluster(
+            resolve: resolve)
+        #expect(
+            found == "me=https://a.d.test:1,0=https://b.d.test:1,me=http://a.d.test:2,0=http://b.d.test:2")
     }
 
     @Test func `must be there`() throws {
         let empty = try discovery("http://10.0.0.2:2380", [:])
-        #expect(throws: BootError.self) { try empty.initialCluster() }
+        #expect(throws: BootError.self) { try empty.initialCluster(resolve: resolve) }
         var silent = empty
         silent.find = { _ in nil }
         #expect(
             throws: BootError.cluster(
                 "--discovery-srv: no name server answered for _etcd-server-ssl._tcp.d.test")
-        ) { try silent.initialCluster() }
+        ) { try silent.initialCluster(resolve: resolve) }
     }
 }

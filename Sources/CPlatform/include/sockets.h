@@ -50,9 +50,6 @@ int platform_sleep_precisely(void);
 int platform_eventfd_create(void);
 int platform_eventfd_ring(int descriptor);
 
-/// The name an address has in the name service, asked there; 0, or getnameinfo's error. Blocks.
-int platform_name_of(const platform_address *address, char *name, int size);
-
 /// Resolves host (NULL: every address) and listens; IPv4 is preferred, a wildcard listens on both.
 int platform_listen_tcp(const char *host, uint16_t port, int reuse_port, int backlog,
                         platform_listen_failure *failure);

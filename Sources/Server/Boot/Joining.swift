@@ -16,7 +16,7 @@ struct Joining {
     /// All members of the cluster, including this one.
     let members: [ClusterMember]
 
-    init(_ configuration: ServerConfiguration, _ security: TLSIdentity?) throws(BootError) {
+    init(_ configuration: ServerConfiguration, _ security: TLSIdentity?, names: NameWait) throws(BootError) {
         let cluster: InitialCluster
         do throws(InitialCluster.Problem) {
             cluster = try InitialCluster.parse(configuration.cluster.initialCluster)
@@ -27,7 +27,12 @@ struct Joining {
         let name = configuration.member.name
         let others = cluster.members.filter { $0.name != name }
         let view = try Self.view(others.flatMap(\.peerURLs).map(\.description), security)
-        let pairs = try Self.pairs(cluster, view)
+        let isFromDNS = !configuration.cluster.discovery.srvDomain.isEmpty
+        let pairs = try names.attempt { resolve throws(BootError) in
+            var listed = cluster.members
+            if isFromDNS { listed.removeAll { Self.isStale($0, view, resolve) } }
+            return try Self.pairs(listed, view, resolve)
+        }
         guard let local = pairs[name] else {
             throw BootError.configuration("couldn't find local name \(goQuoted(name)) in the initial cluster")
         }
@@ -61,24 +66,43 @@ struct Joining {
         }
     }
 
+    /// Whether an SRV record has outlived its member and the name of its target.
+    private static func isStale(
+        _ member: InitialCluster.Member, _ view: ClusterInquiry.View, _ resolve: (String) -> [String]
+    ) -> Bool {
+        let known = view.members.flatMap(\.peerURLs)
+        return member.peerURLs.allSatisfy { !known.contains($0.description) && resolve($0.host).isEmpty }
+    }
+
     /// Finds the id of each name of --initial-cluster. Its members have to be those of the cluster, compared
-    /// by their URLs.
+    /// by the texts of their URLs and then by the addresses to which these lead.
     private static func pairs(
-        _ cluster: InitialCluster, _ view: ClusterInquiry.View
+        _ listed: [InitialCluster.Member], _ view: ClusterInquiry.View, _ resolve: (String) -> [String]
     ) throws(BootError) -> [String: MemberID] {
         func mismatch(_ reason: String) -> BootError {
             BootError.cluster("error validating peerURLs \(view.text): \(reason)")
         }
-        guard cluster.members.count == view.members.count else {
+        guard listed.count == view.members.count else {
             throw mismatch("member count is unequal")
         }
         var ids: [String: MemberID] = [:]
-        for member in cluster.members {
+        for member in listed {
             let urls = member.peerURLs.map(\.description).sorted()
-            guard let found = view.members.first(where: { $0.peerURLs.sorted() == urls }) else {
-                throw mismatch("unmatched member while checking PeerURLs")
+            ids[member.name] = view.members.first { $0.peerURLs.sorted() == urls }?.id
+        }
+        for member in listed where ids[member.name] == nil {
+            let found = view.members.filter { other in
+                let urls = other.peerURLs.compactMap { try? ListenURL($0) }
+                return !ids.values.contains(other.id)
+                    && ListenURL.areSame(member.peerURLs, urls, resolve: resolve)
             }
-            ids[member.name] = found.id
+            // With two candidates this member could take the id of another.
+            guard found.count == 1 else {
+                throw mismatch(
+                    "unmatched member while checking PeerURLs: \(goList(member.peerURLs.map(\.description))) "
+                        + "leads to \(found.isEmpty ? "no member" : "several members") of the cluster")
+            }
+            ids[member.name] = found[0].id
         }
         return ids
     }

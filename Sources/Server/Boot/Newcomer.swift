@@ -5,19 +5,23 @@ import Raft
 import Store
 
 extension Booter {
+    private var names: NameWait { NameWait(resolve: resolve, logger: logger) }
+
     /// Finds the identity of this member from --initial-cluster, or from the running members if it joins a
     /// cluster.
     func newcomer() throws(BootError) -> Newcomer {
         let configuration = try discovered()
         switch configuration.cluster.initialState {
         case .new:
-            let founding = try Founding(configuration, resolve: resolve)
+            let founding = try names.attempt { resolve throws(BootError) in
+                try Founding(configuration, resolve: resolve)
+            }
             try founding.checkFirstStart(security)
             return Newcomer(
                 localID: founding.localID, clusterID: founding.clusterID, start: .bootstrap(founding.members),
                 members: founding.founders)
         case .existing:
-            let joining = try Joining(configuration, security)
+            let joining = try Joining(configuration, security, names: names)
             return Newcomer(
                 localID: joining.localID, clusterID: joining.clusterID, start: .join, members: joining.members
             )
@@ -33,8 +37,8 @@ extension Booter {
         if !flags.srvDomain.isEmpty {
             let discovery = ServiceDiscovery(
                 domain: flags.srvDomain, suffix: flags.srvName, name: name, advertised: advertised,
-                resolve: resolve)
-            configuration.cluster.initialCluster = try discovery.initialCluster()
+                logger: logger)
+            configuration.cluster.initialCluster = try names.attempt(discovery.initialCluster)
         } else if !flags.endpoints.isEmpty, configuration.cluster.initialState == .new {
             let discovery = RegistryDiscovery(
                 flags: flags, name: name, advertised: advertised, logger: logger)

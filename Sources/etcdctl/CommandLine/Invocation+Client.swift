@@ -64,8 +64,11 @@ extension Invocation {
             configuration.answerBytesMax = Int(self[GlobalFlags.maxReceivedBytes])
         }
         configuration.tls = try tls()
-        // Whoever answers for a domain must show a certificate for it.
-        if !domain.isEmpty { configuration.tls?.serverName = domain }
+        if !domain.isEmpty, !self[GlobalFlags.insecureDiscovery] {
+            // Whoever answers for the domain must then show a certificate for it.
+            configuration.tls = configuration.tls ?? Configuration.TLS()
+            configuration.tls?.serverName = domain
+        }
         let token = text(GlobalFlags.token)
         if token.isEmpty {
             configuration.credentials = try credentials()

@@ -1,15 +1,15 @@
 import DaemonConfiguration
-import Gateway
+import EtcdAPI
 import HTTP
+import Logging
 import MemberCore
 import Net
 import Peers
-import Store
 import TLS
 import Wire
 
-/// The etcd through which the founders of a cluster find each other (--discovery-endpoints), asked over its
-/// JSON gateway. Blocks the calling thread.
+/// The etcd through which the founders of a cluster find each other (--discovery-endpoints). A call
+/// blocks the calling thread until the registry has answered or refused it, however long that is away.
 struct Registry {
     struct Entry: Equatable {
         var key: String
@@ -18,17 +18,28 @@ struct Registry {
         var revision: Int64
     }
 
+    private static let pauseMax: Duration = .seconds(8)
+
     private let flags: ServerConfiguration.Discovery
+    private let logger: Logger
     private let urls: [String]
     private let security: TLSIdentity?
     /// The token of the user after authentication.
     private var token: String?
 
-    init(_ flags: ServerConfiguration.Discovery) throws(BootError) {
+    init(_ flags: ServerConfiguration.Discovery, logger: Logger) throws(BootError) {
         self.flags = flags
+        self.logger = logger
         let credentials = flags.credentials
-        let scheme = credentials.insecureTransport ? "http://" : "https://"
+        let isSecure =
+            !credentials.insecureTransport || credentials.insecureSkipTLSVerify
+            || !credentials.trustedCAFile.isEmpty || !credentials.certificateFile.isEmpty
+        let scheme = isSecure ? "https://" : "http://"
         urls = flags.endpoints.map { $0.contains("://") ? $0 : scheme + $0 }
+        if let url = urls.first(where: { !BlockingCall.canDial($0) }) {
+            throw BootError.configuration(
+                "--discovery-endpoints: \(Secrets.hidden(inURLsOf: url)) is not host:port, or such a URL")
+        }
         guard urls.contains(where: { $0.hasPrefix("https://") }) else {
             security = nil
             return
@@ -37,7 +48,7 @@ struct Registry {
         let settings = TLSSettings(
             certificateFile: given(credentials.certificateFile), keyFile: given(credentials.keyFile),
             peer: credentials.insecureSkipTLSVerify ? .anyone : .signed(by: given(credentials.trustedCAFile)),
-            protocols: ["http/1.1"])
+            protocols: ["h2"])
         do throws(TLSError) {
             security = try TLSIdentity(.client, settings)
         } catch {
@@ -49,42 +60,71 @@ struct Registry {
     mutating func entries(below prefix: String) throws(BootError) -> [Entry] {
         var end = Array(prefix.utf8)
         end[end.count - 1] += 1  // prefixes end in a slash
-        let request = JSONWriter.object { json in
-            json.base64("key", Array(prefix.utf8))
-            json.base64("range_end", end)
-        }
-        let answer = try ask("kv/range", request.bytes)
-        guard case .array(let pairs)? = answer["kvs"] else { return [] }
-        let entries = pairs.compactMap { pair -> Entry? in
-            guard let key = pair["key"]?.text.flatMap(Base64.bytes),
-                let value = Base64.bytes(pair["value"]?.text ?? ""),
-                let revision = pair["create_revision"]?.text.flatMap({ Int64($0) })
-            else { return nil }
-            return Entry(
-                key: String(decoding: key, as: UTF8.self), value: String(decoding: value, as: UTF8.self),
-                revision: revision)
+        let answer = try ask(.range, Array(prefix.utf8), end)
+        let entries = Fields(answer).all(2).map(Fields.init).map { pair in
+            Entry(key: pair.text(1), value: pair.text(5), revision: Int64(clamping: pair.numbers[2] ?? 0))
         }
         return entries.sorted { $0.revision < $1.revision }
     }
 
     mutating func put(_ key: String, _ value: String) throws(BootError) {
-        let request = JSONWriter.object { json in
-            json.base64("key", Array(key.utf8))
-            json.base64("value", Array(value.utf8))
-        }
-        _ = try ask("kv/put", request.bytes)
+        _ = try ask(.put, Array(key.utf8), Array(value.utf8))
     }
 
-    private mutating func ask(_ path: String, _ body: [UInt8]) throws(BootError) -> JSONValue {
-        if token == nil, !flags.credentials.user.isEmpty {
-            let (name, password) = user
-            let login = JSONWriter.object(.short) { json in
-                json.text("name", name)
-                json.text("password", password)
+    /// Asks one endpoint after the other until one answers. `first` and `second` are the fields 1 and 2.
+    private mutating func ask(_ method: Method, _ first: [UInt8], _ second: [UInt8]) throws(BootError)
+        -> [UInt8]
+    {
+        var pause = Duration.seconds(1)
+        while true {
+            var reasons: [String] = []
+            var isRefused = true
+            for url in urls {
+                let hadToken = token != nil
+                do throws(GRPCStatus) {
+                    if !hadToken, !flags.credentials.user.isEmpty { try logIn(at: url) }
+                    return try call(method, at: url, first, second)
+                } catch {
+                    // A token expires, and a registry that restarts forgets it.
+                    token = nil
+                    reasons.append("\(url): \(error.message)")
+                    if hadToken || !Self.isRefusal(error.code) { isRefused = false }
+                }
             }
-            token = try post("auth/authenticate", login.bytes)["token"]?.text
+            let reason = reasons.joined(separator: "; ")
+            if isRefused { throw BootError.cluster("--discovery-endpoints: \(reason)") }
+            logger.warning(
+                "retry connecting to discovery service",
+                metadata: ["error": "\(Secrets.hidden(inURLsOf: reason))", "backoff": "\(pause.goText)"])
+            Thread.pause(for: pause)
+            pause = min(pause * 2, Self.pauseMax)
         }
-        return try post(path, body)
+    }
+
+    /// Whether the same call will fail again until the operator changes a flag or a permission.
+    private static func isRefusal(_ code: GRPCCode) -> Bool {
+        code == .invalidArgument || code == .permissionDenied
+    }
+
+    private mutating func logIn(at url: String) throws(GRPCStatus) {
+        do throws(GRPCStatus) {
+            token = Fields(try call(.authenticate, at: url, Array(user.name.utf8), Array(user.password.utf8)))
+                .text(2)
+        } catch {
+            // That code says that authentication is not enabled.
+            if error.code != .failedPrecondition { throw error }
+        }
+    }
+
+    private func call(_ method: Method, at url: String, _ first: [UInt8], _ second: [UInt8])
+        throws(GRPCStatus) -> [UInt8]
+    {
+        var request: [UInt8] = []
+        request.appendField(1, always: first)
+        request.appendField(2, always: second)
+        return try BlockingCall.make(
+            method.path, at: url, request, token: token, security: security,
+            timeout: flags.dialTimeout + flags.requestTimeout)
     }
 
     /// `--discovery-user` may contain the password after a colon.
@@ -95,25 +135,26 @@ struct Registry {
         }
         return (String(credentials.user[..<colon]), String(credentials.user[colon...].dropFirst()))
     }
+}
 
-    /// Asks one endpoint after the other until one answers.
-    private func post(_ path: String, _ body: [UInt8]) throws(BootError) -> JSONValue {
-        var reasons: [String] = []
-        var headers = [WebHeader("Content-Type", "application/json")]
-        if let token { headers.append(WebHeader("Authorization", token)) }
-        for url in urls {
-            let answer = ClusterInquiry.ask(
-                "POST", "/v3/" + path, of: [url], headers: headers, body: body, security: security,
-                timeout: flags.dialTimeout + flags.requestTimeout)
-            switch answer[url] {
-            case .success(let response):
-                if response.status == 200, let value = JSONValue(parsing: response.body) { return value }
-                let text = JSONValue(parsing: response.body)?["message"]?.text
-                reasons.append("\(url): \(text ?? "status \(response.status)")")
-            case .failure(let error): reasons.append("\(url): \(error)")
-            case nil: reasons.append("\(url): no answer")
+/// The fields of a message by their numbers, as far as it can be read.
+private struct Fields {
+    private(set) var numbers: [Int: UInt64] = [:]
+    private var contents: [Int: [[UInt8]]] = [:]
+
+    init(_ message: [UInt8]) {
+        var cursor = WireCursor()
+        // The span does not outlive `message`.
+        while let field = try? unsafe cursor.next(in: message.span.bytes) {
+            switch field.value {
+            case .varint(let number): numbers[field.number] = number
+            case .bytes(let range): contents[field.number, default: []].append(Array(message[range]))
+            default: break
             }
         }
-        throw BootError.cluster("--discovery-endpoints: \(reasons.joined(separator: "; "))")
     }
+
+    func all(_ number: Int) -> [[UInt8]] { contents[number] ?? [] }
+
+    func text(_ number: Int) -> String { String(decoding: all(number).last ?? [], as: UTF8.self) }
 }

@@ -20,23 +20,25 @@ struct RegistryDiscovery {
     let advertised: [ListenURL]
     let logger: Logger
 
-    private var prefix: String { "/_etcd/registry/\(flags.token)/" }
+    /// Slashes around the token do not count.
+    private var prefix: String {
+        "/_etcd/registry/" + flags.token.split(separator: "/").map { $0 + "/" }.joined()
+    }
 
     /// Registers this member and waits for the others. Returns `name=url,…` of all founders.
     func initialCluster() throws(BootError) -> String {
-        var registry = try Registry(flags)
+        var registry = try Registry(flags, logger: logger)
         let urls = advertised.map(\.description)
         let own = prefix + "members/" + MemberID(peerURLs: urls, token: flags.token).hex
         let size = try clusterSize(&registry)
-        var founders = try registry.entries(below: prefix + "members/").prefix(size)
+        var founders = try candidates(&registry).prefix(size)
         if !founders.contains(where: { $0.key == own }) {
             if founders.count == size { throw full }
             try registry.put(own, urls.map { "\(name)=\($0)" }.joined(separator: ","))
         }
-        guard let pause = try? Doorbell() else { throw BootError.cluster("discovery: too many open files") }
         var known = -1
         while true {
-            founders = try registry.entries(below: prefix + "members/").prefix(size)
+            founders = try candidates(&registry).prefix(size)
             if founders.count == size { break }
             if founders.count != known {
                 known = founders.count
@@ -44,10 +46,15 @@ struct RegistryDiscovery {
                     "waiting for the other founders",
                     metadata: ["found": .stringConvertible(known), "size": .stringConvertible(size)])
             }
-            pause.wait(timeout: Self.pause)
+            Thread.pause(for: Self.pause)
         }
         guard founders.contains(where: { $0.key == own }) else { throw full }
         return founders.map(\.value).joined(separator: ",")
+    }
+
+    /// An entry that names no URL is passed over, as every etcd does.
+    private func candidates(_ registry: inout Registry) throws(BootError) -> [Registry.Entry] {
+        try registry.entries(below: prefix + "members/").filter { $0.value.contains("=") }
     }
 
     private var full: BootError {
