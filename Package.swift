@@ -109,7 +109,10 @@ let package = Package(
             ]),
         module(
             "Peers",
-            ["Net", "HTTP", "TLS", "Raft", "Journal", "Store", "EtcdAPI", "Wire", "Telemetry", logging]),
+            [
+                "Net", "HTTP", "TLS", "Transfer", "Raft", "Journal", "Store", "EtcdAPI", "Wire", "Telemetry",
+                logging,
+            ]),
         module(
             "Transfer",
             ["Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire", "COpenSSL", "CPlatform"]),
@@ -147,8 +150,8 @@ let package = Package(
         module(
             "Simulation",
             [
-                "MemberCore", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "EtcdAPI", "Wire",
-                "Telemetry", logging, heap,
+                "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
+                "EtcdAPI", "Wire", "Telemetry", logging, heap,
             ]),
         .executableTarget(
             name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),

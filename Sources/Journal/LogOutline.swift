@@ -4,6 +4,8 @@ import Wire
 /// The facts about a log that a start needs before it can decide from where to read it. They are read once,
 /// in constant memory.
 package struct LogOutline: Sendable {
+    /// The folder of the log.
+    package let directory: String
     /// The recorded snapshots at or below the commit index, the oldest first. The files of other snapshots
     /// are not valid.
     package private(set) var snapshots: [SnapshotRecord] = []
@@ -28,6 +30,7 @@ package struct LogOutline: Sendable {
     /// Reads all segments. The log ends at a record that a crash has torn, and `DurableLog.recover` cuts it
     /// off there.
     package init(of directory: String, disk: any Disk = SystemDisk()) throws(JournalError) {
+        self.directory = directory
         var audit = LogAudit()
         var reader = try LogReader(in: directory, disk: disk)
         firstIndex = reader.segments[0].firstIndex

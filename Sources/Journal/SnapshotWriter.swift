@@ -26,15 +26,16 @@ package struct SnapshotWriter: ~Copyable {
     private let compressor = Compressor()
     private let digest = Digest()
 
-    /// Begins the file of `metadata` in `directory`, under a temporary name.
+    /// Begins the file of `metadata` in `directory`, under a temporary name. A state that another member has
+    /// sent has the `number` of that transfer, because others of the same position may be written meanwhile.
     package init(
-        in directory: SnapshotDirectory, metadata: SnapshotMetadata
+        in directory: SnapshotDirectory, metadata: SnapshotMetadata, receivedAs number: UInt64? = nil
     ) throws(JournalError) {
         self.metadata = metadata
         disk = directory.disk
         self.directory = directory.path
         path = directory.path(of: metadata.id)
-        let temporary = directory.temporaryPath(of: metadata.id)
+        let temporary = number.map(directory.receivingPath) ?? directory.temporaryPath(of: metadata.id)
         do throws(DiskError) {
             file = try disk.open(temporary, .create(permissions: 0o600))
         } catch {

@@ -35,4 +35,12 @@ package struct EtcdRevisionKey {
     }
 
     package var storedBytes: [UInt8] { unsafe key.withBytes { unsafe [UInt8]($0) } }
+
+    /// Whether a database with `record` under this key can be opened (`RecordScan`).
+    package func isSound(with record: borrowing RawSpan) -> Bool {
+        guard main >= 1 else { return false }
+        if record.byteCount == 0 { return !isTombstone }
+        // The buffer does not leave the closure.
+        return unsafe record.withUnsafeBytes { unsafe RecordHead($0)?.agrees(with: key) ?? false }
+    }
 }

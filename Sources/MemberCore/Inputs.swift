@@ -1,5 +1,6 @@
 import Raft
 import Replication
+import Store
 
 /// What arrives at the replica thread.
 package enum ReplicaInput: Sendable {
@@ -8,6 +9,8 @@ package enum ReplicaInput: Sendable {
     case event(Replica.Event)
     /// From other members, in the order of arrival.
     case messages([Message])
+    /// Another member runs this version of etcd, or this server for nil. It comes before its messages.
+    case met(MemberID, etcd: ClusterVersion?)
     /// The answer to `SnapshotInput.wantedForPeer`.
     case snapshotForPeer(PeerSnapshot)
     /// The snapshot file of this position is complete and has to be recorded in the log.

@@ -1,13 +1,14 @@
 import Raft
+import Store
 
 /// The calls of the transport to its owner, always on the transport's event loop.
 ///
 /// They come while a socket is being read. So the owner collects them, and acts at the end of the pass
 /// (`EventLoop.atEndOfPass`). It may call the transport at once.
 package protocol PeerHost: AnyObject {
-    /// Comes before the messages of each connection. `respectsTerms`: the program of that member appends a
-    /// proposal that names a term in that term or never.
-    func met(_ id: MemberID, respectsTerms: Bool)
+    /// Comes before the messages of each connection. `version` is that of the etcd which the member runs,
+    /// and nil for this server.
+    func met(_ id: MemberID, etcd version: ClusterVersion?)
     /// A message for this member, from one that is not removed. Never `.snapshot`.
     func received(_ message: Message)
     /// A `.snapshot` message whose file is complete. Its digest was verified, it has its final name, `path`,

@@ -73,6 +73,11 @@ package struct Replica: Sendable {
     /// of the next one.
     package mutating func applied(_ index: LogIndex) { node.applied(index) }
 
+    /// Forgets the entries up to `index` if they are applied. A member that lacks one then gets a snapshot.
+    package mutating func forget(through index: LogIndex) {
+        if index <= node.status.applied { node.compact(through: index) }
+    }
+
     /// The status of the Raft node.
     package var status: Node.Status { node.status }
     package var configuration: ConfigurationState { node.configuration }

@@ -69,6 +69,8 @@ struct Scenario {
     /// There are no faults, only the actions of the operator.
     var isOrderly = false
     var isPreVoting: Bool
+    /// The share of starts after which a member plays etcd: it takes and sends only etcd's form of snapshot.
+    var etcdPermille = 0
 
     // Limits of the members.
     /// Each start of a member takes one of these, because flags may differ between members and between
@@ -120,7 +122,7 @@ struct Scenario {
         snapshotCounts = chance.pick([[20], [100], [1_000], [20, 1_000], [20, 100_000]])
         if chance.happens(300) { makeTurbulent(&chance) } else if chance.happens(300) { makeOrderly(&chance) }
         drawLimits(&chance)
-        if chasesLeaders { makeChase() }
+        if chasesLeaders { makeChase() } else { etcdPermille = chance.pick([0, 0, 0, 0, 300, 700]) }
     }
 
     /// A run with few requests and many terms, for bugs that only a certain order of leaders shows.

@@ -16,7 +16,9 @@ package struct BoltView: ~Copyable {
     /// Walks the records for the first time.
     package init(of environment: Environment) throws(TransferError) {
         let transaction = try backend { () throws(BackendError) in try environment.read() }
-        head = try Self.export(transaction, path: environment.path, to: .nowhere)
+        head = try BoltExport.run(to: .nowhere, path: environment.path) { add throws(TransferError) in
+            try StateSource.forEach(in: transaction, path: environment.path, add)
+        }
         path = environment.path
         self.transaction = transaction
     }
@@ -26,6 +28,17 @@ package struct BoltView: ~Copyable {
 
     /// Calls `take` with the bytes, some pages at a time, until it throws.
     package func send(to take: @escaping ([UInt8]) throws(DiskError) -> Void) throws(TransferError) {
+        try BoltExport.stream(head, path: path, to: take) { add throws(TransferError) in
+            try StateSource.forEach(in: transaction, path: path, add)
+        }
+    }
+}
+
+extension BoltExport {
+    /// Calls `take` with the bytes of a file, whose `head` an earlier walk of the same records has given.
+    static func stream(
+        _ head: BoltHead, path: String, to take: @escaping ([UInt8]) throws(DiskError) -> Void, _ walk: Walk
+    ) throws(TransferError) {
         func pass(_ pages: [UInt8]) throws(BoltError) {
             do throws(DiskError) {
                 try take(pages)
@@ -34,20 +47,7 @@ package struct BoltView: ~Copyable {
             }
         }
         do throws(BoltError) { try pass(head.pages) } catch { throw .bolt(error) }
-        let written = try Self.export(transaction, path: path, to: .stream(pass))
-        invariant(written == head, "One view of the database gave two different files.")
-    }
-
-    private static func export(
-        _ transaction: borrowing ReadTransaction, path: String, to destination: BoltWriter.Destination
-    ) throws(TransferError) -> BoltHead {
-        var export = BoltExport(to: destination, path: path)
-        var failure: BoltError?
-        try StateSource.forEach(in: transaction, path: path) { bucket, key, value in
-            do throws(BoltError) { try export.add(bucket, key: key, value: value) } catch { failure = error }
-            return failure == nil
-        }
-        if let failure { throw .bolt(failure) }
-        do throws(BoltError) { return try export.finish() } catch { throw .bolt(error) }
+        let written = try run(to: .stream(pass), path: path, walk)
+        invariant(written == head, "Two walks of the same records gave different files.")
     }
 }

@@ -52,9 +52,12 @@ extension EtcdDatabase {
     ///
     /// The members come from the newest snapshot at or before it, whose position the log has recorded, and
     /// the changes behind that: `RecoveredMembership` says why not from the database.
+    ///
+    /// It only reads, and throws whatever forbids a takeover, except damage of the records.
     func position(
         in log: LogOutline, _ snapshots: SnapshotDirectory
     ) throws(TransferError) -> (at: SnapshotMetadata, members: RecoveredMembership) {
+        try refuseVersion2Keys(in: log, snapshots)
         if consistentIndex == LogIndex(0) {
             return (SnapshotMetadata(id: .zero, configuration: ConfigurationState()), RecoveredMembership())
         }
@@ -81,9 +84,6 @@ extension EtcdDatabase {
         if record.id == .zero { return RecoveredMembership() }
         let file = try journal { () throws(JournalError) in try snapshots.etcdSnapshot(record.id) }
         let store = file.flatMap { RecoveredMembership(etcdStore: $0.store) }
-        if let file, store?.hasVersion2Keys == true {
-            throw .version2Keys(path: snapshots.path(of: file.metadata.id))
-        }
         guard let configuration = file?.metadata.configuration ?? record.configuration else { return nil }
         return RecoveredMembership(
             configuration, known: (store?.members ?? []) + members, removed: (store?.removed ?? []) + removed,

@@ -41,15 +41,14 @@ package enum SnapshotExport {
     private static func write(
         _ source: StateSource, to file: OpenFile, _ progress: (UInt64) -> Void
     ) throws(TransferError) -> UInt64 {
-        var export = BoltExport(to: .file(file.descriptor), path: file.path)
-        var failure: BoltError?
-        try source.forEach { bucket, key, value in
-            do throws(BoltError) { try export.add(bucket, key: key, value: value) } catch { failure = error }
-            progress(export.size)
-            return failure == nil
-        }
-        if let failure { throw .bolt(failure) }
-        do throws(BoltError) { return try export.finish().fileSize } catch { throw .bolt(error) }
+        var done: UInt64 = 0
+        return try BoltExport.run(to: .file(file.descriptor), path: file.path) { add throws(TransferError) in
+            try source.forEach { bucket, key, value in
+                done += UInt64(key.byteCount + value.byteCount)
+                progress(done)
+                return add(bucket, key, value)
+            }
+        }.fileSize
     }
 }
 

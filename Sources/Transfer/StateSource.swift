@@ -111,7 +111,7 @@ package final class StateSource {
         case .database(let environment):
             let transaction = try backend { () throws(BackendError) in try environment.read() }
             try Self.forEach(in: transaction, path: path, body)
-        case .snapshot: try forEachOfSnapshot(body)
+        case .snapshot: try Self.forEach(inSnapshot: path, on: SystemDisk(), body)
         }
     }
 
@@ -223,11 +223,12 @@ package final class StateSource {
         }
     }
 
-    private func forEachOfSnapshot(
+    /// The records of a `.snap` file.
+    static func forEach(
+        inSnapshot path: String, on disk: any Disk,
         _ body: (Bucket, borrowing RawSpan, borrowing RawSpan) -> Bool
     ) throws(TransferError) {
-        let path = path
-        var reader = try journal { () throws(JournalError) in try SnapshotReader(path: path) }
+        var reader = try journal { () throws(JournalError) in try SnapshotReader(path: path, disk: disk) }
         while true {
             let hasMore: Bool
             do throws(JournalError) { hasMore = try reader.next() } catch { throw .journal(error) }

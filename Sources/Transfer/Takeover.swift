@@ -47,8 +47,9 @@ package struct Takeover {
         var load = try backend { () throws(BackendError) in try BulkLoad(replacing: target) }
         try DatabaseLoad.add(database.source, to: &load, except: Self.isReplaced, progress: progress)
         do throws(BackendError) {
-            for (bucket, key, value) in records(position, members) {
-                try load.add(bucket, key: Array(key), value: value)
+            let version = database.clusterVersion ?? members.clusterVersion.flatMap { ClusterVersion($0) }
+            for record in Self.records(position, members, version.map { min($0, newestVersion) }) {
+                try load.add(record.bucket, key: record.key, value: record.value)
             }
         } catch {
             throw .backend(error)
@@ -62,31 +63,50 @@ package struct Takeover {
         return Report(position: position, kept: kept ?? database.source.path)
     }
 
-    private static func isReplaced(_ bucket: Bucket, _ key: borrowing RawSpan) -> Bool {
+    /// Whether a record of etcd's database is not taken as it is. In bucket `cluster` an etcd may have kept
+    /// records of this server from an earlier time.
+    static func isReplaced(_ bucket: Bucket, _ key: borrowing RawSpan) -> Bool {
         switch bucket {
         case .members, .membersRemoved: true
-        case .cluster: [Array("clusterVersion".utf8), Membership.etcdRecord.key].contains(copy(of: key))
-        case .meta: ["consistent_index", "term", "confState"].contains { Array($0.utf8) == copy(of: key) }
+        case .cluster: copy(of: key) != RecordName.downgrade
+        case .meta: [MetaKey.consistentIndex, MetaKey.term, RecordName.configuration].contains(copy(of: key))
         default: false
         }
     }
 
-    private func records(
-        _ position: SnapshotMetadata, _ members: RecoveredMembership
-    ) -> [(Bucket, [UInt8], [UInt8])] {
-        var records: [(Bucket, [UInt8], [UInt8])] = []
-        if let version = database.clusterVersion ?? members.clusterVersion.flatMap({ ClusterVersion($0) }) {
-            let text = min(version, newestVersion).text
-            records.append((.cluster, Array("clusterVersion".utf8), Array(text.utf8)))
+    /// The records that take their place.
+    static func records(
+        _ position: SnapshotMetadata, _ members: RecoveredMembership, _ version: ClusterVersion?
+    ) -> [StateRecord] {
+        var records: [StateRecord] = []
+        func add(_ bucket: Bucket, _ key: some Sequence<UInt8>, _ value: some Sequence<UInt8>) {
+            records.append(StateRecord(bucket: bucket, key: Array(key), value: Array(value)))
         }
+        if let version { add(.cluster, RecordName.clusterVersion, version.text.utf8) }
         guard position.id != .zero else { return records }
-        records.append((.cluster, Membership.etcdRecord.key, Membership.etcdRecord.value))
-        records += members.members.map { (.members, Array($0.id.hex.utf8), Array($0.json.utf8)) }
-        records += members.removed.map { (.membersRemoved, Array($0.hex.utf8), Array("removed".utf8)) }
+        add(.cluster, Membership.etcdRecord.key, Membership.etcdRecord.value)
+        for var member in members.members {
+            member.becomesVoter = false
+            add(.members, member.id.hex.utf8, member.json.utf8)
+        }
+        for id in members.removed { add(.membersRemoved, id.hex.utf8, "removed".utf8) }
         for change in StoredState.changes(toPosition: position) {
-            if let value = change.value { records.append((change.bucket, change.key, value)) }
+            if let value = change.value { add(change.bucket, change.key, value) }
         }
         return records
+    }
+}
+
+/// One record of a state.
+struct StateRecord {
+    let bucket: Bucket
+    let key: [UInt8]
+    let value: [UInt8]
+
+    /// Whether it comes before that key in the order of `StateSource.forEach`.
+    func precedes(_ bucket: Bucket, _ key: [UInt8]) -> Bool {
+        self.bucket == bucket
+            ? self.key.lexicographicallyPrecedes(key) : self.bucket.rawValue < bucket.rawValue
     }
 }
 

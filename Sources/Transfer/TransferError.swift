@@ -33,8 +33,14 @@ package enum TransferError: Error, Sendable {
     case aheadOfLog(path: String, index: UInt64, end: UInt64)
     /// Nothing beside an etcd's database says who was in the cluster at its index.
     case membersUnknown(path: String, index: UInt64)
-    /// An etcd's snapshot has keys of the v2 API, which this server does not serve.
-    case version2Keys(path: String)
+    /// An etcd has these keys of the v2 API, which this server does not serve.
+    case version2Keys(holder: String, [String])
+    /// The data of an etcd's snapshot message is no v2 store.
+    case unreadableTree
+    case missingBucket(path: String, name: String)
+    case damagedRecord(path: String, bucket: String, key: [UInt8])
+    /// The caller no longer wants the result.
+    case cancelled
     /// A real etcd's database where one of this server is needed.
     case notOurs(path: String)
 }
@@ -68,10 +74,16 @@ extension TransferError: CustomStringConvertible {
             "database \(path) is at index \(index), ahead of the log, which ends at \(end)"
         case .membersUnknown(let path, let index):
             "neither the log nor a .snap file beside \(path) says who was in the cluster at index \(index)"
-        case .version2Keys(let path):
-            "\(path) holds keys of etcd's v2 API, which this server does not have: start etcd 3.5 with "
-                + "`--enable-v2 --snapshot-count=1` once more, remove them with `ETCDCTL_API=2 etcdctl rm "
-                + "--recursive KEY`, and restart it once, so that it saves a snapshot without them"
+        case .version2Keys(let holder, let keys):
+            "\(holder) holds keys of etcd's v2 API, which this server does not have: "
+                + keys.prefix(10).joined(separator: ", ") + (keys.count > 10 ? " and more" : "")
+                + ". Remove each through an etcd with `--enable-v2`, even if it has expired: "
+                + "`ETCDCTL_API=2 etcdctl rm --recursive KEY`"
+        case .unreadableTree: "the snapshot message holds no readable list of the members"
+        case .missingBucket(let path, let name): "\(path) has no bucket \(name)"
+        case .damagedRecord(let path, let bucket, let key):
+            "\(path): the record \(key) of bucket \(bucket) is damaged"
+        case .cancelled: "cancelled"
         case .newerEntry(let index, let target):
             "cannot downgrade storage to \(target): the log holds a newer request at index \(index)"
         case .notOurs(let path): "\(path) is the database of a real etcd: restore it first"

@@ -7,7 +7,6 @@ import urllib.request
 import pytest
 
 from clusters import Cluster
-from damage import put_many
 from rpc import message, outcome
 from servers import OURS, REAL, REAL_3_4, eventually, free_ports
 from tools import run as run_tool
@@ -197,26 +196,6 @@ def test_the_check_for_corruption_sees_a_member_of_etcd(real):
         ours.flags.append("--experimental-initial-corrupt-check=true")
         ours.start(wait=False)
         ours.logged("found different hash values")
-
-
-def test_a_joiner_of_etcd_that_opens_no_stream_gets_no_snapshot():
-    with Cluster("--snapshot-count=500", "--snapshot-catchup-entries=5", size=1) as cluster:
-        ours = cluster.members[0]
-        # The leader forgets entries by the thousand.
-        put_many(ours, 1100)
-        ours.logged("saved snapshot")
-        joiner = cluster.add("m2", learner=True, through=ours)
-        joiner.binary, joiner.flags = REAL, []
-        joiner.start(wait=False)
-        ours.logged("it is a real etcd")
-        # It has no entry, so after a restart it knows no member to dial.
-        for each in (joiner, ours):
-            each.kill()
-        before = ours.log_text().count("it is a real etcd")
-        joiner.start(wait=False)
-        ours.start()
-        eventually(lambda: ours.log_text().count("it is a real etcd") > before or "snapshot sent" in ours.log_text())
-        assert "snapshot sent" not in ours.log_text() and joiner.is_running
 
 
 @BOTH

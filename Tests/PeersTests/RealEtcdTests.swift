@@ -119,7 +119,7 @@ struct `Beside a real etcd` {
         }
         #expect(seen.contains(where: isPut))
         #expect(member.metrics.receivedFailures(of: etcd) == 0)
-        // It would take any file for its own database, and never start again.
+        // It would take any file for its own database, so what cannot be converted is not sent.
         let state = SnapshotMetadata(
             id: entryID(2, 100), configuration: ConfigurationState(voters: [etcd, us]))
         member.transport.sendSnapshot(

@@ -239,9 +239,9 @@ import Testing
         #expect(answer.status == 412 && answer.text == "cluster ID mismatch\n")
     }
 
-    @Test func `snapshots of another format, without one, or torn are refused`() throws {
-        #expect(try ask("POST", "/raft/snapshot").status == 415)
-        let foreign = try ask("POST", "/raft/snapshot", body: [1, 2, 3])
+    @Test func `snapshots of another format, empty, or torn are refused`() throws {
+        #expect(try ask("POST", "/raft/snapshot").status == 400)
+        let foreign = try ask("POST", "/raft/snapshot", body: [1, 2, 3]) { $0["X-Snapshot-Format"] = "later" }
         #expect(foreign.status == 415 && foreign.text.hasPrefix("unsupported snapshot format"))
         func own(_ body: [UInt8]) throws -> (status: Int, text: String, headers: [WebHeader]) {
             try ask("POST", "/raft/snapshot", body: body) { $0["X-Snapshot-Format"] = "swift-etcd.snap" }

@@ -74,9 +74,9 @@ import Transfer
         try SnapshotTrailer.verify(folder.path + "/out.db") { _ in }
         let exported = try StateSource(path: folder.path + "/out.db")
         #expect(exported.firstDamage() == nil)
-        #expect(try records(exported) == records(database))
-        let hashes = try [database, exported].map { try StateStatus(of: $0).hash }
-        #expect(hashes[0] == hashes[1])
+        // The cluster version is 3.4, which does not store these two.
+        let later = ["term", "confState"].map { "meta \(Array($0.utf8))" }
+        #expect(try records(exported) == records(database).filter { !later.contains(where: $0.hasPrefix) })
     }
 
     @Test func `a bumped revision counts, and everything before it as compacted`() throws {

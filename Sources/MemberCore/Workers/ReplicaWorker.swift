@@ -36,6 +36,7 @@ package struct ReplicaWorker: ~Copyable {
     private var isAlone = false
     /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
     private var snapshotsAsked: [MemberID: Message] = [:]
+    private var etcdPeers: EtcdPeers
     package var shortPath = ShortPath()
     package private(set) var isStopping = false
 
@@ -50,6 +51,7 @@ package struct ReplicaWorker: ~Copyable {
         self.lessor = lessor
         self.status = status
         stalls = StallWatch(electionTicks: settings.replica.node.electionTicks, logger: logger)
+        etcdPeers = EtcdPeers(logger: logger)
         let pace = LeadershipLog.Pace(
             heartbeatInterval: settings.heartbeatInterval, electionTimeout: settings.electionTimeout)
         leadership = LeadershipLog(
@@ -166,6 +168,9 @@ package struct ReplicaWorker: ~Copyable {
                 leadership.received(message)
                 replica.handle(.message(message), into: &effects)
             }
+        case .met(let member, let version):
+            etcdPeers.met(member, etcd: version)
+            replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
         case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
             if journaler != nil {
@@ -250,11 +255,14 @@ package struct ReplicaWorker: ~Copyable {
         if effects.node.messages.isEmpty { return }
         var messages = effects.node.messages
         effects.node.messages.removeAll(keepingCapacity: true)
+        if let index = etcdPeers.withhold(from: &messages) { replica.forget(through: index) }
         for message in messages {
             guard case .snapshot(let named) = message.payload else { continue }
             snapshotsAsked[message.to] = message
             let compacted = LogIndex(replica.status.first.rawValue - 1)
-            let want = PeerSnapshots.Want(member: message.to, reaching: compacted, named: named.id.index)
+            // An older state may have a cluster version on which etcd ends, or entries behind it may.
+            let reaching = etcdPeers.contains(message.to) ? max(named.id.index, compacted) : compacted
+            let want = PeerSnapshots.Want(member: message.to, reaching: reaching, named: named.id.index)
             outbox.send(.snapshot(.wantedForPeer(want)))
         }
         messages.removeAll(where: \.isSnapshot)

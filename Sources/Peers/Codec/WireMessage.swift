@@ -59,6 +59,8 @@ struct WireMessage: Equatable {
     var entries: [Entry] = []
     var commit: UInt64 = 0
     var snapshot: SnapshotMetadata?
+    /// The v2 tree in a snapshot of etcd's form.
+    var snapshotData: [UInt8] = []
     var isReject = false
     var rejectHint: UInt64 = 0
     var context: [UInt8] = []
@@ -83,9 +85,8 @@ extension [UInt8] {
         appendField(8, always: message.commit)
         if let snapshot = message.snapshot {
             var inner: [UInt8] = []
-            let none: [UInt8] = []
             // Safe: the span ends with the call.
-            unsafe inner.appendSnapshot(snapshot, data: none.span.bytes)
+            unsafe inner.appendSnapshot(snapshot, data: message.snapshotData.span.bytes)
             appendField(9, always: inner)
         } else {
             append(contentsOf: Self.noSnapshot)
@@ -118,7 +119,7 @@ extension WireMessage {
             case 6: message.index = try field.number(6)
             case 7: message.entries.append(try Entry.received(bytes.extracting(field.bytes(7))))
             case 8: message.commit = try field.number(8)
-            case 9: message.snapshot = try SnapshotMetadata.received(bytes.extracting(field.bytes(9)))
+            case 9: try message.takeSnapshot(bytes.extracting(field.bytes(9)))
             case 10: message.isReject = try field.number(10) != 0
             case 11: message.rejectHint = try field.number(11)
             case 12: message.context = bytes.extracting(try field.bytes(12)).copied()
@@ -158,14 +159,14 @@ extension Entry {
     }
 }
 
-extension SnapshotMetadata {
-    /// The metadata of a peer's raftpb.Snapshot; nil when it is the empty one of every other message.
-    fileprivate static func received(_ bytes: borrowing RawSpan) throws(MessageError) -> SnapshotMetadata? {
-        guard bytes.byteCount > 0 else { return nil }
-        var metadata = try ofSnapshot(bytes).metadata
-        if metadata.id.index == LogIndex(0) { return nil }
+extension WireMessage {
+    /// Reads a peer's raftpb.Snapshot, unless it is the empty one of every other message.
+    fileprivate mutating func takeSnapshot(_ bytes: borrowing RawSpan) throws(MessageError) {
+        guard bytes.byteCount > 0 else { return }
+        var (metadata, data) = try SnapshotMetadata.ofSnapshot(bytes)
+        if metadata.id.index == LogIndex(0) { return }
         try metadata.configuration.sort()
-        return metadata
+        (snapshot, snapshotData) = (metadata, bytes.extracting(data).copied())
     }
 }
 

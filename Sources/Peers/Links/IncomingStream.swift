@@ -133,7 +133,7 @@ final class IncomingStream: HTTPExchange {
             return
         }
         state = .streaming(connection)
-        context.host?.met(peer.id, respectsTerms: PeerHeaders.respectsTerms(head.headers))
+        context.host?.met(peer.id, etcd: PeerHeaders.etcdVersion(head.headers))
         peer.incomingChanged(kind, nil)
     }
 

@@ -57,11 +57,8 @@ final class PeerContext {
         links.set(program, of: id)
         guard program.isEtcd, !hasToldOfEtcd else { return }
         hasToldOfEtcd = true
-        logger.warning(
-            """
-            another member runs etcd: snapshots do not pass between etcd and this server, so a member that \
-            falls far behind cannot catch up. Start this server on all members soon
-            """,
+        logger.info(
+            "another member runs etcd",
             metadata: ["remote-peer-id": "\(id.hex)", "remote-peer-version": "\(program.version.text)"])
     }
 

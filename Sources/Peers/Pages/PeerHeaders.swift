@@ -23,13 +23,15 @@ enum PeerHeaders {
     /// A page that etcd does not have.
     static let programPath = "/raft/program"
 
-    /// Whether the answer to `programPath` is that of this server. Its earlier releases answer 404 as etcd
-    /// does, but etcd does not name its cluster there.
-    static func isOfThisServer(_ answer: WebResponse, _ identity: PeerIdentity) -> Bool {
-        [200, 404].contains(answer.status)
-            && answer.headers.contains {
-                $0.isNamed(cluster) && $0.value == String(identity.cluster, radix: 16)
-            }
+    /// The form of snapshot for the member that gave this answer to `programPath`; nil if it is no member of
+    /// the cluster. Earlier releases of this server answer 404 as etcd does, but etcd does not name its
+    /// cluster there.
+    static func snapshotForm(by answer: WebResponse, _ identity: PeerIdentity) -> SnapshotForm? {
+        guard let named = answer.headers.first(where: { $0.isNamed(cluster) }) else {
+            return answer.status == 404 ? .etcd : nil
+        }
+        return [200, 404].contains(answer.status) && named.value == String(identity.cluster, radix: 16)
+            ? .own : nil
     }
 
     /// What the sender of a request runs. Go's HTTP client names itself, and no release of this server does.
@@ -54,8 +56,11 @@ enum PeerHeaders {
         request.header(from).flatMap { MemberID(hex: $0) }
     }
 
-    static func respectsTerms(_ headers: [WebHeader]) -> Bool {
-        headers.contains { $0.isNamed(respectsTerms.name) }
+    /// The version of the etcd that wrote the head of a request or of a stream; nil for this server.
+    static func etcdVersion(_ headers: [WebHeader]) -> ClusterVersion? {
+        if headers.contains(where: { $0.isNamed(respectsTerms.name) }) { return nil }
+        let told = headers.first { $0.isNamed(version) }.flatMap { ClusterVersion($0.value) }
+        return told ?? Compatibility.provisionalVersion
     }
 
     /// Where the sender can be reached, when it says so.

@@ -62,7 +62,7 @@ final class RaftPages: WebApplication {
         }
         if context.removed.contains(message.from) { return removedMember() }
         guard message.to == context.identity.member else { return text(412, "to field mismatch") }
-        if let sender { context.host?.met(sender, respectsTerms: PeerHeaders.respectsTerms(request.headers)) }
+        if let sender { context.host?.met(sender, etcd: PeerHeaders.etcdVersion(request.headers)) }
         context.deliver(message)
         return WebResponse(status: 204, headers: clusterHeader)
     }

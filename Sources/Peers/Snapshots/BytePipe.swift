@@ -46,6 +46,8 @@ final class BytePipe: Sendable {
 
     // The thread's side.
 
+    var isCancelled: Bool { contents.withLock { $0.isCancelled } }
+
     /// Waits for room and appends; false when cancelled.
     func writeFromThread(_ piece: [UInt8]) -> Bool {
         while true {
@@ -87,7 +89,7 @@ final class BytePipe: Sendable {
     func pauseThread(_ duration: Duration) -> Bool {
         let end = MonotonicTime.now() + duration
         while true {
-            if contents.withLock({ $0.isCancelled }) { return false }
+            if isCancelled { return false }
             let rest = end - MonotonicTime.now()
             if rest <= .zero { return true }
             bell.wait(timeout: rest)

@@ -1,12 +1,22 @@
 import Journal
 import Raft
 
+/// What follows the envelope of a snapshot.
+enum SnapshotForm {
+    /// A `.snap` file.
+    case own
+    /// A bbolt file. The envelope holds a v2 tree.
+    case etcd
+}
+
 /// The bytes before a snapshot: a length and the raftpb.Message.
 enum SnapshotEnvelope {
-    static func encode(_ message: Message) -> [UInt8] {
+    static func encode(_ message: Message, tree: [UInt8] = []) -> [UInt8] {
+        var wire = WireMessage(message)
+        wire.snapshotData = tree
         var bytes: [UInt8] = []
         bytes.appendBigEndian(0)
-        bytes.append(WireMessage(message))
+        bytes.append(wire)
         bytes.replaceBigEndian(at: 0, UInt64(bytes.count - 8))
         return bytes
     }
@@ -23,6 +33,8 @@ enum EnvelopeError: Error, Equatable {
 struct EnvelopeDecoder {
     private let bytesMax: UInt64
     private var bytes: [UInt8] = []
+    /// The data of the snapshot in the message, once that is whole.
+    private(set) var tree: [UInt8] = []
 
     init(bytesMax: Int) { self.bytesMax = UInt64(bytesMax) }
 
@@ -35,8 +47,9 @@ struct EnvelopeDecoder {
         let end = 8 + Int(size)
         guard bytes.count >= end else { return nil }
         let message: Message?
-        do throws(StreamError) {
-            message = unsafe try Message.received(bytes.span.bytes.extracting(8..<end))
+        do throws(MessageError) {
+            let wire = unsafe try WireMessage.decode(bytes.span.bytes.extracting(8..<end))
+            (message, tree) = (try wire?.message(), wire?.snapshotData ?? [])
         } catch {
             throw .malformed
         }

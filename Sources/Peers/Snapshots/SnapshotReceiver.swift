@@ -5,18 +5,22 @@ import Net
 import Raft
 import Store
 import Telemetry
+import Transfer
 
-/// Receives snapshots of other members by `POST /raft/snapshot`. The body is an envelope and a `.snap` file.
+/// Receives snapshots of other members by `POST /raft/snapshot`. The body is an envelope and a file of either
+/// `SnapshotForm`.
 ///
-/// The loop passes the bytes to a thread, which writes, verifies and syncs them. The owner is told after
-/// that, and the sender gets its answer. A new snapshot from the same sender ends an older one.
+/// The loop passes the bytes to a thread, which makes a verified and synced `.snap` file of them. The owner
+/// is told after that, and the sender gets its answer. A new snapshot from the same sender ends an older one.
 final class SnapshotReceiver {
     private let context: PeerContext
     private let events: TransferEvents
     private let directory: SnapshotDirectory
     private var downloads: [UInt64: SnapshotDownload] = [:]
-    /// This is logged once, because a real etcd tries again ten times a second.
-    private var hasWarnedOfEtcd = false
+    private var lastWarning: MonotonicTime?
+
+    /// etcd tries again ten times a second, so its refusals are logged at most once in this time.
+    private static let warningPause: Duration = .seconds(1)
 
     init(_ context: PeerContext, _ events: TransferEvents, _ directory: SnapshotDirectory) {
         self.context = context
@@ -39,8 +43,11 @@ final class SnapshotReceiver {
                 PeerHeaders.text(503, "too many snapshots are being received", context.identity))
             return nil
         }
-        let download = SnapshotDownload(sender, responder, context, events, directory) {
-            [weak self] download in self?.downloads[download.number] = nil
+        let form: SnapshotForm = request.header(PeerHeaders.snapshotFormat) == nil ? .etcd : .own
+        let download = SnapshotDownload(form, from: sender, responder, context, events, directory) {
+            [weak self] download, refusal in
+            self?.downloads[download.number] = nil
+            if let refusal { self?.warn(of: refusal, download) }
         }
         downloads[download.number] = download
         return download
@@ -61,36 +68,35 @@ final class SnapshotReceiver {
         if let sender = PeerHeaders.sender(request), context.removed.contains(sender) {
             return PeerHeaders.json(403, "the member has been removed from the cluster", context.identity)
         }
-        guard request.header(PeerHeaders.snapshotFormat) == PeerHeaders.ownSnapshotFormat else {
-            warnOfEtcd(request)
+        let own = PeerHeaders.ownSnapshotFormat
+        guard (request.header(PeerHeaders.snapshotFormat) ?? own) == own else {
             return PeerHeaders.text(
-                415, "unsupported snapshot format: this member takes \(PeerHeaders.ownSnapshotFormat) only",
-                context.identity)
+                415, "unsupported snapshot format: this member takes \(own) and etcd's", context.identity)
         }
         return nil
     }
 
-    private func warnOfEtcd(_ request: WebRequest) {
-        if hasWarnedOfEtcd { return }
-        hasWarnedOfEtcd = true
+    private func warn(of refusal: String, _ download: SnapshotDownload) {
+        let now = context.loop.now
+        if download.form == .etcd, let lastWarning, now - lastWarning < Self.warningPause { return }
+        lastWarning = now
         context.logger.warning(
-            """
-            a member sends the snapshot of a real etcd, which this one cannot take: stop all members of the \
-            cluster, then start all of them on this server
-            """,
-            metadata: ["from": "\(PeerHeaders.sender(request)?.hex ?? "unknown")"])
+            "snapshot refused",
+            metadata: ["from": "\(download.sender?.hex ?? "unknown")", "error": "\(refusal)"])
     }
 }
 
 /// One snapshot on its way in: envelope ──▶ file ──body ended──▶ verifying ──▶ over.
 final class SnapshotDownload: WebBodyReceiver {
     let number: UInt64
+    let form: SnapshotForm
     let sender: MemberID?
     private let context: PeerContext
     private let events: TransferEvents
     private let directory: SnapshotDirectory
     private let start: MonotonicTime
-    private let over: (SnapshotDownload) -> Void
+    /// Gets the reason if the snapshot was refused.
+    private let over: (SnapshotDownload, String?) -> Void
     private var responder: WebResponder?
     private var envelope: EnvelopeDecoder
     private var message: Message?
@@ -103,9 +109,11 @@ final class SnapshotDownload: WebBodyReceiver {
     private static let patienceInterval: Duration = .seconds(1)
 
     init(
-        _ sender: MemberID?, _ responder: WebResponder, _ context: PeerContext, _ events: TransferEvents,
-        _ directory: SnapshotDirectory, _ over: @escaping (SnapshotDownload) -> Void
+        _ form: SnapshotForm, from sender: MemberID?, _ responder: WebResponder, _ context: PeerContext,
+        _ events: TransferEvents, _ directory: SnapshotDirectory,
+        _ over: @escaping (SnapshotDownload, String?) -> Void
     ) {
+        self.form = form
         self.sender = sender
         self.responder = responder
         self.context = context
@@ -150,8 +158,11 @@ final class SnapshotDownload: WebBodyReceiver {
             let pipe = try events.pipe(number, capacity: Self.pipeBytes)
             self.pipe = pipe
             try events.start(number, woken: { [weak self] in self?.responder?.resumeBody() }) {
-                [directory, number] in
-                Self.store(pipe, directory, number, metadata.id)
+                [directory, number, form, tree = envelope.tree] in
+                switch form {
+                case .own: Self.store(pipe, directory, number, metadata.id)
+                case .etcd: Self.convert(pipe, directory, number, metadata, tree: tree)
+                }
             } finished: { [weak self] failure in
                 self?.stored(failure, directory: metadata.id)
             }
@@ -184,6 +195,23 @@ final class SnapshotDownload: WebBodyReceiver {
         }
     }
 
+    /// The same for a snapshot of etcd.
+    private static func convert(
+        _ pipe: BytePipe, _ directory: SnapshotDirectory, _ number: UInt64, _ position: SnapshotMetadata,
+        tree: [UInt8]
+    ) -> String? {
+        do throws(TransferError) {
+            let path = directory.temporaryPath(of: "received-\(number).db")
+            var snapshot = try SnapshotFromEtcd(at: position, tree: tree, path: path)
+            while case .bytes(let piece) = pipe.readFromThread() { try snapshot.append(piece) }
+            if pipe.isCancelled { throw TransferError.cancelled }
+            try snapshot.finish(in: directory, number: number) { !pipe.isCancelled }
+            return nil
+        } catch {
+            return "\(error)"
+        }
+    }
+
     private func write(_ piece: [UInt8]) {
         if pipe?.writeFromLoop(piece) == false { responder?.pauseBody() }
     }
@@ -193,7 +221,8 @@ final class SnapshotDownload: WebBodyReceiver {
         guard message != nil else { return refuse(400, "failed to decode raft message (unexpected EOF)") }
         isBodyWhole = true
         pipe?.endFromLoop()
-        askForPatience()
+        // etcd waits without a limit, and Go before 1.24 gives up after five interim answers.
+        if form == .own { askForPatience() }
     }
 
     private func askForPatience() {
@@ -224,10 +253,7 @@ final class SnapshotDownload: WebBodyReceiver {
     func refuse(_ status: Int, _ text: String) {
         guard responder != nil else { return }
         transfers?.failures.add()
-        context.logger.warning(
-            "snapshot refused",
-            metadata: ["from": "\(sender?.hex ?? "unknown")", "error": "\(text)"])
-        finish(PeerHeaders.text(status, text, context.identity))
+        finish(PeerHeaders.text(status, text, context.identity), refusal: text)
     }
 
     func cancelled() {
@@ -243,12 +269,12 @@ final class SnapshotDownload: WebBodyReceiver {
         refuse(408, "no progress")
     }
 
-    private func finish(_ answer: WebResponse?) {
+    private func finish(_ answer: WebResponse?, refusal: String? = nil) {
         let responder = responder
         self.responder = nil
         transfers?.inFlight.add(-1)
         pipe?.cancel()
-        over(self)
+        over(self, refusal)
         if let answer { responder?.respond(answer) }
     }
 

@@ -6,6 +6,7 @@ import Raft
 import Store
 import Synchronization
 import Telemetry
+import Transfer
 
 /// Sends `.snap` files to members that lag too far behind: one at a time to each, with a thread for each
 /// transfer.
@@ -73,8 +74,11 @@ final class SnapshotSender {
 
 /// One snapshot on its way: dialling ──▶ asking ──▶ sending ──▶ waiting for the receiver's verdict ──▶ over.
 ///
-/// etcd would take the file for its own database, and would never start again. So the receiver is first asked
-/// what it runs, on the connection that carries the file: its program cannot be swapped in between.
+/// etcd would take a `.snap` file for its own database, and would never start again. So the receiver is first
+/// asked what it runs, on the connection that carries the file: its program cannot be swapped in between.
+///
+/// For etcd the file is read once before anything is sent (`SnapshotForEtcd`). etcd would cut a connection
+/// that is silent for so long, so it is dialled and asked again afterwards.
 final class SnapshotUpload: HTTPExchange {
     let id: MemberID
     let path: String
@@ -88,12 +92,15 @@ final class SnapshotUpload: HTTPExchange {
     private var connection: HTTPClientConnection?
     private var lastProgress: MonotonicTime
     private var answer: WebResponse?
-    /// Sends the snapshot. It is set while the receiver is asked what it runs.
-    private var whenIdentified: (() -> Void)?
+    /// Goes on with the form that the receiver takes. It is set while the receiver is asked what it runs.
+    private var whenIdentified: ((SnapshotForm) -> Void)?
+    private var isPreparing = false
+    private var forEtcd: SnapshotForEtcd?
 
-    /// The number of bytes that are read before the socket takes them, and of those read at a time.
+    /// The number of bytes that are read before the socket takes them.
     private static let pipeBytes = 1 << 20
-    private static let pieceBytes = 128 << 10
+    /// etcd is silent while it syncs the whole file, so it may stall this many times as long.
+    private static let patienceWithEtcd = 10
 
     init(
         _ id: MemberID, path: String, _ context: PeerContext, _ events: TransferEvents,
@@ -112,7 +119,12 @@ final class SnapshotUpload: HTTPExchange {
     var seconds: Double { Double((context.loop.now - start).saturatedNanoseconds) / 1e9 }
 
     func begin(_ message: Message, _ url: PeerURL) {
-        whenIdentified = { [weak self] in self?.send(message, url) }
+        whenIdentified = { [weak self] form in
+            guard let self, over != nil else { return }
+            if form == .etcd, forEtcd == nil { return prepare { [weak self] in self?.begin(message, url) } }
+            if form == .own { forEtcd = nil }
+            send(message, url)
+        }
         attempt = context.dialer.connect(url, timeout: context.settings.dialTimeout) { [weak self] result in
             guard let self, over != nil else {
                 if case .success(let connection) = result { connection.close() }
@@ -133,43 +145,74 @@ final class SnapshotUpload: HTTPExchange {
             HTTP1Request(method: "GET", target: PeerHeaders.programPath, host: url.authority), self)
     }
 
-    private func identified(by answer: WebResponse, _ send: @escaping () -> Void) {
+    private func identified(by answer: WebResponse, _ next: @escaping (SnapshotForm) -> Void) {
         whenIdentified = nil
         self.answer = nil
-        guard PeerHeaders.isOfThisServer(answer, context.identity) else {
-            return fail("it is a real etcd, or of another cluster: start this server in its place")
+        guard let form = PeerHeaders.snapshotForm(by: answer, context.identity) else {
+            return fail("no member of this cluster answers at its peer URL: status \(answer.status)")
         }
-        context.loop.schedule(after: .zero, send)
+        context.loop.schedule(after: .zero) { next(form) }
+    }
+
+    /// Sets `forEtcd` by a thread, without a connection, and then calls `next`.
+    private func prepare(then next: @escaping () -> Void) {
+        connection.take()?.close()
+        isPreparing = true
+        let made = Preparation()
+        run { [path] pipe in
+            do throws(TransferError) {
+                let snapshot = try SnapshotForEtcd(path, on: SystemDisk()) { !pipe.isCancelled }
+                made.snapshot.withLock { $0 = snapshot }
+                return nil
+            } catch {
+                return "\(error)"
+            }
+        } succeeded: { [weak self] in
+            guard let self, over != nil else { return }
+            (forEtcd, isPreparing, lastProgress) = (made.snapshot.withLock { $0 }, false, context.loop.now)
+            next()
+        }
+    }
+
+    /// Carries the result of `prepare` from its thread to the loop.
+    private final class Preparation: Sendable {
+        let snapshot = Mutex<SnapshotForEtcd?>(nil)
     }
 
     private func send(_ message: Message, _ url: PeerURL) {
         guard let connection, connection.isIdle else { return fail("connection lost") }
+        let file = SnapshotFileSource(
+            path: path, forEtcd: forEtcd, bytesPerSecond: context.settings.snapshotBytesPerSecond)
+        guard let size = file.size else { return fail("cannot read \(path)") }
+        left = SnapshotEnvelope.encode(message, tree: forEtcd?.tree ?? [])
+        run { file.read(size, into: $0) }
+        guard over != nil else { return }
+        var headers = PeerHeaders.ofRequest(context.identity)
+        headers.append(WebHeader("Content-Type", "application/octet-stream"))
+        if forEtcd == nil {
+            headers.append(WebHeader(PeerHeaders.snapshotFormat, PeerHeaders.ownSnapshotFormat))
+        }
+        // etcd verifies nothing. Only by the announced length does it notice a body that was cut.
+        let request = HTTP1Request(
+            method: "POST", target: "/raft/snapshot", host: url.authority, headers: headers,
+            body: .stream(length: left.count + size))
+        connection.send(request, self)
+    }
+
+    /// Gives `work` a thread and a new pipe. The transfer fails with the reason that it returns.
+    private func run(_ work: @escaping @Sendable (BytePipe) -> String?, succeeded: @escaping () -> Void = {})
+    {
         do throws(NetError) {
-            let file = SnapshotFileSource(path: path)
-            guard let size = file.size else { return fail("cannot read \(path)") }
             let pipe = try events.pipe(number, capacity: Self.pipeBytes)
             self.pipe = pipe
-            left = SnapshotEnvelope.encode(message)
-            let rate = context.settings.snapshotBytesPerSecond
             try events.start(number, woken: { [weak self] in self?.connection?.requestFlush() }) {
-                file.read(size, into: pipe, pieceBytes: Self.pieceBytes, bytesPerSecond: rate)
+                work(pipe)
             } finished: { [weak self] failure in
-                if let failure { self?.fail(failure) }
+                if let failure { self?.fail(failure) } else { succeeded() }
             }
-            post(on: connection, url, length: left.count + size)
         } catch {
             fail("\(error)")
         }
-    }
-
-    private func post(on connection: HTTPClientConnection, _ url: PeerURL, length: Int) {
-        let request = HTTP1Request(
-            method: "POST", target: "/raft/snapshot", host: url.authority,
-            headers: PeerHeaders.ofRequest(context.identity) + [
-                WebHeader("Content-Type", "application/octet-stream"),
-                WebHeader(PeerHeaders.snapshotFormat, PeerHeaders.ownSnapshotFormat),
-            ], body: .stream(length: length))
-        connection.send(request, self)
     }
 
     /// The rest of a piece that the socket did not take.
@@ -216,8 +259,10 @@ final class SnapshotUpload: HTTPExchange {
 
     /// The receiver sends `102 Processing` while it verifies. If it sends nothing, the transfer has failed.
     func checkProgress() {
+        if isPreparing { return }
+        let limit = context.settings.snapshotStallTimeout * (forEtcd == nil ? 1 : Self.patienceWithEtcd)
         let heard = connection.map { max($0.lastRead, lastProgress) } ?? lastProgress
-        if context.loop.now - heard >= context.settings.snapshotStallTimeout { fail("no progress") }
+        if context.loop.now - heard >= limit { fail("no progress") }
     }
 
     private func finish(_ failure: String?) {

@@ -13,7 +13,7 @@ final class PeerMail: PeerHost {
     private let loop: EventLoop
     private var messages: [Message] = []
     /// What the replica was told last of each member.
-    private var respectsTerms: [MemberID: Bool] = [:]
+    private var etcdVersions: [MemberID: ClusterVersion?] = [:]
 
     init(loop: EventLoop, switchboard: Switchboard, ending: Ending) {
         self.loop = loop
@@ -21,9 +21,9 @@ final class PeerMail: PeerHost {
         self.ending = ending
     }
 
-    func met(_ id: MemberID, respectsTerms: Bool) {
-        if self.respectsTerms.updateValue(respectsTerms, forKey: id) == respectsTerms { return }
-        switchboard.deliver(.event(.met(id, respectsTerms: respectsTerms)), to: switchboard.replica)
+    func met(_ id: MemberID, etcd version: ClusterVersion?) {
+        if etcdVersions.updateValue(version, forKey: id) == .some(version) { return }
+        switchboard.deliver(.met(id, etcd: version), to: switchboard.replica)
     }
 
     func received(_ message: Message) { messages.append(message) }

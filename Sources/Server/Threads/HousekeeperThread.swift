@@ -95,6 +95,8 @@ struct HousekeeperThread {
         guard engine.leader != nil, findings.isChecked.load(ordering: .acquiring) else { return }
         let isLeader = engine.leader == member.id
         if !isPublished {
+            // Until it has applied its own addition, a member cannot tell which form the others can apply.
+            guard store.membership.member(member.id) != nil else { return }
             let attributes = Announcement.attributes(
                 member.id, name: member.name, clientURLs: member.clientURLs)
             return announce(.publish, attributes, at: now)

@@ -73,6 +73,18 @@ extension Member {
             electionTimeout: .microseconds(scenario.electionTimeout))
     }
 
+    /// The program may be swapped at every start. The members that run learn of each other at once.
+    private func chooseProgram(_ running: Running) {
+        let share = cluster.scenario.etcdPermille
+        guard share > 0 else { return }
+        etcdVersion = chance.happens(share) ? ClusterVersion(major: 3, minor: 5) : nil
+        for other in cluster.members where other !== self {
+            guard let theirs = other.running else { continue }
+            other.tell(.met(id, etcd: etcdVersion), theirs)
+            tell(.met(other.id, etcd: other.etcdVersion), running)
+        }
+    }
+
     private func begin(_ running: Running) {
         let boot = running.boot
         running.screen.show = { [unowned cluster] client, _, events in
@@ -82,6 +94,7 @@ extension Member {
             cluster.watchers[client].end(compactRevision: revision, in: cluster)
         }
         compare(running)
+        chooseProgram(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))
         plan(.housekeeping(boot), in: chance.between(0, 500_000))
         drive(running) { () throws(MemberFailure) in

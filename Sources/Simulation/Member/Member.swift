@@ -17,6 +17,8 @@ final class Member {
     let directory: DataDirectory
     var running: Running?
     var boots = 0
+    /// The version of etcd that the member plays since its last start; nil for this server.
+    var etcdVersion: ClusterVersion?
     /// Whether the member has founded the cluster, or was added later.
     let isFounder: Bool
     /// Added to the cluster, or about to be, and not started yet.

@@ -62,8 +62,8 @@ package struct StoredState: Sendable, Equatable {
         return state
     }
 
-    /// False when the record cannot be read.
-    private mutating func take(_ bucket: Bucket, _ key: [UInt8], _ value: [UInt8]) -> Bool {
+    /// Adds one record of any bucket but `key`. False when it cannot be read.
+    package mutating func take(_ bucket: Bucket, _ key: [UInt8], _ value: [UInt8]) -> Bool {
         switch bucket {
         case .meta: return takeMeta(key, value)
         case .lease:

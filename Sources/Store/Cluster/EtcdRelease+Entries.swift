@@ -1,20 +1,47 @@
 import EtcdAPI
 import Raft
+import SwiftProtobuf
+import Wire
 
 extension EtcdRelease {
-    /// Whether etcd of this minor version knows the request in the entry. It ends on one that it does not
-    /// know, and again at every later start.
+    /// Whether this release lives through applying the entry. If not, it also ends at every later start.
+    ///
+    ///     entry                                          ends etcd
+    ///     a request that 3.5 has added                   3.4
+    ///     a cluster version                              of a lower version
+    ///     a v2 request for attributes or the version     from 3.7 on
+    ///     any other v2 request                           from 3.6 on
+    ///
+    /// Source: `applyEntryNormal` in etcd server/etcdserver/server.go of each version.
     package func canApply(_ entry: Entry) -> Bool {
         guard entry.kind == .normal, !entry.data.isEmpty else { return true }
-        // The spans do not outlive the entry.
-        if unsafe BareRequest(decoding: entry.data.span.bytes) != nil { return version.minor < 7 }
-        switch try? unsafe EntryRequest(decoding: entry.data.span.bytes).kind {
-        case nil: return false
-        case .v2: return version.minor < 7
-        case .authStatus, .clusterVersionSet, .clusterMemberAttrSet, .downgradeInfoSet:
-            return version.minor >= 5
-        case .downgradeVersionTest: return version.minor >= 6
-        default: return true
+        // The span does not outlive the entry.
+        let bytes = unsafe entry.data.span.bytes
+        guard let request = try? EntryRequest(decoding: bytes) else { return false }
+        func isAtLeast(_ minor: Int) -> Bool { version >= ClusterVersion(major: 3, minor: minor) }
+        func reaches(_ text: String) -> Bool {
+            ClusterVersion(text).map { ($0.major, $0.minor) <= (version.major, version.minor) } ?? true
         }
+        if let at = request.version2Range(in: bytes) {
+            guard let bare = try? V2Request(serializedBytes: bytes.copied(at)) else { return false }
+            guard bare.method == "PUT", bare.path.hasPrefix("/0/") else { return !isAtLeast(6) }
+            return !isAtLeast(7) && (bare.path != "/0/version" || reaches(bare.val))
+        }
+        switch request.kind {
+        case .clusterVersionSet:
+            let wanted = try? MembershipClusterVersionSetRequest(serializedBytes: bytes.copied(request.at))
+            return isAtLeast(5) && reaches(wanted?.ver ?? "")
+        case .clusterMemberAttrSet, .downgradeInfoSet, .authStatus: return isAtLeast(5)
+        case .downgradeVersionTest: return isAtLeast(6)
+        default: return request.kind != nil
+        }
+    }
+}
+
+extension EntryRequest {
+    /// Where a request of the v2 API lies in the bytes of this entry, bare or wrapped; nil if there is none.
+    func version2Range(in bytes: borrowing RawSpan) -> Range<Int>? {
+        if !hasHeader, BareRequest(decoding: bytes) != nil { return 0..<bytes.byteCount }
+        return kind == .v2 ? at : nil
     }
 }

@@ -10,8 +10,6 @@ package struct RecoveredMembership: Sendable, Equatable {
     package private(set) var removed: [MemberID]
     /// Text like `3.5.0`; nil where the source has none.
     package private(set) var clusterVersion: String?
-    /// Whether the store it was read from has keys of the v2 API, which is not served here.
-    package private(set) var hasVersion2Keys = false
 
     /// Nobody yet.
     package init() { (members, removed) = ([], []) }
@@ -50,7 +48,6 @@ package struct RecoveredMembership: Sendable, Equatable {
         removed = (cluster.child("removed_members")?.children ?? [:]).keys.compactMap { MemberID(hex: $0) }
         removed.sort()
         clusterVersion = cluster.child("version")?["Value"]?.text
-        hasVersion2Keys = !(root.child("1")?.children ?? [:]).isEmpty
     }
 
     /// Makes the changes of these entries, in their order.
@@ -98,11 +95,11 @@ package struct RecoveredMembership: Sendable, Equatable {
 
 /// A node of the v2 store.
 extension JSONValue {
-    fileprivate var children: [String: JSONValue] {
+    var children: [String: JSONValue] {
         if case .object(let children)? = self["Children"] { children } else { [:] }
     }
 
-    fileprivate func child(_ name: String) -> JSONValue? { children[name] }
+    func child(_ name: String) -> JSONValue? { children[name] }
 
     /// Its value, which is JSON once more.
     fileprivate var content: JSONValue? { self["Value"]?.text.flatMap { JSONValue(parsing: Array($0.utf8)) } }

@@ -13,8 +13,7 @@ extension ClusterExamination {
         return [
             .warning(
                 nil,
-                "runs etcd on \(etcd) and swift-etcd on \(ours): snapshots do not pass between the two, so a "
-                    + "member that falls far behind cannot catch up",
+                "runs etcd on \(etcd) and swift-etcd on \(ours): the move is not finished",
                 next: "etcd --version  # on each machine; install swift-etcd where etcd still runs")
         ]
     }

@@ -4,6 +4,7 @@ import Journal
 import Logging
 import Net
 import Raft
+import Store
 import Telemetry
 import TestSupport
 
@@ -91,7 +92,7 @@ final class Member: PeerHost {
     var url: String { "http://127.0.0.1:\(socket.port)" }
     var address: PeerAddress { PeerAddress(id: id, urls: [url]) }
 
-    func met(_ id: MemberID, respectsTerms: Bool) {}
+    func met(_ id: MemberID, etcd version: ClusterVersion?) {}
 
     func received(_ message: Message) { messages.append(message) }
     func received(snapshot message: Message, at path: String) { snapshots.append((message, path)) }
