@@ -78,7 +78,7 @@ extension FlagTable {
         Flag(
             "downgrade-check-time", .duration(\.configuration.diagnostics.downgradeCheckTime),
             "Time between looks at a downgrade under way.", experimental: true,
-            idle: "a downgrade ends when it is cancelled"),
+            idle: "the leader looks twice a second"),
         Flag(
             "bootstrap-defrag-threshold-megabytes",
             .unsigned(\.configuration.storage.bootstrapDefragThresholdMegabytes),

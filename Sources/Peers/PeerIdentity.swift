@@ -5,21 +5,25 @@ import Raft
 package struct PeerIdentity: Sendable {
     package var member: MemberID
     package var cluster: UInt64
-    /// The full version, `3.5.33`.
+    /// The full version of the program, `3.7.1`.
     package var version: String
+    /// The version that the member stands for at present (`Membership.toldVersion`).
+    package var toldVersion: @Sendable () -> String
     /// The lowest cluster version this member can be part of, `3.0.0`.
     package var minimumVersion: String
     /// The URLs at which others reach this member (--initial-advertise-peer-urls).
     package var peerURLs: [String]
 
     package init(
-        member: MemberID, cluster: UInt64, version: String, minimumVersion: String, peerURLs: [String]
+        member: MemberID, cluster: UInt64, version: String, minimumVersion: String, peerURLs: [String],
+        toldVersion: (@Sendable () -> String)? = nil
     ) {
         invariant(
             member.rawValue != 0, "The id of this member is 0, which other members take for no member.")
         self.member = member
         self.cluster = cluster
         self.version = version
+        self.toldVersion = toldVersion ?? { version }
         self.minimumVersion = minimumVersion
         self.peerURLs = peerURLs
     }

@@ -20,7 +20,7 @@ final class LoopHealth: HealthSource {
 
     var isLeaderKnown: Bool { status.engineStatus.leader != nil }
     var isLearner: Bool { membership.isLocalLearner }
-    var clusterVersion: String? { membership.clusterVersion?.text }
+    var versions: String { membership.versionsJSON }
 
     var raisedAlarms: [HealthAlarm] {
         alarms.list().map { alarm in

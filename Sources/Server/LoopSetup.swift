@@ -70,7 +70,7 @@ struct LoopSetup: Sendable {
         limits.knowsUsersByCertificate = configuration.security.client.clientCertificateAuth
         limits.bcryptCost = Int(configuration.security.bcryptCost)
         var context = ServicesContext(
-            member: store.membership.localID, clusterID: store.membership.clusterID, version: Version.etcd,
+            member: store.membership.localID, clusterID: store.membership.clusterID,
             limits: limits, engine: links.engine, keyspace: store.keyspace, lessor: store.lessor,
             membership: store.membership, alarms: store.alarms, auth: store.auth, metrics: telemetry.calls,
             boot: links.boot)

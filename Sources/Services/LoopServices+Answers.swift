@@ -174,7 +174,8 @@ extension LoopServices {
             if let (call, method) = waiter.call {
                 cluster.respondMembers(call, method, member: member, all: all)
             }
-        case (.downgrade(let call), .downgradeInfo): maintenance.respondDowngrade(call)
+        case (.downgrade(let call), .downgradeInfo), (.downgrade(let call), .clusterVersion):
+            maintenance.respondDowngrade(call)
         case (.auth(let call, let method), .auth(let outcome)): auth.respondAuth(call, method, outcome)
         case (.token(let call, let login, let revision), .auth(let outcome)):
             auth.respondToken(call, login, checkedAt: revision, outcome)

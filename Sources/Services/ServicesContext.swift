@@ -50,8 +50,6 @@ package struct ServicesLimits: Sendable {
 package struct ServicesContext: Sendable {
     package var member: MemberID
     package var clusterID: UInt64
-    /// The version Status and /version report, e.g. `3.6.0`.
-    package var version: String
     package var limits: ServicesLimits
     package var engine: any Engine
     package var keyspace: Keyspace
@@ -72,16 +70,6 @@ package struct ServicesContext: Sendable {
     /// --audit-log.
     package var audit: AuditTrail?
 
-    /// What Status, Snapshot and /version tell as the version of the storage: `3.5.0`. Clients before 3.6
-    /// pass it over.
-    var storage: String { ClusterVersion(version).map { "\($0.major).\($0.minor).0" } ?? "" }
-
-    /// The version whose answers this server gives where 3.6 changed them; nil below that.
-    var storageVersion: ClusterVersion? {
-        guard let full = ClusterVersion(version), (full.major, full.minor) >= (3, 6) else { return nil }
-        return ClusterVersion(major: full.major, minor: full.minor)
-    }
-
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }
 
     /// The time as the lessor counts it: monotonic, with the same origin on every thread. It is
@@ -89,14 +77,13 @@ package struct ServicesContext: Sendable {
     @inline(__always) var leaseTime: Duration { .nanoseconds(clock().nanoseconds) }
 
     package init(
-        member: MemberID, clusterID: UInt64, version: String, limits: ServicesLimits,
+        member: MemberID, clusterID: UInt64, limits: ServicesLimits,
         engine: any Engine, keyspace: Keyspace, lessor: Lessor, membership: Membership, alarms: Alarms,
         auth: AuthStore, metrics: CallMetrics, boot: RequestIDs.Boot,
         clock: @escaping @Sendable () -> MonotonicTime = { MonotonicTime.now() }
     ) {
         self.member = member
         self.clusterID = clusterID
-        self.version = version
         self.limits = limits
         self.engine = engine
         self.keyspace = keyspace

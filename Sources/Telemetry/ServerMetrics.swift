@@ -45,10 +45,11 @@ package struct MemberMetrics: Sendable {
     package let leaderChanges: Counter
     /// Label: the id in hexadecimal. Set to 1.
     package let id: Labelled<Gauge>
-    /// Label: `Version.etcd`. Set to 1 by the initialiser.
+    /// Label: the version that the member tells; `Version.etcd` at first. Set to 1.
     package let version: Labelled<Gauge>
     /// Label: "X.Y"; the current one is 1. `removeAll()` before setting another.
     package let clusterVersion: Labelled<Gauge>
+    package let isVersionHeld: Gauge
     /// Labels: name, stage; 1 or 0.
     package let features: Labelled<Gauge>
     /// Labels: the member's id, the alarm's name.
@@ -75,6 +76,8 @@ package struct MemberMetrics: Sendable {
             .with(Version.runtime).set(1)
         clusterVersion = r.gauges(
             "etcd_cluster_version", "The version of the cluster: 1 for the current one.", "cluster_version")
+        isVersionHeld = r.gauge(
+            "etcd_cluster_version_held", "1 while the version of the cluster waits to be raised.")
         features = r.gauges(
             "etcd_server_feature_enabled", "Whether a feature is on.", "name", "stage")
         alarms = r.gauges(

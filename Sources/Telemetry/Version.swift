@@ -1,7 +1,8 @@
 /// The versions this server reports. Clients and peers compare them, so they are etcd's.
 package enum Version {
-    /// The release of etcd whose behaviour and protocol this server has.
-    package static let etcd = "3.5.33"
+    /// The release of etcd whose behaviour and protocol this program has. A running member tells the version
+    /// of its cluster instead (`Membership.toldVersion`).
+    package static let etcd = "3.7.1"
     /// The lowest cluster version this server can join.
     package static let minimumCluster = "3.0.0"
     /// The value of etcd's line for the Go version, for scripts that parse the text.

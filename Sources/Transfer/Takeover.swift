@@ -18,7 +18,6 @@ package struct Takeover {
     private let snapshots: SnapshotDirectory
     private let log: LogOutline
     private let database: EtcdDatabase
-    private let newestVersion: ClusterVersion
 
     /// What it made.
     package struct Report: Sendable {
@@ -28,13 +27,7 @@ package struct Takeover {
     }
 
     /// `log` is the one beside `database`, and `snapshots` the directory both databases belong in.
-    /// `newestVersion`: the cluster's version becomes no later one, for a member does not join a cluster that
-    /// is ahead of its own version.
-    package init(
-        of database: EtcdDatabase, log: LogOutline, in snapshots: SnapshotDirectory,
-        newestVersion: ClusterVersion
-    ) {
-        self.newestVersion = newestVersion
+    package init(of database: EtcdDatabase, log: LogOutline, in snapshots: SnapshotDirectory) {
         self.database = database
         self.log = log
         self.snapshots = snapshots
@@ -42,13 +35,16 @@ package struct Takeover {
 
     /// Nobody may have the target `db` open. `progress` gets the bytes of the records read so far.
     package func run(progress: (UInt64) -> Void) throws(TransferError) -> Report {
+        if let version = database.clusterVersion, version.withoutPatch > .newest {
+            throw .laterCluster(path: database.source.path, version: version.shortText)
+        }
         let target = snapshots.path + "/db"
         let (position, members) = try database.position(in: log, snapshots)
         var load = try backend { () throws(BackendError) in try BulkLoad(replacing: target) }
         try DatabaseLoad.add(database.source, to: &load, except: Self.isReplaced, progress: progress)
         do throws(BackendError) {
             let version = database.clusterVersion ?? members.clusterVersion.flatMap { ClusterVersion($0) }
-            for record in Self.records(position, members, version.map { min($0, newestVersion) }) {
+            for record in Self.records(position, members, version) {
                 try load.add(record.bucket, key: record.key, value: record.value)
             }
         } catch {

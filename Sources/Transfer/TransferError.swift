@@ -41,6 +41,8 @@ package enum TransferError: Error, Sendable {
     case damagedRecord(path: String, bucket: String, key: [UInt8])
     /// The caller no longer wants the result.
     case cancelled
+    /// An etcd's database is of a cluster whose version is above that of this program.
+    case laterCluster(path: String, version: String)
     /// A real etcd's database where one of this server is needed.
     case notOurs(path: String)
 }
@@ -86,6 +88,10 @@ extension TransferError: CustomStringConvertible {
         case .cancelled: "cancelled"
         case .newerEntry(let index, let target):
             "cannot downgrade storage to \(target): the log holds a newer request at index \(index)"
+        case .laterCluster(let path, let version):
+            "\(path) is of a cluster of version \(version), and this program is "
+                + "\(ClusterVersion.newest.shortText): start etcd again, and lower the version of the "
+                + "cluster with `etcdctl downgrade enable`"
         case .notOurs(let path): "\(path) is the database of a real etcd: restore it first"
         }
     }

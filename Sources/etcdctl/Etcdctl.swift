@@ -10,7 +10,8 @@ enum Etcdctl {
         commands: [
             get, put, delete, transaction, compaction, watch, lease, member, endpoint, alarm, defragment,
             snapshot,
-            moveLeader, downgrade, lock, elect, auth, user, role, makeMirror, check, doctor, completion,
+            moveLeader, downgrade, raiseVersion, lock, elect, auth, user, role, makeMirror, check, doctor,
+            completion,
             complete,
             help, version, options,
         ])

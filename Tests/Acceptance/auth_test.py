@@ -67,7 +67,7 @@ ENABLED = [
 def pair():
     # etcd 3.5.30 was seen to find a user just after deleting it. With batches of one, no timer decides what it reads.
     with Server(OURS, *FLAGS) as ours, Server(REAL, *FLAGS, "--backend-batch-limit=1") as real:
-        ours.start()
+        ours.start().downgrade()
         real.start()
         yield ours, real
 

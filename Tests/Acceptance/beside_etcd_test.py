@@ -79,7 +79,6 @@ def test_members_are_swapped_one_by_one(real):
         assert_all_serve(cluster)
         swap(third)
         assert_all_serve(cluster)
-        eventually(lambda: cluster_version(ours) == "3.5.0")
         assert len(ours.logged("another member runs etcd")) == 1
         assert "runs etcd" not in run_tool("etcdctl", "--endpoints", ours.endpoint, "doctor")[1]
 
@@ -143,7 +142,7 @@ def test_revocations_with_an_old_token_have_the_result_of_etcd(real, tmp_path):
 
 
 @BOTH
-def test_there_is_no_second_learner_until_the_last_etcd_is_gone(real):
+def test_there_is_no_second_learner_until_the_version_is_raised(real):
     with mixed(real) as cluster:
         ours, second, third = cluster.members
 
@@ -169,17 +168,12 @@ def test_there_is_no_second_learner_until_the_last_etcd_is_gone(real):
         ours.stop()
         ours.flags.append("--max-learners=2")
         ours.start()
-
-        def has_two_learners():
-            # The first learner has not started and may be an etcd, so it must not be there too early.
-            code, _, err = add(ours, "--learner")
-            assert code == 0, err
-            if add(ours, "--learner")[0] == 0:
-                return True
-            first = next(line for line in run(ours, "member", "list").splitlines() if "unstarted" in line)
-            run(ours, "member", "remove", first.split(",")[0])
-
-        eventually(has_two_learners)
+        assert add(ours, "--learner")[0] == 0
+        assert "too many learner" in add(ours, "--learner")[2]
+        first = next(line for line in run(ours, "member", "list").splitlines() if "unstarted" in line)
+        run(ours, "member", "remove", first.split(",")[0])
+        eventually(lambda: run_tool("etcdctl", "--endpoints", ours.endpoint, "raise-version")[0] == 0)
+        assert [add(ours, "--learner")[0] for _ in range(2)] == [0, 0]
 
 
 @BOTH

@@ -178,7 +178,7 @@ def test_members_agree_on_a_cluster_version():
         deadline = time.monotonic() + 20
         while time.monotonic() < deadline:
             versions = {json.loads(each.get("/version")[1])["etcdcluster"] for each in cluster.members}
-            if versions == {"3.5.0"}:
+            if versions == {"3.7.0"}:
                 return
             time.sleep(0.1)
         raise AssertionError(f"cluster versions: {versions}")

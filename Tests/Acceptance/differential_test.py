@@ -305,7 +305,7 @@ def compare_watches(clients, generator, marker):
 def test_random_operations_have_the_same_outcome_on_both_servers():
     generator = Generator(SEED)
     with Server(OURS) as ours, Server(REAL, "--unsafe-no-fsync") as real:
-        clients = [Client(ours.start().endpoint), Client(real.start().endpoint)]
+        clients = [Client(ours.start().downgrade().endpoint), Client(real.start().endpoint)]
         for number in range(OPERATIONS):
             name, call = generator.next()
             results = [canonical(outcome(call, client)) for client in clients]

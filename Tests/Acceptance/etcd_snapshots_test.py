@@ -247,24 +247,17 @@ def test_a_member_is_removed_or_swapped_while_it_receives_a_snapshot(leader, rec
 
 def test_a_joiner_of_etcd_does_not_replay_a_time_without_etcd():
     """It would refuse the second learner, and end when that publishes itself."""
-    with RelayedCluster(*FLAGS[1:], binary=REAL, size=1) as cluster:
+    with RelayedCluster(*FLAGS[1:], "--max-learners=2", size=1) as cluster:
         first = cluster.members[0]
-        eventually(lambda: cluster_version(first) not in ("not_decided", "3.0.0"))
-        first.stop()
-        first.binary, first.flags = OURS, [*first.flags, "--max-learners=2"]
-        first.start()
         learners = [join(cluster, "m2", OURS)]
         first.logged('"member-name":"m2"')
-        third = cluster.new_member("m3")
-        # This is refused until the leader has announced that no etcd is left.
-        eventually(lambda: first.etcdctl("member", "add", "m3", f"--peer-urls={third.peer_url}", "--learner")[0] == 0)
-        cluster.members.append(third)
-        third.binary, third.state, third.initial = OURS, "existing", cluster.initial_of(cluster.members)
-        learners.append(third.start(wait=False))
+        learners.append(join(cluster, "m3", OURS))
         first.logged('"member-name":"m3"')
         for each in learners:
             remove(cluster, each)
             each.remove()
+        first.downgrade()
+        cluster.flags.pop()
         assert_caught_up(cluster, join(cluster, "m4", REAL))
         first.logged("gets a snapshot instead of entries")
 

@@ -142,7 +142,7 @@ OTHERS = [
         "lock", "elect", "elect a", "elect a b -l", "lock l1 echo held", "watch", "watch foo --",
         "watch foo bar --prefix", "watch foo --rev=2", "watch foo --rev=2 -w json", "make-mirror", "make-mirror a b",
         "check perf --load q", "check datascale --load q")],
-    new("version", "new", prints="etcdctl version: 3.5.33\nAPI version: 3.5\n"),
+    new("version", "new", prints="etcdctl version: 3.7.1\nAPI version: 3.7\n"),
     new("nosuch", "help", status=1, prints=""),
     new("membr list", "help", status=1, prints=""),
     new("member lits", "below", status=1, prints=""),

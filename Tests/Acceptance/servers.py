@@ -1,6 +1,8 @@
 """Starts our etcd and real ones on ephemeral loopback ports, and talks to them as their users do."""
 
 import collections
+import functools
+import json
 import os
 import pathlib
 import random
@@ -68,6 +70,12 @@ def eventually(condition, seconds=30):
     return result
 
 
+@functools.cache
+def minor_of(binary):
+    """5 for an etcd of release 3.5."""
+    return int(subprocess.run([binary, "--version"], capture_output=True, text=True).stdout.split(".")[1])
+
+
 class Server:
     """One member of a cluster of one, in a data folder of its own."""
 
@@ -132,6 +140,22 @@ class Server:
                 return answer.status, answer.read().decode(), dict(answer.headers)
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode(), dict(error.headers)
+
+    def versions(self):
+        return json.loads(self.get("/version")[1])
+
+    def downgrade(self, like=REAL):
+        """Lowers its cluster, which is of our members alone, to the version of that etcd, and returns the server."""
+        def post(path, **request):
+            url = f"http://{self.endpoint}/v3/maintenance/{path}"
+            with urllib.request.urlopen(url, json.dumps(request).encode(), timeout=20) as answer:
+                return json.load(answer)
+
+        eventually(lambda: self.versions()["etcdcluster"] not in ("not_decided", "3.0.0"))
+        while (minor := int(self.versions()["etcdcluster"].split(".")[1])) > minor_of(like):
+            post("downgrade", action="ENABLE", version=f"3.{minor - 1}")
+            eventually(lambda: not post("status").get("downgradeInfo"))
+        return self
 
     def etcdctl(self, *arguments, stdin=None, timeout=30):
         """Exit status, standard output and standard error of the judge's etcdctl on this server."""

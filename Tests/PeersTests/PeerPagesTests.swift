@@ -1,14 +1,14 @@
 import HTTP
 import Raft
-import Store
 import Testing
 
 @testable import Peers
+@testable import Store
 
 @Suite struct PeerPagesTests {
-    private func pages() -> PeerPages {
-        PeerPages(membership: Membership(localID: MemberID(1), clusterID: 0xab), version: "3.5.33")
-    }
+    private let membership = Membership(localID: MemberID(1), clusterID: 0xab)
+
+    private func pages() -> PeerPages { PeerPages(membership: membership) }
 
     @Test func `members answers a JSON array ended by a line feed, under the cluster's id`() {
         let answer = pages().answer(method: "GET", path: "/members")
@@ -17,9 +17,11 @@ import Testing
         #expect(answer.headers.contains(WebHeader("X-Etcd-Cluster-Id", "ab")))
     }
 
-    @Test func `version tells this server's version, and not_decided before the cluster has one`() {
-        let answer = pages().answer(method: "GET", path: "/version")
-        #expect(answer.body == Array(#"{"etcdserver":"3.5.33","etcdcluster":"not_decided"}"#.utf8))
+    @Test func `version is told once the member has applied its own addition`() throws {
+        #expect(pages().answer(method: "GET", path: "/version").status == 503)
+        _ = try membership.apply(.add(ClusterMember(id: MemberID(1), peerURLs: ["http://a:1"])))
+        let expected = #"{"etcdserver":"3.7.1","etcdcluster":"not_decided","storage":"3.7.0"}"#
+        #expect(pages().answer(method: "GET", path: "/version").body == Array(expected.utf8))
     }
 
     @Test func `other methods are refused and other pages are not found`() {

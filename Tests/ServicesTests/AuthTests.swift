@@ -144,7 +144,7 @@ import Testing
             refused(.alarm, AlarmRequest.with { $0.action = .activate }),
             refused(.userList, AuthUserListRequest()), refused(.roleList, AuthRoleListRequest()),
             refused(.userAdd, AuthUserAddRequest.with { $0.name = "w" }),
-            refused(.authStatus, AuthStatusRequest()), refused(.authDisable, AuthDisableRequest()),
+            refused(.authDisable, AuthDisableRequest()),
         ] { #expect(answer == [unmapped, Self.anonymous]) }
         for answer in [
             refused(.memberList, MemberListRequest()), refused(.status, StatusRequest()),

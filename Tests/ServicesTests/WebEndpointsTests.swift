@@ -12,7 +12,7 @@ private final class FakeSource: HealthSource {
     var isLeaderKnown = true
     var isLearner = false
     var raisedAlarms: [HealthAlarm] = []
-    var clusterVersion: String?
+    var versions = #"{"etcdserver":"3.7.1"}"#
     var raftStatus = "null"
     var serializableError: String?
     var linearizableError: String?
@@ -195,15 +195,9 @@ extension WebResponse {
 }
 
 @Suite struct WebEndpointsTests {
-    @Test func `the version names the cluster's once it is known`() throws {
+    @Test func `the versions are those of the member`() throws {
         let site = Site()
-        #expect(
-            site.text("/version")
-                == "200 {\"etcdserver\":\"3.5.33\",\"etcdcluster\":\"not_decided\",\"storage\":\"3.5.0\"}")
-        site.source.clusterVersion = "3.5.0"
-        #expect(
-            site.text("/version")
-                == "200 {\"etcdserver\":\"3.5.33\",\"etcdcluster\":\"3.5.0\",\"storage\":\"3.5.0\"}")
+        #expect(site.text("/version") == #"200 {"etcdserver":"3.7.1"}"#)
         #expect(site.send("/version")?.header("Content-Type") == "application/json")
     }
 

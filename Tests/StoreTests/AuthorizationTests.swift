@@ -116,12 +116,14 @@ import Testing
         for refused in [
             try machine.perform(.authUserList, AuthUserListRequest()), try machine.addUser("w"),
             try machine.perform(.authRoleList, AuthRoleListRequest()), try machine.addRole("w"),
-            try machine.perform(.authStatus, AuthStatusRequest()), try machine.enableAuth(),
+            try machine.enableAuth(),
             try machine.perform(.authDisable, AuthDisableRequest()), try machine.allow("r", .read, "z"),
             try machine.grantRole("r", to: "u"),
         ] { #expect(refused == .failure(.permissionDenied)) }
         machine.asker = AuthIdentity()
         #expect(try machine.perform(.authUserGet, own) == .failure(.userEmpty))
+        #expect(try machine.perform(.authStatus, AuthStatusRequest()) != .failure(.userEmpty))
+        try machine.perform(.clusterVersionSet, MembershipClusterVersionSetRequest.with { $0.ver = "3.6.0" })
         #expect(try machine.perform(.authStatus, AuthStatusRequest()) == .failure(.userEmpty))
     }
 

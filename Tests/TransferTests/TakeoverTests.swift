@@ -48,10 +48,9 @@ import Transfer
             try log.close()
         }
 
-        func takeOver(newest minor: Int = 5) throws -> Takeover.Report {
+        func takeOver() throws -> Takeover.Report {
             let takeover = try Takeover(
-                of: EtcdDatabase(path: database), log: LogOutline(of: wal), in: snapshots,
-                newestVersion: ClusterVersion(major: 3, minor: minor))
+                of: EtcdDatabase(path: database), log: LogOutline(of: wal), in: snapshots)
             return try takeover.run { _ in }
         }
     }
@@ -76,14 +75,12 @@ import Transfer
         #expect(try kept == Data(contentsOf: URL(filePath: Self.snapshot)))
     }
 
-    @Test(arguments: [(5, "3.4.0"), (3, "3.3.0")])
-    func `the cluster's version is kept, but is no later one than the server's`(own: Int, then: String) throws
-    {
+    @Test func `the cluster's version is kept`() throws {
         let home = try Home()
         try home.writeLog(end: 100)
-        _ = try home.takeOver(newest: own)
+        _ = try home.takeOver()
         let state = try StoredState.load(from: Environment(path: home.database))
-        #expect(state.clusterVersion?.text == then)
+        #expect(state.clusterVersion?.text == "3.4.0")
     }
 
     @Test func `a file kept by an earlier takeover is not replaced`() throws {

@@ -2,7 +2,6 @@ import Journal
 import Logging
 import Raft
 import Store
-import Telemetry
 import Transfer
 
 /// Finds the newest database that a real etcd has left in a data directory, and converts it.
@@ -11,14 +10,6 @@ struct EtcdTakeover {
     let disk: any Disk
     let log: LogOutline
     let logger: Logger
-
-    /// The cluster version that goes with this server.
-    private static var ownVersion: ClusterVersion {
-        guard let own = ClusterVersion(Version.etcd) else {
-            fatalError("The version \(Version.etcd) of this program is not three numbers.")
-        }
-        return ClusterVersion(major: own.major, minor: own.minor)
-    }
 
     /// The databases of etcd that the log can complete, also those kept by an earlier conversion. `db` comes
     /// first, then the newest.
@@ -79,8 +70,7 @@ struct EtcdTakeover {
         let failure = "cannot take over the database of etcd, which is left as it was"
         let report = try directory.space.makeDatabase(of: path, failure: failure) {
             let takeover = Takeover(
-                of: database, log: log, in: SnapshotDirectory(directory.snapshots, disk: disk),
-                newestVersion: Self.ownVersion)
+                of: database, log: log, in: SnapshotDirectory(directory.snapshots, disk: disk))
             return try takeover.run { done in
                 guard done >= next else { return }
                 next += step

@@ -9,6 +9,9 @@ import Wire
 enum PeerHeaders {
     static let from = "X-Server-From"
     static let version = "X-Server-Version"
+    /// The version of the program, where `version` is that of the cluster. Neither etcd nor the releases of
+    /// this server that were 3.5 have this header.
+    static let programVersion = "X-Program-Version"
     static let minimumVersion = "X-Min-Cluster-Version"
     static let cluster = "X-Etcd-Cluster-Id"
     static let urls = "X-Peerurls"
@@ -38,14 +41,15 @@ enum PeerHeaders {
     static func program(_ request: WebRequest) -> PeerProgram {
         PeerProgram(
             isEtcd: request.header("User-Agent")?.hasPrefix("Go-http-client") ?? false,
-            version: ClusterVersion(request.header(version) ?? "") ?? Compatibility.provisionalVersion)
+            version: ClusterVersion(request.header(programVersion) ?? request.header(version) ?? "")
+                ?? Compatibility.provisionalVersion)
     }
 
     /// What every /raft request says about its sender.
     static func ofRequest(_ identity: PeerIdentity) -> [WebHeader] {
         [
-            WebHeader(from, identity.member.hex), WebHeader(version, identity.version),
-            WebHeader(minimumVersion, identity.minimumVersion),
+            WebHeader(from, identity.member.hex), WebHeader(version, identity.toldVersion()),
+            WebHeader(programVersion, identity.version), WebHeader(minimumVersion, identity.minimumVersion),
             WebHeader(cluster, String(identity.cluster, radix: 16)),
             WebHeader(urls, identity.peerURLs.joined(separator: ",")), respectsTerms,
         ]

@@ -8,13 +8,8 @@ import Wire
 /// Each event loop that serves the port has one. It answers at once from local state.
 package final class PeerPages: WebApplication {
     private let membership: Membership
-    private let version: String
 
-    /// `version`: the full version of this server, e.g. `3.5.33`.
-    package init(membership: Membership, version: String) {
-        self.membership = membership
-        self.version = version
-    }
+    package init(membership: Membership) { self.membership = membership }
 
     package func handle(_ request: WebRequest, _ responder: WebResponder) {
         responder.respond(answer(method: request.method, path: request.path))
@@ -23,7 +18,7 @@ package final class PeerPages: WebApplication {
     func answer(method: String, path: String) -> WebResponse {
         switch path {
         case "/members": get(method) { page(ClusterMember.list(membership.members), "application/json") }
-        case "/version": get(method) { page(versions, "application/json") }
+        case "/version": get(method) { versions }
         default: text(404, "404 page not found\n")
         }
     }
@@ -35,12 +30,13 @@ package final class PeerPages: WebApplication {
         return refusal
     }
 
-    private var versions: String {
-        let cluster = membership.clusterVersion?.text ?? "not_decided"
-        return JSONWriter.object { json in
-            json.text("etcdserver", version)
-            json.text("etcdcluster", cluster)
-        }.string
+    /// 1. A member joins a cluster of 3.5 that was 3.4 once, and applies the log from its beginning.
+    /// 2. If it told 3.4 meanwhile, a leader of etcd 3.5 would lower the version of the cluster.
+    private var versions: WebResponse {
+        guard membership.member(membership.localID) != nil else {
+            return text(503, "this member does not know the version of its cluster yet\n")
+        }
+        return page(membership.versionsJSON, "application/json")
     }
 
     private func page(_ body: String, _ type: String) -> WebResponse {

@@ -117,7 +117,7 @@ final class RaftPages: WebApplication {
         [WebHeader(PeerHeaders.cluster, String(context.identity.cluster, radix: 16))]
     }
 
-    private var versionHeader: WebHeader { WebHeader(PeerHeaders.version, context.identity.version) }
+    private var versionHeader: WebHeader { WebHeader(PeerHeaders.version, context.identity.toldVersion()) }
 
     private func text(_ status: Int, _ body: String) -> WebResponse {
         PeerHeaders.text(status, body, context.identity)

@@ -5,7 +5,6 @@ import Raft
 import Services
 import Store
 import TLS
-import Telemetry
 import Wire
 
 /// The identity of a member that joins a running cluster (--initial-cluster-state=existing). The running
@@ -112,13 +111,15 @@ struct Joining {
         _ others: [ClusterMember], _ security: TLSIdentity?
     ) throws(BootError) {
         let answers = ClusterInquiry.versions(of: others.flatMap(\.peerURLs), security: security)
-        let refusal = BootError.cluster("incompatible with current running cluster")
-        guard let own = ClusterVersion(Version.etcd), !answers.isEmpty else { throw refusal }
-        for answer in answers.values {
-            // Not decided yet: then no member has reason to refuse this one.
-            guard let cluster = ClusterVersion(answer.cluster) else { continue }
-            let isKnown = cluster.major == 3 && (cluster.major, cluster.minor) <= (own.major, own.minor)
-            if !isKnown { throw refusal }
+        let refusal = "incompatible with current running cluster"
+        guard !answers.isEmpty else { throw .cluster("\(refusal): no member has told its version") }
+        let own = ClusterVersion.newest
+        // While the version is not decided, no member has reason to refuse this one.
+        for cluster in answers.values.compactMap({ ClusterVersion($0.cluster) })
+        where cluster.major != own.major || cluster.withoutPatch > own {
+            throw .cluster(
+                "\(refusal): its version is \(cluster.shortText), and this program is \(own.shortText). "
+                    + "Lower the version of the cluster first, with `etcdctl downgrade enable`")
         }
     }
 }

@@ -236,11 +236,9 @@ final class Member: Sendable {
     }
 
     private func startHousekeeping(_ published: @escaping @Sendable () -> Void) throws {
-        let version = ClusterVersion(Version.etcd) ?? ClusterVersion(major: 3, minor: 5)
         let identity = HousekeeperThread.Identity(
             id: localID, name: configuration.member.name,
             clientURLs: configuration.cluster.advertiseClientURLs.map(\.description),
-            version: ClusterVersion(major: version.major, minor: version.minor),
             requestTimeout: configuration.requestTimeout, quotaBytes: configuration.storage.quotaBytes)
         let mode: AutoCompactor.Mode =
             switch configuration.compaction.automatic {

@@ -21,7 +21,7 @@ final class MemberFeed: Sendable {
     private let shown: Mutex<Shown>
 
     private struct Shown {
-        var clusterVersion: String?
+        var clusterVersion: ClusterVersion?
         var alarms: [AlarmRecord] = []
     }
 
@@ -72,11 +72,14 @@ final class MemberFeed: Sendable {
         metrics.member.leaderChanges.raise(to: links.status.leaderChanges)
         metrics.proposals.committed.set(Double(now.committed.rawValue))
         metrics.proposals.applied.set(Double(now.applied.rawValue))
-        let version = store.membership.clusterVersion?.text
+        metrics.member.isVersionHeld.set(store.membership.isVersionHeld)
+        let version = store.membership.clusterVersion
         if version != shown.clusterVersion {
             shown.clusterVersion = version
             metrics.member.clusterVersion.removeAll()
-            if let version { metrics.member.clusterVersion.with(Self.short(version)).set(1) }
+            if let version { metrics.member.clusterVersion.with(version.shortText).set(1) }
+            metrics.member.version.removeAll()
+            metrics.member.version.with(store.membership.toldVersion.text).set(1)
         }
         let alarms = store.alarms.list()
         if alarms != shown.alarms {
@@ -84,11 +87,6 @@ final class MemberFeed: Sendable {
             for alarm in alarms { gauge(of: alarm).set(1) }
             shown.alarms = alarms
         }
-    }
-
-    /// The first two numbers of a version: `3.5` for `3.5.0`.
-    private static func short(_ version: String) -> String {
-        version.split(separator: ".").prefix(2).joined(separator: ".")
     }
 
     private func gauge(of alarm: AlarmRecord) -> Gauge {

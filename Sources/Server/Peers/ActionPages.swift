@@ -7,7 +7,6 @@ import Peers
 import Raft
 import Services
 import Store
-import Telemetry
 
 /// The pages of the peer port that make this member do something. `PeerPages` has those that only report
 /// local state. Belongs to the peers thread.
@@ -30,7 +29,7 @@ final class ActionPages: WebApplication {
         auth = store.auth
         self.engine = engine
         self.queries = queries
-        known = PeerPages(membership: membership, version: Version.etcd)
+        known = PeerPages(membership: membership)
     }
 
     func handle(_ request: WebRequest, _ responder: WebResponder) {
@@ -38,11 +37,26 @@ final class ActionPages: WebApplication {
         case LeaderWire.keepAlivePath, LeaderWire.timeToLivePath, LeaderWire.changePath:
             ask(request, responder, allow: [])
         case "/members/hashkv": hash(request, responder)
-        case "/downgrade/enabled":
-            responder.respond(.text(200, "\(membership.downgrade.enabled)"))
+        case "/downgrade/enabled": tellDowngrade(request, responder)
         case let path where path.hasPrefix(LeaderWire.promotePath):
             ask(request, responder, allow: [WebHeader("Allow", "POST")])
         default: known.handle(request, responder)
+        }
+    }
+
+    /// A joiner of etcd asks this. It cannot read the answer with a line feed behind it.
+    private func tellDowngrade(_ request: WebRequest, _ responder: WebResponder) {
+        guard request.method == "GET" else {
+            return responder.respond(.text(405, "Method Not Allowed", headers: [WebHeader("Allow", "GET")]))
+        }
+        queries.whenUpToDate { [membership] in
+            let headers = [
+                WebHeader("Content-Type", "text/plain"),
+                WebHeader("X-Etcd-Cluster-Id", String(membership.clusterID, radix: 16)),
+            ]
+            responder.respond(
+                WebResponse(
+                    status: 200, headers: headers, body: Array("\(membership.downgrade.enabled)".utf8)))
         }
     }
 

@@ -7,36 +7,25 @@ import Raft
 import Services
 import Store
 import Synchronization
-import Telemetry
 
-/// The cluster version that the versions of all members allow.
-enum VersionDecision: Equatable, Sendable {
-    /// No member was asked yet.
-    case unasked
-    /// A member did not answer.
-    case undecided
-    /// The lowest version of all members.
-    case minimum(ClusterVersion)
-}
-
-/// Asks every member for its version while this member leads. The housekeeper then sets the cluster version.
+/// Asks every member for its version while this member leads and `VersionSteering` needs to know them.
 final class ClusterVersionPoll {
     private let membership: Membership
     private let status: MemberStatus
     private let client: PeerClient
-    private let decided: (VersionDecision) -> Void
+    private let decided: (VersionSteering.Poll) -> Void
     private var due: MonotonicTime?
     private var round = 0
     private var missing = 0
-    private var smallest: ClusterVersion?
+    private var told: [ClusterVersion] = []
     private var hasFailed = false
 
-    private static let interval: Duration = .seconds(4)
+    private static let interval: Duration = .milliseconds(500)
     private static let timeout: Duration = .seconds(2)
 
     init(
         membership: Membership, status: MemberStatus, client: PeerClient,
-        decided: @escaping (VersionDecision) -> Void
+        decided: @escaping (VersionSteering.Poll) -> Void
     ) {
         self.membership = membership
         self.status = status
@@ -45,11 +34,12 @@ final class ClusterVersionPoll {
     }
 
     func tick(now: MonotonicTime) {
-        guard status.engineStatus.leader == membership.localID else {
-            due = nil
-            return
+        guard status.engineStatus.leader == membership.localID, VersionSteering.needsPoll(membership) else {
+            // Neither the last result nor answers that are on their way say anything about a later time.
+            (due, round) = (nil, round + 1)
+            return decided(.unasked)
         }
-        if let due, now < due { return }
+        if let due, now < due || missing > 0 { return }
         due = now + Self.interval
         ask()
     }
@@ -59,7 +49,7 @@ final class ClusterVersionPoll {
         round += 1
         missing = others.count
         hasFailed = false
-        smallest = ClusterVersion(Version.etcd).map { ClusterVersion(major: $0.major, minor: $0.minor) }
+        told = [membership.servedVersion]
         if others.isEmpty { return decide() }
         for other in others { ask(other.peerURLs[...], round: round) }
     }
@@ -77,8 +67,7 @@ final class ClusterVersionPoll {
                 let value = JSONValue(parsing: response.body),
                 let version = value["etcdserver"]?.text.flatMap({ ClusterVersion($0) })
             else { return ask(urls.dropFirst(), round: round) }
-            let short = ClusterVersion(major: version.major, minor: version.minor)
-            smallest = smallest.map { min($0, short) } ?? short
+            told.append(version.withoutPatch)
             finishOne()
         }
     }
@@ -89,6 +78,9 @@ final class ClusterVersionPoll {
     }
 
     private func decide() {
-        decided(hasFailed ? .undecided : smallest.map { .minimum($0) } ?? .undecided)
+        guard !hasFailed, let lowest = told.min(), let highest = told.max() else {
+            return decided(.incomplete)
+        }
+        decided(.told(lowest...highest))
     }
 }

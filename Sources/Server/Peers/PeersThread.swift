@@ -58,7 +58,8 @@ final class PeersThread {
             identity: PeerIdentity(
                 member: store.membership.localID, cluster: store.membership.clusterID, version: Version.etcd,
                 minimumVersion: Version.minimumCluster,
-                peerURLs: configuration.cluster.advertisePeerURLs.map(\.description)),
+                peerURLs: configuration.cluster.advertisePeerURLs.map(\.description),
+                toldVersion: { store.membership.toldVersion.text }),
             settings: PeerSettings(configuration),
             snapshots: SnapshotDirectory(
                 snapshots,
@@ -72,7 +73,7 @@ final class PeersThread {
             logger: telemetry.logger, loop: loop, client: transport.client, queries: queries)
         versions = ClusterVersionPoll(
             membership: store.membership, status: links.status, client: transport.client
-        ) { decision in findings.versionDecision.withLock { $0 = decision } }
+        ) { poll in findings.versions.withLock { $0 = poll } }
         corruption = CorruptionMonitor(
             configuration: configuration, store: store, status: links.status, logger: telemetry.logger,
             client: transport.client, pages: pages, queries: queries)

@@ -30,6 +30,7 @@ struct HousekeeperThread {
     private let findings: PeerFindings
     private var ids: RequestIDs
     private var compactor: AutoCompactor
+    private var steering = VersionSteering()
     private var underWay: (id: UInt64, work: Work, deadline: MonotonicTime)?
     private var isPublished = false
     private var isStopping = false
@@ -39,7 +40,6 @@ struct HousekeeperThread {
         var id: MemberID
         var name: String
         var clientURLs: [String]
-        var version: ClusterVersion
         /// 5 s and two election timeouts.
         var requestTimeout: Duration
         /// Nil: no limit.
@@ -101,10 +101,11 @@ struct HousekeeperThread {
                 member.id, name: member.name, clientURLs: member.clientURLs)
             return announce(.publish, attributes, at: now)
         }
-        if isLeader, let version = dueVersion {
-            return announce(.clusterVersion, .clusterVersion(version), at: now)
+        switch nextVersionStep(isLeader: isLeader) {
+        case .set(let version): return announce(.clusterVersion, .clusterVersion(version), at: now)
+        case .endDowngrade: return propose(.clusterVersion, .downgradeInfoSet, [], at: now)
+        case nil: break
         }
-        if isLeader, hasEtcdLeft { return announce(.clusterVersion, .noEtcdLeft(member.version), at: now) }
         if isAlarmDue {
             return propose(.alarm, .alarm, AlarmRecord(member: member.id, kind: .noSpace).activation, at: now)
         }
@@ -115,25 +116,13 @@ struct HousekeeperThread {
         }
     }
 
-    /// The version of the cluster to set, or nil if it is right: the lowest of all members, or 3.0 while that
-    /// is unknown and none was ever set.
-    private var dueVersion: ClusterVersion? {
-        let current = store.membership.clusterVersion
-        let isAlone = store.membership.members.allSatisfy { $0.id == member.id }
-        switch isAlone ? .minimum(member.version) : findings.versionDecision.withLock({ $0 }) {
-        case .unasked: return nil
-        case .undecided: return current == nil ? Compatibility.provisionalVersion : nil
-        case .minimum(let version): return current.map { $0 < version } ?? true ? version : nil
-        }
-    }
-
-    /// Whether the log still allows for members of etcd, although all are connected and run this server.
-    private var hasEtcdLeft: Bool {
-        guard store.membership.hasEtcd, store.membership.clusterVersion == member.version else {
-            return false
-        }
-        let programs = links.engine.peerPrograms
-        return store.membership.members.allSatisfy { $0.id == member.id || programs[$0.id]??.isEtcd == false }
+    private mutating func nextVersionStep(isLeader: Bool) -> VersionSteering.Step? {
+        let (membership, programs) = (store.membership, links.engine.peerPrograms)
+        let others = membership.members.filter { $0.id != member.id }.map { programs[$0.id] ?? nil }
+        let own = membership.servedVersion
+        // A member that is alone does not wait for the poll.
+        let poll = others.isEmpty ? .told(own...own) : findings.versions.withLock { $0 }
+        return steering.next(membership, poll: isLeader ? poll : .unasked, programs: others)
     }
 
     /// A member checks its quota before it proposes a write. This finds what other members have proposed.

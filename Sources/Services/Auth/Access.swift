@@ -102,7 +102,7 @@ final class Access {
         switch method {
         case .defragment, .hash, .hashKV, .snapshot:
             // Clients know an old token only by the text of the table, and then ask for a new one.
-            context.storageVersion == nil && refusal != .authOldRevision
+            context.membership.servedVersion < .v3_6 && refusal != .authOldRevision
                 ? GRPCStatus(unmapped: refusal) : GRPCStatus(refusal)
         default: GRPCStatus(refusal)
         }
@@ -143,6 +143,7 @@ final class Access {
     /// The refusal of a Txn that only reads, or nil.
     func refusalOfReading(_ call: GRPCCall, _ transaction: Transaction) -> GRPCStatus? {
         do {
+            if transaction.namesNoKey, try identity(of: call).user.isEmpty { return nil }
             try permissions(of: call).check(reading: transaction)
             return nil
         } catch { return GRPCStatus(error) }

@@ -1,5 +1,4 @@
 import EtcdAPI
-import FoundationEssentials
 import HTTP
 import MVCC
 import Store
@@ -39,8 +38,6 @@ final class AuthService {
         case .authenticate: authenticate(call, Login(name: request.bytes(1), password: request.bytes(2)))
         case .userAdd: userAdd(call, request)
         case .userChangePassword: userChangePassword(call, request)
-        case .roleGet where request.bytes(1) == Array("root".utf8) && context.storageVersion != nil:
-            respondRootRole(call)
         default:
             guard let kind = Self.entryKind(of: method) else {
                 fatalError("\(method) is not proposed as it is")
@@ -64,7 +61,7 @@ final class AuthService {
 
     /// Answers AuthStatus without an entry, after a read round.
     func respondStatus(_ call: GRPCCall) {
-        if context.auth.isEnabled {
+        if context.auth.isEnabled, context.membership.servedVersion < .v3_7 {
             do { try access.checkAdmin(call) } catch {
                 return responder.finish(call, .authStatus, GRPCStatus(error))
             }
@@ -111,20 +108,5 @@ final class AuthService {
             message.appendField(2, token)
         }
         responder.respond(call, method, message)
-    }
-
-    /// From 3.6 on the role root is known without being stored: READWRITE from the smallest key on.
-    private func respondRootRole(_ call: GRPCCall) {
-        if context.auth.isEnabled {
-            do { try access.checkAdmin(call) } catch {
-                return responder.finish(call, .roleGet, GRPCStatus(error))
-            }
-        }
-        let permission = Permission.with {
-            $0.permType = .readwrite
-            $0.rangeEnd = Data([0])
-        }.encoded
-        let revision = context.keyspace.currentRevision
-        respondAuth(call, .roleGet, .permissions(revision: revision, [permission]))
     }
 }

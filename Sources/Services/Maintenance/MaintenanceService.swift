@@ -79,7 +79,8 @@ final class MaintenanceService {
         // This answer has no header, as in etcd.
         case .defragmented: responder.respond(call, method, [])
         case .snapshot(let copy, let size):
-            let stream = SnapshotStream(responder, call, copy, size: size, version: context.storage) {
+            let version = context.membership.servedVersion.text
+            let stream = SnapshotStream(responder, call, copy, size: size, version: version) {
                 [weak self] in self?.starving[id] = $0
             }
             stream.start()
@@ -107,7 +108,7 @@ final class MaintenanceService {
         responder.responses.term = status.term
         let downgrade = context.membership.downgrade
         var answer = StatusResponse()
-        answer.version = context.version
+        answer.version = context.membership.toldVersion.text
         answer.dbSize = size.total
         answer.leader = status.leader?.rawValue ?? 0
         answer.raftIndex = status.committed.rawValue
@@ -116,7 +117,7 @@ final class MaintenanceService {
         answer.errors = statusErrors(status)
         answer.dbSizeInUse = size.inUse
         answer.isLearner = context.membership.isLocalLearner
-        answer.storageVersion = context.storage
+        answer.storageVersion = context.membership.servedVersion.text
         answer.dbSizeQuota = context.limits.quotaReported
         // Without a downgrade this is present and empty.
         answer.downgradeInfo.enabled = downgrade.enabled

@@ -12,7 +12,7 @@ enum PendingRead {
     case txn(GRPCCall, Transaction)
     case memberList(GRPCCall)
     case authStatus(GRPCCall)
-    case downgrade(GRPCCall, Downgrade)
+    case downgrade(GRPCCall, DowngradeRequest)
     case authenticate(GRPCCall, Login)
     /// A call whose token this member does not know yet, with its request.
     case admission(GRPCCall, Method, [UInt8])

@@ -4,8 +4,8 @@ package protocol HealthSource: AnyObject {
     var isLearner: Bool { get }
     /// Every alarm that is raised, of any member.
     var raisedAlarms: [HealthAlarm] { get }
-    /// `3.5.0`; nil before the cluster has decided.
-    var clusterVersion: String? { get }
+    /// The page `/version`.
+    var versions: String { get }
     /// Raft's state as one JSON value, for /debug/vars.
     var raftStatus: String { get }
     /// Reads one key from this member's own data; the error's text, or nil.

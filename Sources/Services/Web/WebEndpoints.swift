@@ -83,7 +83,7 @@ package final class WebEndpoints: WebApplication {
         switch (request.path, listener) {
         case ("/health", _): health.answer(request, respond)
         case ("/metrics", _): respond(scrape())
-        case ("/version", .client): respond(request.method == "GET" ? version() : .onlyGet)
+        case ("/version", .client): respond(request.method == "GET" ? .json(source.versions) : .onlyGet)
         case ("/debug/vars", .client): respond(variables())
         case (let path, .client) where path.hasPrefix("/debug/pprof"):
             respond(
@@ -98,20 +98,6 @@ package final class WebEndpoints: WebApplication {
         metrics.web.scrapesInFlight.set(0)
         metrics.web.scrapes.with("200").add()
         return .text(text, type: MetricsRegistry.contentType)
-    }
-
-    /// `storage` is the version of the data's form, which follows that of the server (3.6 and later tell it).
-    static func versionText(cluster: String?) -> String {
-        let storage = Version.etcd.split(separator: ".").prefix(2).joined(separator: ".") + ".0"
-        return JSONWriter.object { json in
-            json.text("etcdserver", Version.etcd)
-            json.text("etcdcluster", cluster ?? "not_decided")
-            json.text("storage", storage)
-        }.string
-    }
-
-    private func version() -> WebResponse {
-        .json(WebEndpoints.versionText(cluster: source.clusterVersion))
     }
 
     /// What Go's expvar shows, as far as this process has it.

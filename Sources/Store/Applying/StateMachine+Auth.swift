@@ -41,6 +41,10 @@ extension StateMachine {
             return .names(revision: revision, user.roles)
         case .authRoleGet:
             guard let role = auth.read({ $0.roles[request.bytes(1)] }) else { throw .roleNotFound }
+            // From 3.6 on the role root shows what it may do, whatever it was granted.
+            if request.bytes(1) == AuthState.root, membership.servedVersion >= .v3_6 {
+                return .permissions(revision: revision, [AuthPermission.everything.encoded])
+            }
             return .permissions(revision: revision, role.permissions.map(\.encoded))
         default:
             changes += try change(kind, request)

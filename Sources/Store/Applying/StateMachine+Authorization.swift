@@ -10,6 +10,7 @@ extension StateMachine {
         do {
             switch request.kind {
             case .leaseRevoke: try checkRevocation(request, in: bytes, by: asker)
+            case .authStatus where membership.servedVersion >= .v3_7: break
             case .put, .txn, .deleteRange, .range:
                 try checkKeys(of: request, in: bytes, by: asker)
             case .authEnable, .authDisable, .authStatus, .authUserAdd, .authUserDelete,
@@ -34,8 +35,14 @@ extension StateMachine {
     private func checkKeys(
         of request: EntryRequest, in bytes: borrowing RawSpan, by asker: AuthIdentity
     ) throws(StoreError) {
-        let permissions = try auth.permissions(of: asker)
         let at = request.at
+        let permissions: UserPermissions
+        do { permissions = try auth.permissions(of: asker) } catch {
+            guard request.kind == .txn, (try? Transaction(decoding: bytes, at: at))?.namesNoKey == true else {
+                throw error
+            }
+            return
+        }
         switch request.kind {
         case .put:
             let put = decode { () throws(WireError) in try PutCommand(decoding: bytes, at: at) }

@@ -76,6 +76,12 @@ extension StateMachine {
     private func setClusterVersion(_ text: String) -> Outcome? {
         guard let version = ClusterVersion(text) else { return nil }
         events.append(.clusterVersion(version, before: membership.clusterVersion))
+        // A downgrade prepares for members of etcd. No earlier release has a cluster of 3.7 to lower.
+        if membership.decidedVersion == .v3_7, version < .v3_7 { changes += membership.setHasEtcd(true) }
+        // 3.4 could not apply the entry that ends a downgrade.
+        if version == .v3_4, membership.downgrade.enabled {
+            changes += membership.setDowngrade(DowngradeTarget(enabled: false, version: ""))
+        }
         changes += membership.setClusterVersion(version)
         return .clusterVersion
     }

@@ -32,25 +32,29 @@ extension StateMachine {
         }
     }
 
-    /// Finds every reason for a refusal before the first change: first those of the puts, then those of the
-    /// ranges.
+    /// Finds the first reason for a refusal, before the first change. Up to 3.5 those of all puts come before
+    /// those of the ranges; from 3.7 on the lease of a put comes before its key.
     private func refusal(
         of operations: [Transaction.Operation], in bytes: borrowing RawSpan, _ before: borrowing KeyspaceWrite
     ) throws(MVCCError) -> StoreError? {
-        for case .put(let command) in operations {
-            if command.ignoreValue || command.ignoreLease,
-                try record(of: bytes.copied(command.key), in: before) == nil
-            {
-                return .keyNotFound
+        var ofRange: StoreError?
+        for operation in operations {
+            switch operation {
+            case .put(let command):
+                let lacksLease = command.lease != 0 && !lessor.exists(id: command.lease)
+                if command.ignoreValue || command.ignoreLease,
+                    try record(of: bytes.copied(command.key), in: before) == nil
+                {
+                    return lacksLease && membership.servedVersion >= .v3_7 ? .leaseNotFound : .keyNotFound
+                }
+                if lacksLease { return .leaseNotFound }
+            case .range(let query) where ofRange == nil:
+                ofRange = query.refusal(current: before.beginRevision, compacted: keyspace.compactedRevision)
+                if ofRange != nil, membership.servedVersion >= .v3_6 { return ofRange }
+            case .range, .deleteRange, .transaction, .empty: break
             }
-            if command.lease != 0, !lessor.exists(id: command.lease) { return .leaseNotFound }
         }
-        for case .range(let query) in operations {
-            let refusal = query.refusal(
-                current: before.beginRevision, compacted: keyspace.compactedRevision)
-            if let refusal { return refusal }
-        }
-        return nil
+        return ofRange
     }
 
     /// Executes the chosen branch and appends the TxnResponse from field 2 on. Ranges are skipped when no

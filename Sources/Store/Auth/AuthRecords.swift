@@ -75,6 +75,12 @@ package struct AuthPermission: Sendable, Equatable {
     /// The end convention of RangeRequest.
     var rangeEnd: [UInt8]
 
+    static let everything = AuthPermission(type: readWrite, key: [], rangeEnd: [0])
+
+    private init(type: UInt64, key: [UInt8], rangeEnd: [UInt8]) {
+        (self.type, self.key, self.rangeEnd) = (type, key, rangeEnd)
+    }
+
     init(_ fields: Fields) {
         type = UInt64(bitPattern: fields.number(1))
         key = fields.bytes(2)

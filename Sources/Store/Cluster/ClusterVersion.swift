@@ -23,6 +23,14 @@ package struct ClusterVersion: Sendable, Hashable, Comparable {
 
     package var text: String { "\(major).\(minor).\(patch)" }
 
+    /// `3.5` for 3.5.30.
+    package var shortText: String { "\(major).\(minor)" }
+
+    package var withoutPatch: ClusterVersion { ClusterVersion(major: major, minor: minor) }
+
+    /// The only version to which a cluster of this one can be downgraded.
+    package var previous: ClusterVersion { ClusterVersion(major: major, minor: minor - 1) }
+
     package static func < (a: ClusterVersion, b: ClusterVersion) -> Bool {
         (a.major, a.minor, a.patch) < (b.major, b.minor, b.patch)
     }
@@ -38,6 +46,9 @@ package struct DowngradeTarget: Sendable, Equatable {
         self.enabled = enabled
         self.version = version
     }
+
+    /// Nil while no downgrade is under way.
+    package var target: ClusterVersion? { enabled ? ClusterVersion(version) : nil }
 
     package var json: String {
         JSONWriter.object(.stored) { json in

@@ -65,8 +65,8 @@ package final class Membership: Sendable {
     package var downgrade: DowngradeTarget { state.withLock { $0.downgrade } }
 
     /// Whether members may run etcd, by what the log says: from a takeover or an entry in which an etcd
-    /// publishes itself, until an `Announcement` that none is left. It is the same on all members of this
-    /// server at the same index, so it may decide what an entry does.
+    /// publishes itself, or from a downgrade, until an operator raises the version. It is the same on all
+    /// members of this server at the same index, so it may decide what an entry does.
     package var hasEtcd: Bool { state.withLock { $0.hasEtcd } }
 
     /// Raft's configuration of exactly these members.

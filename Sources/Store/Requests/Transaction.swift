@@ -79,6 +79,18 @@ package struct Transaction: Sendable, Equatable {
         return success.allSatisfy(isSerializable) && failure.allSatisfy(isSerializable)
     }
 
+    /// Whether nothing in it needs a permission. etcd then asks for no user.
+    package var namesNoKey: Bool {
+        compares.isEmpty
+            && (success + failure).allSatisfy { operation in
+                switch operation {
+                case .transaction(let nested): nested.namesNoKey
+                case .empty: true
+                case .range, .put, .deleteRange: false
+                }
+            }
+    }
+
     /// True if any key in it is empty. The member that proposes a Txn refuses those. Entries of the log are
     /// checked again, because the store cannot hold an empty key.
     var hasEmptyKey: Bool {

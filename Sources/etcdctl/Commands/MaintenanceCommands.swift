@@ -87,6 +87,32 @@ extension Etcdctl {
         }
     }
 
+    static let raiseVersion = Command(
+        use: "raise-version", short: "Raises the version of the cluster, which closes the way back to etcd",
+        long: """
+            A cluster keeps the version that it had under etcd, under an earlier release or after a
+            downgrade, so that its members can go back. This raises it to the version of their program.
+
+            Every member must be running, and must run this release of swift-etcd.
+            """,
+        group: .maintenance
+    ) { invocation in
+        var invocation = invocation
+        try invocation.expect(0, "raise-version accepts no arguments")
+        var request = DowngradeRequest()
+        request.action = .raise
+        let (client, printer) = try await invocation.connect()
+        let response: DowngradeResponse
+        do throws(EtcdError) { response = try await client.ask(.downgrade, request) } catch {
+            guard error.code == .unimplemented || "\(error)".hasSuffix("unknown method") else { throw error }
+            throw Exit(
+                .error,
+                "cannot raise the cluster version: the member that was asked runs etcd or an earlier release "
+                    + "of swift-etcd (`etcdctl doctor` tells which members are left)")
+        }
+        try printer.print(Downgraded(response: response, action: .raise))
+    }
+
     private static let wholeCluster = Flag(
         "cluster", false, "use all endpoints from the cluster member list")
     private static let dataDirectory = Flag(

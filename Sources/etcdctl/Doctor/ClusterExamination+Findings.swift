@@ -8,7 +8,9 @@ extension ClusterExamination {
 
     var findings: [Finding] {
         let own = members.flatMap { $0.findings(leader: leader, etcdctl) }
-        let all = majority() + alarmed() + differing() + own + mixture() + versions() + clocks()
+        // Versions differ during a move, whose finding says more.
+        let move = mixture()
+        let all = majority() + alarmed() + differing() + own + (move.isEmpty ? versions() : move) + clocks()
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
     }
 

@@ -46,6 +46,7 @@ struct Downgraded: Answer {
     var message: (any Message)? { response }
 
     func writeSimple(_ printer: Printer) {
+        if action == .raise { return printer.line("Cluster version is \(response.version)") }
         let name =
             switch action {
             case .enable: "enable"

@@ -64,7 +64,7 @@ final class TestMember: SessionHost {
         limits.bcryptCost = 4
         change(&limits)
         var context = ServicesContext(
-            member: TestMember.id, clusterID: TestMember.clusterID, version: "3.6.0", limits: limits,
+            member: TestMember.id, clusterID: TestMember.clusterID, limits: limits,
             engine: engine, keyspace: keyspace, lessor: lessor, membership: membership, alarms: alarms,
             auth: auth, metrics: metrics, boot: boot,
             clock: { [workTime] in

@@ -1,0 +1,47 @@
+import Wire
+
+extension ClusterVersion {
+    package static let v3_4 = ClusterVersion(major: 3, minor: 4)
+    package static let v3_5 = ClusterVersion(major: 3, minor: 5)
+    package static let v3_6 = ClusterVersion(major: 3, minor: 6)
+    package static let v3_7 = ClusterVersion(major: 3, minor: 7)
+    /// The version of this program, and of a cluster that only its members have founded.
+    package static let newest = v3_7
+
+    /// The last patch release of each version that a member can stand for. Clients go by the patch number:
+    /// kube-apiserver asks for the progress of watches only from 3.4.31 and 3.5.13 on.
+    fileprivate static let lastPatches = [v3_4: 45, v3_5: 33, v3_6: 14, v3_7: 1]
+}
+
+/// A member stands for an etcd of the cluster's version (docs/protocol/versions.md). A leader of any kind
+/// raises that version to the lowest one that the members tell, so it stays until an operator raises it.
+extension Membership {
+    /// The version of the cluster, or nil while there is none or only the provisional one.
+    package var decidedVersion: ClusterVersion? {
+        clusterVersion.flatMap { $0 > Compatibility.provisionalVersion ? $0.withoutPatch : nil }
+    }
+
+    /// The version whose answers this member gives. The log determines it, so it may decide what an entry
+    /// does.
+    package var servedVersion: ClusterVersion { min(max(decidedVersion ?? .newest, .v3_4), .newest) }
+
+    /// The release that this member tells clients and other members.
+    package var toldVersion: ClusterVersion {
+        var version = servedVersion
+        version.patch = ClusterVersion.lastPatches[version] ?? 0
+        return version
+    }
+
+    /// Whether the cluster still allows for etcd, so that an operator has something to raise.
+    package var isVersionHeld: Bool { hasEtcd || servedVersion < .newest }
+
+    /// The page `/version`.
+    package var versionsJSON: String {
+        let told = toldVersion
+        return JSONWriter.object { json in
+            json.text("etcdserver", told.text)
+            json.text("etcdcluster", clusterVersion?.text ?? "not_decided")
+            json.text("storage", told.withoutPatch.text)
+        }.string
+    }
+}
