@@ -19,7 +19,7 @@ enum EnvironmentReader {
         var known = special
         var shadowed: [String] = []
         for name in FlagTable.sortedNames {
-            guard let flag = FlagTable.byName[name], name != "version" else { continue }
+            guard let flag = FlagTable.byName[name], name != "version", name != "check" else { continue }
             let variable = Flag.variable(name)
             known.insert(variable)
             guard let value = environment[variable], !value.isEmpty else { continue }

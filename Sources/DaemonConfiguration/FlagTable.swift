@@ -37,6 +37,7 @@ enum FlagTable {
     private static let commands: [Flag] = [
         Flag("config-file", .string(\.configFile), "Path of the configuration file.", file: []),
         Flag("version", .boolean(\.printVersion), "Print the version and exit.", file: []),
+        Flag("check", .boolean(\.checkOnly), "Tell whether a start would work, and exit.", file: []),
     ]
 
     private static let retired: [Flag] = [

@@ -13,6 +13,9 @@ enum HelpText {
           etcd grpc-proxy start [flags]
             Answer clients as a member does, and ask the cluster less.
 
+          etcd --check [flags]
+            Tell whether a member would start and be reached, and change nothing.
+
           etcd --version
             Print the version.
 

@@ -4,6 +4,7 @@ struct Settings: Sendable, Equatable {
     var configuration = ServerConfiguration()
     var configFile = ""
     var printVersion = false
+    var checkOnly = false
     var autoCompactionMode = "periodic"
     var autoCompactionRetention = "0"
     var tlsMinVersion = "TLS1.2"

@@ -5,6 +5,8 @@ import Telemetry
 package enum StartCommand: Sendable, Equatable {
     /// Serve with this configuration. The notices are for the log, once it is open.
     case run(ServerConfiguration, notices: [ConfigurationNotice])
+    /// Tell whether a start would work (`--check`).
+    case check(Result<ServerConfiguration, ConfigurationFailure>, notices: [ConfigurationNotice])
     /// Print this on standard output and exit with 0.
     case print(String)
     /// Do not start.
@@ -75,7 +77,9 @@ extension StartCommand {
         do throws(ConfigurationFailure) {
             return try parsed(inputs)
         } catch {
-            return .fail(error)
+            // The reading may have ended before it got to that flag.
+            let isCheck = inputs.arguments.contains { ["--check", "-check", "--check=true"].contains($0) }
+            return isCheck ? .check(.failure(error), notices: error.notices) : .fail(error)
         }
     }
 
@@ -103,6 +107,7 @@ extension StartCommand {
                 collected = try ConfigurationFile.read(file, inputs, &notices)
             }
             let configuration = try collected.resolved(inputs, &notices)
+            if line.settings.checkOnly { return .check(.success(configuration), notices: notices) }
             return .run(configuration, notices: notices)
         } catch {
             var failure = error

@@ -24,6 +24,10 @@ package enum Daemon {
             write(text, to: STDOUT_FILENO)
             exit(0)
         case .fail(let failure): fail(failure)
+        case .check(let configuration, let notices):
+            let report = StartCheck.report(configuration, notices)
+            write(report.text, to: STDOUT_FILENO)
+            exit(report.isFine ? 0 : 1)
         case .run(let configuration, let notices): run(configuration, notices)
         }
     }
@@ -96,12 +100,10 @@ package enum Daemon {
             security: security.calling?.identity)
         let notice = try StartNotice(socket: environment("NOTIFY_SOCKET"))
         defer { notice.end() }
+        try StartCheck.beforeTakeover(configuration, security, logger)
         let booted = try booter.boot()
         signals.started()
-        guard let budget = ConnectionBudget.ofDescriptorLimit() else {
-            throw BootError.system(
-                "file descriptor limit is too low: raise LimitNOFILE or ulimit -n above 150")
-        }
+        let budget = try connectionBudget()
         let member = try Member(
             configuration: configuration, directory: directory, booted: booted,
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
@@ -120,6 +122,13 @@ package enum Daemon {
             }
         }
         return member
+    }
+
+    static func connectionBudget() throws(BootError) -> ConnectionBudget {
+        guard let budget = ConnectionBudget.ofDescriptorLimit() else {
+            throw .system("file descriptor limit is too low: raise LimitNOFILE or ulimit -n above 150")
+        }
+        return budget
     }
 
     private static func environment(_ name: String) -> String? {

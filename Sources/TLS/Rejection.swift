@@ -17,8 +17,8 @@ struct Rejection: Error {
     }
 
     /// For a certificate that is trusted, and is refused by a setting.
-    init(objection: String) {
-        error = .refused(objection)
+    init(objection: TLSError) {
+        error = objection
         code = X509_V_ERR_CERT_REJECTED
     }
 }

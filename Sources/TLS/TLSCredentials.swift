@@ -38,6 +38,9 @@ import Glibc
     /// The common name in the own certificate, or nil when there is none.
     package var commonName: String? { own?.leaf.subject.commonName }
 
+    /// The number of trusted certificates.
+    package var authorityCount: Int { roots.all.count }
+
     var verifiesPeer: Bool { settings.peer != .anyone }
 
     /// Reads the files now. Throws `material`, with Go's text, when one cannot be used.
@@ -171,10 +174,10 @@ import Glibc
             // an authority has signed.
             if place > 0, certificate.isSelfIssued, roots.contains(certificate) { continue }
             let digits = certificate.serial.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }
-            throw Rejection(objection: "transport: certificate serial \(digits.joined()) revoked")
+            throw Rejection(objection: .refused("transport: certificate serial \(digits.joined()) revoked"))
         }
         guard isAllowed(presented[0]) else {
-            throw Rejection(objection: "client certificate authentication failed")
+            throw Rejection(objection: .nameNotAllowed)
         }
     }
 
@@ -184,6 +187,19 @@ import Glibc
         case .common(let names):
             names.contains { $0.utf8.elementsEqual((certificate.subject.commonName ?? "").utf8) }
         case .hosts(let hosts): hosts.contains(where: certificate.isValid)
+        }
+    }
+
+    /// The reason for which even a client that trusts the own certificate would refuse it for a server called
+    /// `host`, or nil if it would not.
+    package func flaw(host: String) -> TLSError? {
+        guard let leaf = own?.leaf else { return nil }
+        do throws(CertificateError) {
+            try ChainCheck.verify(
+                [leaf], roots: CertificatePool([leaf]), purpose: .server, host: host, now: Int64(time(nil)))
+            return nil
+        } catch {
+            return .untrusted(error.text)
         }
     }
 

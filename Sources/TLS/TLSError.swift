@@ -19,6 +19,11 @@ package enum TLSError: Error, Equatable, CustomStringConvertible {
     /// Another error, in the words of OpenSSL.
     case library(String)
 
+    /// No trusted certificate has the name of the issuer.
+    package static let unknownAuthority = untrusted("certificate signed by unknown authority")
+    /// The certificate has none of the names in `TLSSettings.names`.
+    package static let nameNotAllowed = refused("client certificate authentication failed")
+
     package var description: String {
         switch self {
         case .material(_, let text): text

@@ -13,7 +13,7 @@ package struct EtcdDatabase {
     package let consistentIndex: LogIndex
     let members: [ClusterMember]
     let removed: [MemberID]
-    let clusterVersion: ClusterVersion?
+    package let clusterVersion: ClusterVersion?
 
     package init(path: String) throws(TransferError) {
         guard try StateSource.kind(of: path) == .bbolt else { throw .unknownFile(path: path) }

@@ -33,13 +33,28 @@ package struct Takeover {
         self.snapshots = snapshots
     }
 
-    /// Nobody may have the target `db` open. `progress` gets the bytes of the records read so far.
-    package func run(progress: (UInt64) -> Void) throws(TransferError) -> Report {
+    /// Throws what `run` would, except for damaged records and a full disk. It only reads. Returns the
+    /// members at the end of the log.
+    package func rehearse() throws(TransferError) -> RecoveredMembership {
+        var members = try position().members
+        members.apply(
+            log.changes.filter { $0.index > database.consistentIndex && $0.index <= log.state.commit },
+            stored: Set(database.members.map(\.id) + database.removed))
+        members.takeAttributes(from: database.members)
+        return members
+    }
+
+    private func position() throws(TransferError) -> (at: SnapshotMetadata, members: RecoveredMembership) {
         if let version = database.clusterVersion, version.withoutPatch > .newest {
             throw .laterCluster(path: database.source.path, version: version.shortText)
         }
+        return try database.position(in: log, snapshots)
+    }
+
+    /// Nobody may have the target `db` open. `progress` gets the bytes of the records read so far.
+    package func run(progress: (UInt64) -> Void) throws(TransferError) -> Report {
         let target = snapshots.path + "/db"
-        let (position, members) = try database.position(in: log, snapshots)
+        let (position, members) = try position()
         var load = try backend { () throws(BackendError) in try BulkLoad(replacing: target) }
         try DatabaseLoad.add(database.source, to: &load, except: Self.isReplaced, progress: progress)
         do throws(BackendError) {

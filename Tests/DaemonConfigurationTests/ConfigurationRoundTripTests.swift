@@ -48,8 +48,8 @@ import Testing
             #expect(line.positional == nil)
             if !flag.isIgnored { #expect(line.settings != Settings()) }
 
-            // ETCD_VERSION is never a flag's variable.
-            if spelling == "version" { continue }
+            // ETCD_VERSION and ETCD_CHECK are never a flag's variable.
+            if spelling == "version" || spelling == "check" { continue }
             var variables = CollectedSettings()
             var notices: [ConfigurationNotice] = []
             try EnvironmentReader.read([Flag.variable(spelling): word], into: &variables, &notices)

@@ -28,7 +28,7 @@ package struct Newcomer {
     let localID: MemberID
     let clusterID: UInt64
     let start: Node.Start
-    let others: [ClusterMember]
+    package let others: [ClusterMember]
 
     package init(localID: MemberID, clusterID: UInt64, start: Node.Start, members: [ClusterMember]) {
         self.localID = localID

@@ -16,7 +16,7 @@ struct DatabaseRebuilder {
     let log: LogOutline
     let logger: Logger
 
-    private enum Origin {
+    enum Origin {
         case snapshot(SnapshotSummary)
         case etcd(EtcdDatabase)
         case log
@@ -48,20 +48,24 @@ struct DatabaseRebuilder {
     /// Replaces a database that ends at `index` by the newest sound snapshot above it, if there is one: the
     /// member has received it, and stopped before it replaced the database. The file must not be open.
     func catchUp(from index: LogIndex, of file: DatabaseFile) throws(BootError) {
+        guard let snapshot = try snapshot(toCatchUpFrom: index) else { return }
+        let reason = "it ends at index \(index.rawValue), before a snapshot the member has received"
+        report(reason, from: snapshot.path)
+        let isNeedless = file == .own && log.completes(snapshot.metadata.id.index)
+        try load(snapshot, replaced: isNeedless ? directory.database : nil)
+    }
+
+    /// The snapshot that `catchUp` loads, or nil if the log alone completes the database.
+    func snapshot(toCatchUpFrom index: LogIndex) throws(BootError) -> SnapshotSummary? {
         guard index <= log.last.index else {
             throw .lost(.logBehindDatabase(directory, last: log.last.index, database: index))
         }
-        if let snapshot = try newestSnapshot(above: index) {
-            let reason = "it ends at index \(index.rawValue), before a snapshot the member has received"
-            report(reason, from: snapshot.path)
-            let isNeedless = file == .own && log.completes(snapshot.metadata.id.index)
-            try load(snapshot, replaced: isNeedless ? directory.database : nil)
-        } else if !log.completes(index) {
-            throw impossible("it ends at index \(index.rawValue)")
-        }
+        if let snapshot = try newestSnapshot(above: index) { return snapshot }
+        guard log.completes(index) else { throw impossible("it ends at index \(index.rawValue)") }
+        return nil
     }
 
-    private func origin(_ reason: String) throws(BootError) -> Origin {
+    func origin(_ reason: String) throws(BootError) -> Origin {
         if let snapshot = try newestSnapshot(above: LogIndex(0)), log.completes(snapshot.metadata.id.index) {
             return .snapshot(snapshot)
         }

@@ -17,7 +17,7 @@ package struct DirectoryRecovery {
     let directory: DataDirectory
     /// The disk of the log and the snapshots.
     let disk: any Disk
-    private let logger: Logger
+    let logger: Logger
     private let newcomer: () throws(BootError) -> Newcomer
 
     package var logOptions = LogOptions()
@@ -69,7 +69,8 @@ package struct DirectoryRecovery {
     // A new member.
 
     private func found(_ opener: DatabaseOpener, _ file: DatabaseFile) throws(BootError) -> Boot {
-        try refuseTraces(file)
+        try refuseTraces()
+        if file == .etcd { try setEmptyDatabaseAside() }
         let newcomer = try newcomer()
         if file != .own { try directory.space.requireMinimum() }
         let database = try opener.openAsIs()

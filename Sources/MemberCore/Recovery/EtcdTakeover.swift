@@ -11,6 +11,8 @@ struct EtcdTakeover {
     let log: LogOutline
     let logger: Logger
 
+    static let failure = "cannot take over the database of etcd, which is left as it was"
+
     /// The databases of etcd that the log can complete, also those kept by an earlier conversion. `db` comes
     /// first, then the newest.
     func candidates() throws(BootError) -> [EtcdDatabase] {
@@ -42,10 +44,7 @@ struct EtcdTakeover {
     /// Converts the newest of them. Throws if none of them can be completed by the log.
     func run() throws(BootError) {
         if let database = try candidates().first { return try run(database) }
-        let found: EtcdDatabase
-        do throws(TransferError) { found = try EtcdDatabase(path: directory.database) } catch {
-            throw .lost(.etcdDatabase(reason: "\(error)"))
-        }
+        let found = try unfinished()
         // 1. An operator renames `db.etcd` to `db`, long after the takeover, and starts etcd.
         // 2. That etcd ends, because the log is purged. Before that it sets our snapshots aside.
         let snapshots = SnapshotDirectory(directory.snapshots, disk: disk)
@@ -54,6 +53,13 @@ struct EtcdTakeover {
         }
         let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
         try rebuilder.catchUp(from: found.consistentIndex, of: .etcd)
+    }
+
+    /// The database that is in the place of the member's, if it is no candidate.
+    func unfinished() throws(BootError) -> EtcdDatabase {
+        do throws(TransferError) { return try EtcdDatabase(path: directory.database) } catch {
+            throw .lost(.etcdDatabase(reason: "\(error)"))
+        }
     }
 
     /// Makes `db` out of an etcd's database.
@@ -67,8 +73,7 @@ struct EtcdTakeover {
             ])
         let step = max(size / 10, 64 << 20)
         var next = step
-        let failure = "cannot take over the database of etcd, which is left as it was"
-        let report = try directory.space.makeDatabase(of: path, failure: failure) {
+        let report = try directory.space.makeDatabase(of: path, failure: Self.failure) {
             let takeover = Takeover(
                 of: database, log: log, in: SnapshotDirectory(directory.snapshots, disk: disk))
             return try takeover.run { done in

@@ -8,7 +8,7 @@ package struct Space {
     /// What a start needs at least: the files of an empty database, and the first records of the log.
     static let minimum: UInt64 = 1 << 20
 
-    init(at path: String) { self.path = path }
+    package init(at path: String) { self.path = path }
 
     private var free: UInt64 { SystemDisk().freeBytes(at: path) ?? .max }
 
@@ -41,10 +41,16 @@ package struct Space {
         return "\(error); \(shortage)"
     }
 
+    /// Whether a start can make a database of `size` bytes here, and the sentence that says what it needs.
+    package func room(forDatabaseOf size: UInt64) -> (isEnough: Bool, text: String) {
+        (free >= size + Self.minimum, demand(size + Self.minimum))
+    }
+
     /// Returns nil if `needed` bytes are free.
-    private func shortage(of needed: UInt64) -> String? {
-        let (free, megabyte) = (free, 1_000_000 as UInt64)
-        guard free < needed else { return nil }
+    private func shortage(of needed: UInt64) -> String? { free < needed ? demand(needed) : nil }
+
+    private func demand(_ needed: UInt64) -> String {
+        let megabyte: UInt64 = 1_000_000
         return
             "a start needs \((needed + megabyte - 1) / megabyte) MB of free space in \(path), and there are "
             + "\(free / megabyte) MB"

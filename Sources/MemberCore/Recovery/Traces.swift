@@ -6,7 +6,7 @@ import Transfer
 /// Refuses a start when files of the data directory prove that there was a later state, which is lost.
 extension DirectoryRecovery {
     /// Throws when there is no log, but a file that only a member with a log leaves.
-    func refuseTraces(_ file: DatabaseFile) throws(BootError) {
+    func refuseTraces() throws(BootError) {
         let usual = DataDirectory(root: directory.root, wal: "").wal
         let hasUsualLog = try journal { () throws(JournalError) in
             usual == directory.wal ? false : try DurableLog.exists(in: usual, disk: disk)
@@ -22,8 +22,10 @@ extension DirectoryRecovery {
             }
             guard database.consistentIndex == LogIndex(0) else { throw logMissing(beside: path) }
         }
-        guard file == .etcd else { return }
-        // This etcd was stopped before it created its log, and its database is empty.
+    }
+
+    /// Moves the empty database of an etcd that was stopped before it created its log out of the way.
+    func setEmptyDatabaseAside() throws(BootError) {
         do throws(DiskError) {
             try SystemDisk().rename(directory.database, to: directory.database + ".etcd")
         } catch {

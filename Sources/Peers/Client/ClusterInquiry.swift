@@ -19,6 +19,8 @@ package enum ClusterInquiry {
         package var server: String
         /// `not_decided` before the cluster has one.
         package var cluster: String
+        /// False for this server. Its releases that were 3.5 cannot be told from etcd.
+        package var isEtcd = true
     }
 
     /// No URL has named the members. The reasons are in the order in which the URLs were asked.
@@ -62,8 +64,7 @@ package enum ClusterInquiry {
         of urls: [String], security: TLSIdentity? = nil, timeout: Duration = .seconds(10)
     ) -> [String: Versions] {
         ask("GET", "/version", of: urls, security: security, timeout: timeout).compactMapValues { result in
-            guard case .success(let answer) = result, answer.status == 200 else { return nil }
-            return Versions(answer.body)
+            (try? result.get()).flatMap(Versions.init)
         }
     }
 
@@ -106,9 +107,12 @@ extension ClusterInquiry.View {
 }
 
 extension ClusterInquiry.Versions {
-    init?(_ body: [UInt8]) {
-        guard let server = Self.text("etcdserver", in: body) else { return nil }
-        self.init(server: server, cluster: Self.text("etcdcluster", in: body) ?? "")
+    /// Reads the answer to `GET /version`.
+    package init?(_ answer: WebResponse) {
+        guard answer.status == 200, let server = Self.text("etcdserver", in: answer.body) else { return nil }
+        self.init(
+            server: server, cluster: Self.text("etcdcluster", in: answer.body) ?? "",
+            isEtcd: !answer.headers.contains { $0.isNamed(PeerHeaders.programVersion) })
     }
 
     /// The value of a text field in flat JSON; versions have nothing to escape.

@@ -1,6 +1,7 @@
 import HTTP
 import Raft
 import Store
+import Telemetry
 import Wire
 
 /// The pages of the peer port that name the members and the versions.
@@ -36,7 +37,9 @@ package final class PeerPages: WebApplication {
         guard membership.member(membership.localID) != nil else {
             return text(503, "this member does not know the version of its cluster yet\n")
         }
-        return page(membership.versionsJSON, "application/json")
+        var answer = page(membership.versionsJSON, "application/json")
+        answer.headers.append(WebHeader(PeerHeaders.programVersion, Version.etcd))
+        return answer
     }
 
     private func page(_ body: String, _ type: String) -> WebResponse {

@@ -19,6 +19,8 @@ struct Booter {
     let resolve: (String) -> [String]
     /// The identity with which other members are called at https URLs.
     var security: TLSIdentity?
+    /// How long a first start waits for a name that is not known.
+    var namePatience = NameWait.usualPatience
 
     func boot() throws(BootError) -> Boot {
         try refuseFoundingBesideEtcd()
@@ -31,7 +33,7 @@ struct Booter {
         }
     }
 
-    private var recovery: DirectoryRecovery {
+    var recovery: DirectoryRecovery {
         var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: logger) {
             () throws(BootError) in try newcomer()
         }
@@ -55,7 +57,7 @@ struct Booter {
 
     /// Throws when a new cluster would be founded beside the data of an etcd, because the two programs were
     /// installed with different data directories. Clients would find an empty store at the old address.
-    private func refuseFoundingBesideEtcd() throws(BootError) {
+    func refuseFoundingBesideEtcd() throws(BootError) {
         guard configuration.cluster.initialState == .new, (try? DurableLog.exists(in: directory.wal)) == false
         else { return }
         for place in directory.usualPlacesOfEtcd {

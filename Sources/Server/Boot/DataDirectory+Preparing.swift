@@ -14,13 +14,13 @@ extension DataDirectory {
 
     /// Creates missing folders (mode 0700) and checks that files can be created in them.
     func prepare() throws(BootError) {
-        for path in [root, member, snapshots, parent(of: wal)] { try makeDirectory(path) }
-        for path in [root, member, snapshots, parent(of: wal)] { try probe(path) }
+        for path in [root, member, snapshots, Self.parent(of: wal)] { try makeDirectory(path) }
+        for path in [root, member, snapshots, Self.parent(of: wal)] { try probe(path) }
     }
 
-    private func parent(of path: String) -> String {
-        guard let slash = path.lastIndex(of: "/"), slash != path.startIndex else { return "/" }
-        return String(path[..<slash])
+    static func parent(of path: String) -> String {
+        guard let slash = path.lastIndex(of: "/") else { return "." }
+        return slash == path.startIndex ? "/" : String(path[..<slash])
     }
 
     private func makeDirectory(_ path: String) throws(BootError) {
@@ -32,7 +32,7 @@ extension DataDirectory {
             return
         }
         if errno == ENOENT {
-            let above = parent(of: path)
+            let above = Self.parent(of: path)
             if above != path { try makeDirectory(above) }
             if unsafe mkdir(path, 0o700) == 0 { return try sync(above) }
             if errno == EEXIST { return }

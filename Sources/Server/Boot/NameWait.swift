@@ -6,15 +6,17 @@ import Net
 /// appears some seconds after its programs have started.
 struct NameWait {
     /// Both as in etcd pkg/netutil and its callers.
-    private static let (patience, pause): (Duration, Duration) = (.seconds(30), .seconds(1))
+    static let usualPatience: Duration = .seconds(30)
+    private static let pause: Duration = .seconds(1)
 
     let resolve: (String) -> [String]
     let logger: Logger
+    var patience = usualPatience
 
     /// `step` must look names up by the function that it is given.
     func attempt<Value>(_ step: ((String) -> [String]) throws(BootError) -> Value) throws(BootError) -> Value
     {
-        let deadline = MonotonicTime.now() + Self.patience
+        let deadline = MonotonicTime.now() + patience
         while true {
             var known: [String: [String]] = [:]
             do throws(BootError) {

@@ -5,7 +5,7 @@ import Raft
 import Store
 
 extension Booter {
-    private var names: NameWait { NameWait(resolve: resolve, logger: logger) }
+    private var names: NameWait { NameWait(resolve: resolve, logger: logger, patience: namePatience) }
 
     /// Finds the identity of this member from --initial-cluster, or from the running members if it joins a
     /// cluster.

@@ -25,19 +25,29 @@ struct MemberSecurity: Sendable {
         func describe(_ error: TLSError) -> String { flags.describe(error) }
     }
 
+    /// What is done about the certificates of --auto-tls.
+    enum SelfSignedFiles {
+        case make
+        /// No file is written, and the ports that would show them get no identity.
+        case leaveOut
+    }
+
     /// No certificates: all ports are without TLS.
     init() {}
 
     /// Reads or creates the certificates for the URLs of a configuration. An error names the file and its
     /// flag.
-    init(_ configuration: ServerConfiguration, _ logger: Logger) throws(BootError) {
+    init(
+        _ configuration: ServerConfiguration, _ logger: Logger, selfSigned: SelfSignedFiles = .make
+    ) throws(BootError) {
         let (listeners, security) = (configuration.listeners, configuration.security)
         let fixtures = configuration.member.dataDirectory + "/fixtures"
         let clients = Side(
             prefix: "", flags: security.client, security: security, directory: fixtures + "/client",
             urls: listeners.clientURLs + listeners.clientHTTPURLs + listeners.metricsURLs)
         clients.warn(ofPlain: listeners.clientURLs + listeners.clientHTTPURLs, logger)
-        if clients.isSecure {
+        func isLeftOut(_ side: Side) -> Bool { side.isAutomatic && selfSigned == .leaveOut }
+        if clients.isSecure, !isLeftOut(clients) {
             let pair = try own(of: clients, logger)
             let isWebApart = !listeners.clientHTTPURLs.isEmpty
             client = try clients.accepting(pair, isWebApart ? ["h2"] : ["h2", "http/1.1"])
@@ -51,8 +61,8 @@ struct MemberSecurity: Sendable {
         let callsSecurely =
             configuration.cluster.initialCluster.contains("https://") || security.peer.isRequested
         guard peers.isSecure || callsSecurely else { return }
-        let pair = try own(of: peers, logger)
-        if peers.isSecure { peer = try peers.accepting(pair, ["http/1.1"]) }
+        let pair = isLeftOut(peers) ? nil : try own(of: peers, logger)
+        if peers.isSecure, !isLeftOut(peers) { peer = try peers.accepting(pair, ["http/1.1"]) }
         calling = try peers.calling(pair)
     }
 

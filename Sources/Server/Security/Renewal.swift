@@ -25,7 +25,7 @@ struct Renewal {
 
     private static let interval: Duration = .milliseconds(500)
     /// From this number of remaining days on there is a warning each day.
-    private static let warningDays = 30
+    static let warningDays = 30
 
     /// Ends `run` from another thread.
     struct StopSignal: Sendable {
