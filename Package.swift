@@ -80,7 +80,7 @@ let package = Package(
         module("GoFlags", ["Wire"]),
         module("Net", ["CPlatform", heap]),
         module("TLS", ["Net", "COpenSSL", "CPlatform"]),
-        module("Terminal", ["Wire", "CPlatform", arguments]),
+        module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
         module("Telemetry", ["Wire", "CPlatform", "CZlib", logging]),
 
         // Floor 1.
@@ -98,7 +98,7 @@ let package = Package(
 
         module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
 
-        module("Tracing", ["HTTP", "Net", "Wire", "Telemetry", logging]),
+        module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
 
         // Floor 3.
         module(

@@ -65,7 +65,9 @@ package final class Environment: Sendable {
         let isShared = unsafe access(path + "-lock", R_OK | W_OK) == 0
         current = Mutex(
             try Generation(
-                reading: path, isShared: isShared, mapSize: 1 << 40, mapSizeMin: max(1 << 20, size)))
+                reading: path, isShared: isShared,
+                mapSize: Environment.mapSize(wanted: 1 << 40, fileSize: size), mapSizeMin: max(1 << 20, size))
+        )
         measure(current.withLock { $0 })
     }
 
@@ -81,13 +83,26 @@ package final class Environment: Sendable {
         }
     }
 
-    /// The map never shrinks below the file, nor below 1 GiB.
+    /// The size of a map under the limit of the address space (`ulimit -v`). A map takes two fifths of the
+    /// limit, because a second one is open during a defragmentation, and threads and the heap need the rest.
+    /// A file that needs more gets twice its size, up to four fifths.
+    private static func mapSize(wanted: Int, fileSize: Int) -> Int {
+        var limit = rlimit()
+        // getrlimit fills the struct.
+        guard unsafe getrlimit(__rlimit_resource_t(RLIMIT_AS.rawValue), &limit) == 0 else { return wanted }
+        let fifth = Int(clamping: limit.rlim_cur) / 5
+        // Whole MiB are a multiple of every page size.
+        return min(wanted, max(2 * fifth, min(2 * fileSize, 4 * fifth)) & ~0xf_ffff)
+    }
+
+    /// Where the kernel refuses a map, a smaller one is tried, but none below the file or below 64 MiB.
     private static func openGeneration(
         _ path: String, _ lock: ProcessLock?, _ options: Options, fileSize: Int
     ) throws(BackendError) -> Generation {
         try Generation(
-            path: path, lock: lock, isSynced: options.isSynced, mapSize: options.mapSize,
-            mapSizeMin: max(1 << 30, fileSize))
+            path: path, lock: lock, isSynced: options.isSynced,
+            mapSize: mapSize(wanted: options.mapSize, fileSize: fileSize), mapSizeMin: max(64 << 20, fileSize)
+        )
     }
 
     /// Opens another file of this database's kind with its options, under its lock.

@@ -7,6 +7,9 @@ import Wire
 ///
 /// Durations are integers in nanoseconds, as in etcd. A key without a value keeps the default. Unknown
 /// keys are ignored, as in etcd, but named in a warning.
+///
+/// etcd converts the file to JSON and gives that to Go's encoding/json. So the case of a key does not matter,
+/// and a key may be given twice.
 enum ConfigurationFile {
     static func read(
         _ path: String, _ inputs: StartInputs, _ notices: inout [ConfigurationNotice]
@@ -19,22 +22,56 @@ enum ConfigurationFile {
         }
         var collected = CollectedSettings()
         collected.isFromFile = true
-        if let root = try compose(text) {
-            guard case .mapping = root else { throw mismatch(root.kind, "", "embed.configYAML") }
-            var unknown: [String] = []
-            try walk(root, [], into: &collected, &unknown)
-            if !unknown.isEmpty {
-                notices.append(
-                    .warning(
-                        "configuration file has unknown keys, ignored",
-                        ("path", path), ("keys", unknown.joined(separator: ","))))
-            }
+        var unused = UnusedKeys()
+        do throws(ConfigurationFailure) {
+            if let root = try compose(text) { try walk(root, [], into: &collected, &unused) }
+        } catch {
+            var failure = error
+            if failure.logTitle != nil, let hint = oddSpace(in: text) { failure.message += "; " + hint }
+            throw failure
+        }
+        if !unused.unknown.isEmpty {
+            var notice = ConfigurationNotice.warning(
+                "configuration file has unknown keys, ignored",
+                ("path", path), ("keys", unused.unknown.joined(separator: ",")))
+            if let hint = oddSpace(in: text) { notice.fields.append(.init(name: "hint", value: hint)) }
+            notices.append(notice)
+        }
+        if !unused.replaced.isEmpty {
+            notices.append(
+                .warning(
+                    "configuration file gives keys more than once; these values are ignored",
+                    ("path", path), ("keys", unused.replaced.joined(separator: ","))))
         }
         notices.append(
             .info(
                 "loaded server configuration, other configuration command line flags and environment "
                     + "variables will be ignored if provided", ("path", path)))
         return collected
+    }
+
+    private struct UnusedKeys {
+        var unknown: [String] = []
+        /// With their lines.
+        var replaced: [String] = []
+    }
+
+    /// Names the first character that looks like a space and is none to YAML, in a key or right after one.
+    /// Such characters come with text that was copied from a web page.
+    private static func oddSpace(in text: String) -> String? {
+        let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        for (number, line) in zip(1..., lines) {
+            let scalars = line.unicodeScalars.prefix { $0 != "#" }
+            let key = scalars.prefix(scalars.prefix { $0 != ":" }.count + 2)
+            guard
+                let odd = key.first(where: { !$0.isASCII && ($0.properties.isWhitespace || $0 == "\u{200b}") }
+                )
+            else { continue }
+            let digits = String(odd.value, radix: 16, uppercase: true)
+            return "line \(number) has a no-break or other special space "
+                + "(U+\(String(repeating: "0", count: 4 - digits.count))\(digits)): replace it by a plain one"
+        }
+        return nil
     }
 
     private static func compose(_ text: String) throws(ConfigurationFailure) -> YAMLNode? {
@@ -58,6 +95,8 @@ enum ConfigurationFile {
             table[flag.fileKeys.joined(separator: "/")] = flag
             for name in flag.names.dropFirst() where flag.fileKeys == [flag.name] { table[name] = flag }
         }
+        // The key of etcd 3.5 is not the name of its flag.
+        table["experimental-snapshot-catch-up-entries"] = table["snapshot-catchup-entries"]
         return table
     }()
 
@@ -69,21 +108,37 @@ enum ConfigurationFile {
 
     private static func walk(
         _ node: YAMLNode, _ path: [String], into collected: inout CollectedSettings,
-        _ unknown: inout [String]
+        _ unused: inout UnusedKeys
     ) throws(ConfigurationFailure) {
         guard case .mapping(let entries, _) = node else {
             if node.kind == "null" { return }
-            throw mismatch(node.kind, path.joined(separator: "."), "embed.configYAML")
+            var failure = mismatch(node, path.joined(separator: "."), "embed.configYAML")
+            failure.message += ": `key: value` is expected, with a space after the colon"
+            throw failure
         }
-        for entry in entries {
-            let keys = path + [entry.key]
-            let joined = keys.joined(separator: "/")
-            if let flag = flags[joined] {
-                try store(entry.value, flag, keys.joined(separator: "."), into: &collected)
-            } else if maps.contains(joined) {
-                try walk(entry.value, keys, into: &collected, &unknown)
-            } else {
-                unknown.append(keys.joined(separator: "."))
+        let last = Dictionary(zip(entries.map(\.key), entries.indices)) { $1 }
+        var spellings: [String: [YAMLNode.Entry]] = [:]
+        var order: [String] = []
+        for (index, entry) in entries.enumerated() {
+            let key = entry.key.lowercased()
+            guard last[entry.key] == index else {
+                unused.replaced.append("\((path + [key]).joined(separator: ".")) (line \(entry.value.line))")
+                continue
+            }
+            if spellings[key] == nil { order.append(key) }
+            spellings[key, default: []].append(entry)
+        }
+        for key in order {
+            let keys = path + [key]
+            // The JSON has its keys sorted, so `name` is read after `Name`, wherever they stand.
+            for entry in spellings[key, default: []].sorted(by: { $0.key < $1.key }) {
+                if let flag = flags[keys.joined(separator: "/")] {
+                    try store(entry.value, flag, keys.joined(separator: "."), into: &collected)
+                } else if maps.contains(keys.joined(separator: "/")) {
+                    try walk(entry.value, keys, into: &collected, &unused)
+                } else {
+                    unused.unknown.append((path + [entry.key]).joined(separator: "."))
+                }
             }
         }
     }
@@ -92,6 +147,12 @@ enum ConfigurationFile {
         _ node: YAMLNode, _ flag: Flag, _ key: String, into collected: inout CollectedSettings
     ) throws(ConfigurationFailure) {
         if node.kind == "null" { return }
+        if case .strings(let path) = flag.target, case .sequence(let elements, _) = node {
+            // An element may contain a comma, as the common name `Example, Inc.` does.
+            collected.settings[keyPath: path] = try texts(elements, key)
+            collected.given.insert(flag.name)
+            return
+        }
         guard let word = try word(node, flag, key) else { return }
         do throws(ValueError) {
             try flag.set(word, in: &collected.settings)
@@ -113,71 +174,65 @@ enum ConfigurationFile {
     private static func word(_ node: YAMLNode, _ flag: Flag, _ key: String) throws(ConfigurationFailure)
         -> String?
     {
-        let kind = node.kind
-        let text = node.text ?? ""
         switch flag.target {
-        case .string:
-            guard node.text != nil else { throw mismatch(kind, key, "string") }
-            return text
+        case .string: return try text(node, key)
         case .choice, .urls, .urlsOrNone, .features:
-            guard node.text != nil else { throw mismatch(kind, key, "string") }
+            let text = try text(node, key)
             return text.isEmpty ? nil : text
         case .boolean:
-            guard kind == "bool" else { throw mismatch(kind, key, "bool") }
-            return ["true", "yes", "on"].contains(text.lowercased()) ? "true" : "false"
-        case .duration:
-            return try number(node, key, "time.Duration") { text throws(ValueError) in
-                _ = try GoValue.signed(text)
-            } + "ns"
-        case .unsigned, .milliseconds, .seconds:
-            return try number(node, key, "uint") { text throws(ValueError) in
-                _ = try GoValue.unsigned(text, as: UInt.self)
+            guard case .scalar(let scalar) = node, node.kind == "bool", let value = scalar.boolean else {
+                throw mismatch(node, key, "bool")
             }
-        case .unsigned32:
-            return try number(node, key, "uint32") { text throws(ValueError) in
-                _ = try GoValue.unsigned(text, as: UInt32.self)
-            }
-        case .integer:
-            return try number(node, key, "int64") { text throws(ValueError) in
-                _ = try GoValue.signed(text)
-            }
+            return String(value)
+        case .duration: return try number(node, key, as: Int64.self, "time.Duration") + "ns"
+        case .unsigned, .milliseconds, .seconds: return try number(node, key, as: UInt.self, "uint")
+        case .unsigned32: return try number(node, key, as: UInt32.self, "uint32")
+        case .integer: return try number(node, key, as: Int64.self, "int64")
         case .strings, .origins:
-            guard case .sequence(let elements, _) = node else {
-                guard node.text != nil else { throw mismatch(kind, key, "[]string") }
-                return text
-            }
-            return elements.map { $0.text ?? "" }.joined(separator: ",")
-        case .ignored:
-            return ""
+            guard case .sequence(let elements, _) = node else { return try text(node, key, "[]string") }
+            return try texts(elements, key).joined(separator: ",")
+        case .ignored: return ""
         }
     }
 
-    /// A number that the check takes, as text.
-    private static func number(
-        _ node: YAMLNode, _ key: String, _ type: String, _ check: (String) throws(ValueError) -> Void
+    /// A scalar as it is written, also where YAML takes it for a number or a boolean.
+    private static func text(
+        _ node: YAMLNode, _ key: String, _ type: String = "string"
     ) throws(ConfigurationFailure) -> String {
-        let kind = node.kind
-        let text = wholeNumber(node.text ?? "")
-        guard kind == "number" else { throw mismatch(kind, key, type) }
-        do throws(ValueError) {
-            try check(text)
-        } catch {
-            throw mismatch("number \(text)", key, type)
-        }
+        guard let text = node.text else { throw mismatch(node, key, type) }
         return text
     }
 
-    /// `1e9` and `2.0` are whole numbers, too: in digits, as the conversion to JSON leaves them.
-    private static func wholeNumber(_ text: String) -> String {
-        guard !text.hasPrefix("0x"), text.contains(where: { ".eE".contains($0) }), let value = Double(text)
-        else { return text }
-        return Int64(exactly: value).map(String.init) ?? UInt64(exactly: value).map(String.init) ?? text
+    /// The elements of a list that are not empty, each once.
+    private static func texts(_ elements: [YAMLNode], _ key: String) throws(ConfigurationFailure) -> [String]
+    {
+        var seen: Set<String> = [""]
+        var texts: [String] = []
+        for element in elements where element.kind != "null" {
+            let text = GoValue.trimmed(try text(element, key))
+            if seen.insert(text).inserted { texts.append(text) }
+        }
+        return texts
     }
 
-    private static func mismatch(_ kind: String, _ key: String, _ type: String) -> ConfigurationFailure {
+    /// The decimal digits of a number that `Number` can hold.
+    private static func number<Number: FixedWidthInteger>(
+        _ node: YAMLNode, _ key: String, as: Number.Type, _ type: String
+    ) throws(ConfigurationFailure) -> String {
+        guard case .scalar(let scalar) = node, node.kind == "number", let digits = scalar.number else {
+            throw mismatch(node, key, type)
+        }
+        guard Number(digits) != nil else { throw mismatch(node, key, type, found: "number \(digits)") }
+        return digits
+    }
+
+    /// The words of Go's encoding/json, followed by the line.
+    private static func mismatch(
+        _ node: YAMLNode, _ key: String, _ type: String, found: String? = nil
+    ) -> ConfigurationFailure {
         let place = key.isEmpty ? "Go value" : "Go struct field configYAML.\(key)"
         return .invalid(
-            "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal \(kind) into \(place) "
-                + "of type \(type)")
+            "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal \(found ?? node.kind) into "
+                + "\(place) of type \(type) (line \(node.line))")
     }
 }

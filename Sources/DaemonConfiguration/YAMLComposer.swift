@@ -49,7 +49,13 @@ struct YAMLComposer: ~Copyable {
             bytes += target.bytes
             node = target.node
             name = nil
-        case .scalar(let scalar, let anchor):
+        case .scalar(var scalar, let anchor):
+            if scalar.tag == "tag:yaml.org,2002:binary" {
+                guard let plain = Base64.bytes(scalar.text.filter { !$0.isWhitespace }) else {
+                    throw event.failure("!!binary value contains invalid base64 data")
+                }
+                scalar.text = String(decoding: plain, as: UTF8.self)
+            }
             bytes += scalar.text.utf8.count + (scalar.tag?.utf8.count ?? 0)
             node = .scalar(scalar)
             name = anchor
@@ -81,43 +87,35 @@ struct YAMLComposer: ~Copyable {
 
     private mutating func entries(depth: Int) throws(YAMLFailure) -> [YAMLNode.Entry] {
         var entries: [YAMLNode.Entry] = []
-        var merged: [YAMLNode.Entry] = []
-        var keys: Set<String> = []
         while true {
             let event = try events.next()
-            if case .mappingEnd = event.kind { break }
+            if case .mappingEnd = event.kind { return entries }
             guard case .scalar(let key) = try node(event, depth: depth + 1) else {
                 throw event.failure("a key of a map is no scalar")
             }
             let value = try node(events.next(), depth: depth + 1)
             if key.isPlain, key.text == "<<" {
-                merged += try Self.entries(merging: value, event)
-                continue
+                entries += try Self.entries(merging: value, event)
+            } else {
+                entries.append(.init(key: key.text, value: value))
             }
-            guard keys.insert(key.text).inserted else {
-                throw event.failure("key \(goQuoted(key.text)) already set in map")
-            }
-            entries.append(.init(key: key.text, value: value))
         }
-        // The keys of the map itself come first, then those that were merged first.
-        return entries + merged.filter { keys.insert($0.key).inserted }
     }
 
-    /// The entries that `<<: *anchor` or `<<: [*one, *two]` adds to a map. Source: yaml.org/type/merge.html.
+    /// The entries that `<<: *anchor` or `<<: [*one, *two]` adds to a map. Of the same key the last counts,
+    /// so the first map comes last. Source: yaml.org/type/merge.html.
     private static func entries(
         merging value: YAMLNode, _ event: YAMLEvent
     ) throws(YAMLFailure) -> [YAMLNode.Entry] {
-        switch value {
-        case .mapping(let entries, _): return entries
-        case .sequence(let maps, _):
-            var all: [YAMLNode.Entry] = []
-            for map in maps {
-                guard case .mapping(let entries, _) = map else { break }
-                all += entries
+        var maps = [value]
+        if case .sequence(let elements, _) = value { maps = elements.reversed() }
+        var all: [YAMLNode.Entry] = []
+        for map in maps {
+            guard case .mapping(let entries, _) = map else {
+                throw event.failure("map merge requires map or sequence of maps as the value")
             }
-            if !all.isEmpty { return all }
-        case .scalar: break
+            all += entries
         }
-        throw event.failure("map merge requires map or sequence of maps as the value")
+        return all
     }
 }

@@ -1,8 +1,10 @@
+import GoFlags
+
 /// A value of a YAML document, with the line (from 1) at which it starts.
 indirect enum YAMLNode: Equatable {
     case scalar(YAMLScalar)
     case sequence([YAMLNode], line: Int)
-    /// The entries in the order of the file, without duplicate keys.
+    /// The entries in the order of the file, those of `<<` in its place. A key may occur more than once.
     case mapping([Entry], line: Int)
 
     struct Entry: Equatable {
@@ -14,6 +16,13 @@ indirect enum YAMLNode: Equatable {
     var text: String? {
         guard case .scalar(let scalar) = self else { return nil }
         return scalar.text
+    }
+
+    var line: Int {
+        switch self {
+        case .scalar(let scalar): scalar.line
+        case .sequence(_, let line), .mapping(_, let line): line
+        }
     }
 
     /// JSON's name for the kind of the value.
@@ -29,7 +38,7 @@ indirect enum YAMLNode: Equatable {
 /// A word, or a text in quotes or in a block.
 struct YAMLScalar: Equatable {
     var text: String
-    /// True for a scalar without quotes that is no block. Only such scalars can be numbers, booleans or null.
+    /// True for a scalar without quotes that is no block. Others are texts unless a tag says otherwise.
     var isPlain: Bool
     /// As resolved by libyaml: `tag:yaml.org,2002:int` for `!!int`.
     var tag: String?
@@ -38,54 +47,39 @@ struct YAMLScalar: Equatable {
     /// JSON's name for the kind, by the words of YAML 1.1 as Go's reader takes them: without numbers to
     /// the base 60 and without dates.
     var kind: String {
-        guard isPlain else { return "string" }
         switch tag {
-        case nil: break
+        case nil: if !isPlain { return "string" }
         case "tag:yaml.org,2002:bool": return "bool"
         case "tag:yaml.org,2002:int", "tag:yaml.org,2002:float": return "number"
         case "tag:yaml.org,2002:null": return "null"
         default: return "string"
         }
+        if ["", "~", "null", "Null", "NULL"].contains(text) { return "null" }
+        return boolean != nil ? "bool" : number != nil ? "number" : "string"
+    }
+
+    /// The value of the text as a boolean.
+    var boolean: Bool? {
         switch text {
-        case "", "~", "null", "Null", "NULL": return "null"
-        case "true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON",
-            "false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF":
-            return "bool"
-        case ".nan", ".NaN", ".NAN": return "number"
-        default: return Self.isNumber(text) ? "number" : "string"
+        case "true", "True", "TRUE", "yes", "Yes", "YES", "y", "Y", "on", "On", "ON": true
+        case "false", "False", "FALSE", "no", "No", "NO", "n", "N", "off", "Off", "OFF": false
+        default: nil
         }
     }
 
-    /// Underscores may stand between digits; `0b`, `0o` and `0x` name a base.
-    private static func isNumber(_ text: String) -> Bool {
-        var rest = Substring(text)
-        if rest.first == "-" || rest.first == "+" { rest.removeFirst() }
-        if [".inf", ".Inf", ".INF"].contains(rest) { return true }
-        for (prefix, base) in [("0b", 2), ("0o", 8), ("0x", 16)] where rest.hasPrefix(prefix) {
-            return takeDigits(&rest, from: 2, base: base) && rest.isEmpty
+    /// The value of the text as a number, in decimal digits if it is whole (`0x10`, `1e9`, `2.0`).
+    /// Underscores after the first character mean nothing. Source: resolve.go of go-yaml v2.
+    var number: String? {
+        let digits = text.filter { $0 != "_" }
+        let magnitude = digits.dropFirst(digits.hasPrefix("-") || digits.hasPrefix("+") ? 1 : 0)
+        if [".inf", ".Inf", ".INF", ".nan", ".NaN", ".NAN"].contains(magnitude) { return text }
+        guard !text.hasPrefix("_") else { return nil }
+        if let value = try? GoValue.signed(digits) { return String(value) }
+        if let value = try? GoValue.unsigned(digits, as: UInt.self) { return String(value) }
+        guard digits.allSatisfy({ "0123456789.eE+-".contains($0) }), let value = Double(digits) else {
+            return nil
         }
-        let whole = takeDigits(&rest, from: 0, base: 10)
-        if rest.first == "." {
-            guard takeDigits(&rest, from: 1, base: 10) || whole else { return false }
-        } else if !whole {
-            return false
-        }
-        if rest.first == "e" || rest.first == "E" {
-            rest.removeFirst()
-            if rest.first == "-" || rest.first == "+" { rest.removeFirst() }
-            return !rest.isEmpty && rest.utf8.allSatisfy { 0x30...0x39 ~= $0 }
-        }
-        return rest.isEmpty
-    }
-
-    /// Drops `count` characters and the digits after them; false: there was no digit.
-    private static func takeDigits(_ rest: inout Substring, from count: Int, base: Int) -> Bool {
-        rest = rest.dropFirst(count)
-        let digits = rest.prefix { character in
-            character == "_" || character.isASCII && (character.hexDigitValue ?? base) < base
-        }
-        rest = rest[digits.endIndex...]
-        return digits.contains { $0 != "_" }
+        return Int64(exactly: value).map(String.init) ?? UInt64(exactly: value).map(String.init) ?? digits
     }
 }
 

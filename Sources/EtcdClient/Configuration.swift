@@ -41,7 +41,8 @@ public struct Configuration: Sendable {
     /// How long a call may take, with everything that is tried again meanwhile; nil: for ever. Watches,
     /// leases and snapshots have no such bound.
     public var timeout: Duration? = .seconds(5)
-    /// How long one endpoint is waited for before the next is tried.
+    /// How long one endpoint is waited for before the next is tried. Zero sets no limit, as in etcd: only
+    /// `timeout` ends the wait.
     public var dialTimeout: Duration = .seconds(2)
     /// Silence after which a server that owes an answer is asked whether it lives (10 s at least, which
     /// servers insist on), and how long it has for that.
@@ -52,4 +53,11 @@ public struct Configuration: Sendable {
     public var answerBytesMax = Int(Int32.max)
 
     public init(endpoints: [String]) { self.endpoints = endpoints }
+
+    /// The time for one attempt to connect. Without a limit a silent endpoint must still not keep the others
+    /// from their turn; a single one is dialled anew after 20 s, as grpc-go does.
+    var attemptTimeout: Duration {
+        if dialTimeout > .zero { return dialTimeout }
+        return endpoints.count > 1 ? .seconds(2) : .seconds(20)
+    }
 }

@@ -1,6 +1,8 @@
 import DaemonConfiguration
+import Glibc
 import Logging
 import Net
+import Telemetry
 
 /// Runs `etcd gateway start`, which offers one address for a whole cluster.
 final class Forwarder {
@@ -39,6 +41,8 @@ final class Forwarder {
             accepted(Connection(loop: loop, descriptor: descriptor, peer: peer, budget: budget))
         }
         logger.info("ready to proxy client requests", metadata: ["address": "\(options.address)"])
+        // The value is copied at once; nothing here changes the environment.
+        _ = ServiceNotifier.ready(socket: unsafe getenv("NOTIFY_SOCKET").map { unsafe String(cString: $0) })
         loop.run()
         listener.close()
     }
@@ -54,6 +58,7 @@ final class Forwarder {
                 }
                 targets.append(target)
             }
+            if targets.isEmpty { throw ForwardingFailure("--endpoints names no member") }
             return targets
         }
         let suffix = options.serviceName.isEmpty ? "" : "-\(options.serviceName)"
@@ -67,10 +72,12 @@ final class Forwarder {
         return records.map { .init(host: $0.target, port: $0.port, priority: $0.priority) }
     }
 
-    /// Parses `host:port` or a URL.
+    /// Parses `host:port`, or a URL of which only host and port count.
     private static func target(_ text: String) -> ForwardingTargets.Target? {
-        let text = text.contains("://") ? text : "http://" + text
-        guard let url = try? ListenURL(text), let port = url.port else { return nil }
+        let rest = text.firstRange(of: "://").map { text[$0.upperBound...] } ?? text[...]
+        guard let url = try? ListenURL("http://\(rest.prefix { $0 != "/" })"), let port = url.port else {
+            return nil
+        }
         return .init(host: url.systemHost, port: port)
     }
 

@@ -14,6 +14,8 @@ struct ForwardingOptions: Sendable, Equatable {
     var isInsecure = false
     /// How long a member that did not accept a connection is not tried again.
     var retryDelay = Duration.seconds(60)
+    /// Words of the command line that mean nothing.
+    var ignored: [String] = []
 
     enum Request: Equatable {
         case start(ForwardingOptions)
@@ -47,48 +49,37 @@ struct ForwardingOptions: Sendable, Equatable {
 
     /// Parses the arguments after `etcd gateway`.
     static func parse(_ words: [String]) throws(ForwardingFailure) -> Request {
-        if words.contains("--help") || words.contains("-h") || words.isEmpty { return .help }
-        guard words[0] == "start" else {
-            throw refusal("unknown command \"\(words[0])\" for \"etcd gateway\"; it has only \"start\"")
+        let line: StartLine?
+        do throws(ValueError) {
+            line = try StartLine(words, of: "etcd gateway") { kinds[$0] }
+        } catch {
+            throw refusal(error.text)
         }
-        var options = ForwardingOptions()
-        var reader = FlagReader<String>(words.dropFirst(), .pflag) { name in
-            // `set` refuses the names that do not exist.
-            if case .long(let name) = name { (name, name == "insecure-discovery") } else { nil }
-        }
-        while true {
-            let item: FlagReader<String>.Item?
-            do throws(FlagError) { item = try reader.next() } catch {
-                throw error.reason == .missingValue ? refusal(error.description) : unexpected(error.word)
-            }
-            switch item {
-            case .flag(let name, _, let value): try options.set(name, String(decoding: value, as: UTF8.self))
-            case .argument(let word): throw unexpected(String(decoding: word, as: UTF8.self))
-            case .endOfFlags: throw unexpected("--")
-            case nil: return .start(options)
-            }
-        }
+        guard let line else { return .help }
+        var options = ForwardingOptions(ignored: line.ignored)
+        for (name, value) in line.flags { try options.set(name, value) }
+        return .start(options)
     }
+
+    private static let kinds: [String: StartLine.Kind] = [
+        "listen-addr": .single, "endpoints": .list, "discovery-srv": .single, "discovery-srv-name": .single,
+        "insecure-discovery": .boolean, "retry-delay": .single, "trusted-ca-file": .single,
+    ]
 
     private mutating func set(_ name: String, _ value: String) throws(ForwardingFailure) {
         switch name {
         case "listen-addr": address = value
-        case "endpoints": endpoints = GoValue.words(value)
+        case "endpoints": endpoints = GoValue.list(value)
         case "discovery-srv": domain = value
         case "discovery-srv-name": serviceName = value
         case "insecure-discovery":
             guard let truth = GoValue.boolean(value) else { throw Self.invalid(name, value) }
             isInsecure = truth
         case "retry-delay":
-            guard let time = GoDuration.nanoseconds(value), time >= 0 else { throw Self.invalid(name, value) }
-            retryDelay = .nanoseconds(time)
-        case "trusted-ca-file": break
-        default: throw Self.refusal("unknown flag: --\(name)")
+            guard let time = GoDuration.nanoseconds(value) else { throw Self.invalid(name, value) }
+            retryDelay = .nanoseconds(max(0, time))
+        default: break  // --trusted-ca-file has no effect.
         }
-    }
-
-    private static func unexpected(_ word: String) -> ForwardingFailure {
-        refusal("unexpected word \"\(word)\"")
     }
 
     private static func invalid(_ name: String, _ value: String) -> ForwardingFailure {

@@ -1,4 +1,5 @@
 import Glibc
+import GoFlags
 import Logging
 import Telemetry
 
@@ -30,6 +31,9 @@ package enum ForwardingProgram {
 
     private static func run(_ options: ForwardingOptions, _ sink: LogSink) {
         let logger = Logger(label: "etcd") { _ in ZapLogHandler(sink: sink, format: .json, level: .info) }
+        if !options.ignored.isEmpty {
+            logger.warning("\(StartLine.ignoredWarning)", metadata: ["words": "\(options.ignored)"])
+        }
         do {
             try Forwarder(options, logger).run()
         } catch {

@@ -1,4 +1,5 @@
 import Glibc
+import GoFlags
 import Logging
 import Net
 import Telemetry
@@ -42,6 +43,9 @@ package enum ProxyProgram {
             ZapLogHandler(sink: sink, format: .json, level: options.isVerbose ? .debug : .info)
         }
         signals.started()
+        if !options.ignored.isEmpty {
+            logger.warning("\(StartLine.ignoredWarning)", metadata: ["words": "\(options.ignored)"])
+        }
         let doorbell = try Doorbell()
         let stopping = Mailbox<Int32>(doorbell: doorbell, capacity: 1)
         let thread = try Thread(name: "proxy") {

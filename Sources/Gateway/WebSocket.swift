@@ -3,8 +3,9 @@ import HTTP
 import Wire
 
 /// Lets a WebSocket speak to a web application as if it had sent a POST (RFC 6455): each message is a piece
-/// of the request's body, each line of the answer a message. The subprotocol `Bearer, TOKEN` stands for the
-/// Authorization header, which browsers cannot set. Source: tmc/grpc-websocket-proxy, what etcd uses.
+/// of the request's body, each line of the answer a message. The cookie `token` or the subprotocol
+/// `Bearer, TOKEN` stands for the Authorization header, which browsers cannot set.
+/// Source: tmc/grpc-websocket-proxy, what etcd uses.
 final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     private let request: WebRequest
     private let application: any WebApplication
@@ -27,7 +28,8 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     var mayEndAnywhere: Bool { false }
 
     static func isUpgrade(_ request: WebRequest) -> Bool {
-        request.header("Upgrade")?.lowercased() == "websocket"
+        request.lists("websocket", in: "upgrade")
+            && (request.method == "GET" || request.lists("upgrade", in: "connection"))
     }
 
     /// Answers the request that asks for a WebSocket.
@@ -46,15 +48,16 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
             head.headers.append(WebHeader("Sec-WebSocket-Protocol", "Bearer"))
         }
         let socket = WebSocket(request, application, messageBytesMax)
-        guard request.method == "GET", !key.isEmpty, request.header("Sec-WebSocket-Version") == "13",
+        guard request.method == "GET", !key.isEmpty, request.lists("13", in: "sec-websocket-version"),
             let connection = responder.upgrade(head, socket, socket)
         else {
             let headers = [
                 WebHeader("Content-Type", "text/plain; charset=utf-8"),
                 WebHeader("Sec-WebSocket-Version", "13"),
             ]
+            let (status, text) = request.method == "GET" ? (400, "Bad Request") : (405, "Method Not Allowed")
             return responder.respond(
-                WebResponse(status: 400, headers: headers, body: Array("Bad Request\n".utf8)))
+                WebResponse(status: status, headers: headers, body: Array("\(text)\n".utf8)))
         }
         socket.begin(connection)
     }
@@ -77,12 +80,20 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         inner.headers.removeAll { header in
             dropped.contains(header.name.lowercased()) || header.name.lowercased().hasPrefix("sec-websocket-")
         }
-        let protocols = request.header("Sec-WebSocket-Protocol") ?? ""
-        if protocols.hasPrefix("Bearer,") {
-            let token = protocols.dropFirst(7).drop { $0 == " " }
+        if let token = Self.token(of: request) {
+            inner.headers.removeAll { $0.isNamed("authorization") }
             inner.headers.append(WebHeader("Authorization", "Bearer \(token)"))
         }
         self.request = inner
+    }
+
+    /// The token in the cookie, or else in the subprotocols.
+    private static func token(of request: WebRequest) -> Substring? {
+        if let cookie = request.items(in: "cookie", separator: ";").first(where: { $0.hasPrefix("token=") }) {
+            let value = cookie.dropFirst("token=".count)
+            return value.hasPrefix("\"") && value.hasSuffix("\"") ? value.dropFirst().dropLast() : value
+        }
+        return request.items(in: "sec-websocket-protocol").drop { $0 != "Bearer" }.dropFirst().first
     }
 
     private func begin(_ connection: WebStream) {
@@ -121,7 +132,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         case .ping: WebSocketFrames.append(.pong, message.payload, to: &output)
         case .pong: break
         case .close:
-            WebSocketFrames.append(.close, message.payload.prefix(2), to: &output)
+            WebSocketFrames.appendClose(answering: message.payload, to: &output)
             leave()
         }
     }
@@ -196,5 +207,17 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     func closed() {
         connection = nil
         leave()
+    }
+}
+
+extension WebRequest {
+    /// The items of all headers of a name, without the blanks around them.
+    fileprivate func items(in name: String, separator: Character = ",") -> [Substring] {
+        headers.filter { $0.isNamed(name) }.flatMap { $0.value.split(separator: separator) }
+            .map { $0.drop(while: \.isWhitespace).prefix { !$0.isWhitespace } }
+    }
+
+    fileprivate func lists(_ token: String, in name: String) -> Bool {
+        items(in: name).contains { $0.lowercased() == token }
     }
 }

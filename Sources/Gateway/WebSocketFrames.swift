@@ -38,6 +38,19 @@ enum WebSocketFrames {
         append(.close, [UInt8(ending.rawValue >> 8), UInt8(ending.rawValue & 255)], to: &output)
     }
 
+    /// Answers a client's close frame with its code. A code that must not be sent, such as 1005, or a reason
+    /// that is no UTF-8 is an error of the protocol (RFC 6455 sections 5.5.1 and 7.4).
+    static func appendClose(answering payload: [UInt8], to output: inout [UInt8]) {
+        guard payload.count >= 2 else { return append(.close, [UInt8](), to: &output) }
+        let isText = String(validating: payload.dropFirst(2), as: UTF8.self) != nil
+        switch Int(payload[0]) << 8 | Int(payload[1]) {
+        case 1000...1003, 1007...1013, 3000...4999:
+            if isText { return append(.close, payload.prefix(2), to: &output) }
+        default: break
+        }
+        appendClose(.protocolError, to: &output)
+    }
+
     /// Puts a client's frames together, wherever the bytes are split.
     struct Reader {
         let messageBytesMax: Int

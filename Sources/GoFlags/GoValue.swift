@@ -97,12 +97,20 @@ package enum GoValue {
         return words
     }
 
-    /// Without spaces, tabs and line ends at both sides.
+    /// The items of one use of a list flag such as `--endpoints`: separated by commas or line ends, each
+    /// without the spaces and the double quotes around it. pflag reads such a value as a line of CSV.
+    package static func list(_ text: String) -> [String] {
+        text.split { $0 == "," || $0.isNewline }.map { trimmed(String($0)) }.map { item in
+            item.count > 1 && item.hasPrefix("\"") && item.hasSuffix("\"")
+                ? trimmed(String(item.dropFirst().dropLast())) : item
+        }.filter { !$0.isEmpty }
+    }
+
+    /// Without white space at both sides, that of Unicode included.
     package static func trimmed(_ text: String) -> String {
-        let isSpace: (UInt8) -> Bool = { $0 == 0x20 || (0x09...0x0d).contains($0) }
-        var bytes = Substring(text).utf8
-        while let first = bytes.first, isSpace(first) { bytes.removeFirst() }
-        while let last = bytes.last, isSpace(last) { bytes.removeLast() }
-        return String(Substring(bytes))
+        var scalars = Substring(text).unicodeScalars
+        while scalars.first?.properties.isWhitespace == true { scalars.removeFirst() }
+        while scalars.last?.properties.isWhitespace == true { scalars.removeLast() }
+        return String(Substring(scalars))
     }
 }

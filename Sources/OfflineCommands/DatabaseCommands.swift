@@ -28,7 +28,7 @@ struct HashKV: ParsableCommand {
         commandName: "hashkv", abstract: "The hash of the keys at a revision, as `endpoint hashkv` says it.")
 
     @OptionGroup var common: CommonOptions
-    @Option(help: "The revision; the newest if not given.")
+    @Option(help: "The revision; the newest if not given.", transform: goNumber)
     var rev: Int64 = 0
     @Argument(help: "A snapshot, a database or a data directory.")
     var file: String

@@ -28,7 +28,7 @@ enum WriteOut: String, ExpressibleByArgument, CaseIterable {
 struct CommonOptions: ParsableArguments {
     @Option(name: [.customLong("write-out"), .customShort("w")], help: "simple, json, fields or table.")
     var writeOut: WriteOut = .simple
-    @Option(help: "How long to wait while another process uses the database (10s, 1m30s).")
+    @Option(help: "How long to wait while another process uses the database (10s, 1m30s; 0: for ever).")
     var timeout: String = "10s"
     @Flag(help: "No progress on standard error.")
     var quiet = false
@@ -47,10 +47,11 @@ struct CommonOptions: ParsableArguments {
 
     /// The same for work with another type of error.
     func waiting<R, E>(while isLocked: (E) -> Bool, _ body: () throws(E) -> R) throws -> R {
-        let end = ContinuousClock.now + .nanoseconds(GoDuration.nanoseconds(timeout) ?? 0)
+        let wait = GoDuration.nanoseconds(timeout) ?? 0
+        let end = ContinuousClock.now + .nanoseconds(wait)
         while true {
             do throws(E) { return try body() } catch {
-                guard isLocked(error), ContinuousClock.now < end else {
+                guard isLocked(error), wait == 0 || ContinuousClock.now < end else {
                     throw Failure("\(error)")
                 }
                 // Nothing is waited for but the time.
@@ -87,6 +88,7 @@ struct Completion: ParsableCommand {
         commandName: "completion",
         abstract: "Prints the completions of a shell: bash, zsh, fish or powershell.")
 
+    @OptionGroup(visibility: .hidden) var common: CommonOptions
     @Argument(help: "bash, zsh, fish or powershell.")
     var shell: String
 
@@ -101,6 +103,8 @@ struct Completion: ParsableCommand {
 
 struct ShowVersion: ParsableCommand {
     static let configuration = CommandConfiguration(commandName: "version", abstract: "Prints the version.")
+
+    @OptionGroup(visibility: .hidden) var common: CommonOptions
 
     func run() {
         let output = Output.standard()

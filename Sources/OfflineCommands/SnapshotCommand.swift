@@ -78,12 +78,14 @@ struct RestoreCommand: ParsableCommand {
     var advertised: String = "http://localhost:2380"
     @Flag(name: .customLong("skip-hash-check"), help: "Accepts a file without the digest of `snapshot save`.")
     var skipHashCheck = false
-    @Option(name: .customLong("bump-revision"), help: "How much the newest revision is raised.")
+    @Option(
+        name: .customLong("bump-revision"), help: "How much the newest revision is raised.",
+        transform: goNumber)
     var bumpRevision: Int64?
     @Flag(name: .customLong("mark-compacted"), help: "Marks all revisions up to the raised one as compacted.")
     var markCompacted = false
-    @Option(name: .customLong("initial-memory-map-size"), help: .hidden)
-    var initialMemoryMapSize: UInt64?
+    @Option(name: .customLong("initial-memory-map-size"), help: .hidden, transform: goNumber)
+    var initialMemoryMapSize: Int64?
     @Argument(help: "snapshot.db of etcd, a .snap file or database of this server, or a data directory.")
     var source: String
 
@@ -98,11 +100,12 @@ struct RestoreCommand: ParsableCommand {
 
     func run() throws {
         let (members, local) = try founders()
-        var plan = RestorePlan(
-            source: source, dataDirectory: dataDirectory ?? "\(name).etcd", members: members, localID: local)
-        plan.walDirectory = walDirectory
+        // Scripts pass variables that may be empty or zero, which etcd takes for the default.
+        let directory = dataDirectory.flatMap { $0.isEmpty ? nil : $0 } ?? "\(name).etcd"
+        var plan = RestorePlan(source: source, dataDirectory: directory, members: members, localID: local)
+        plan.walDirectory = walDirectory == "" ? nil : walDirectory
         plan.skipsHashCheck = skipHashCheck
-        plan.bumpRevision = bumpRevision
+        plan.bumpRevision = bumpRevision == 0 ? nil : bumpRevision
         let report = try common.transferring { () throws(TransferError) in
             let size = (try? StateSource(path: databasePath(source)))?.size ?? 0
             let bar = ProgressBar("restoring", total: size, isQuiet: common.quiet)

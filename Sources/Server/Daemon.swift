@@ -131,7 +131,7 @@ package enum Daemon {
         return budget
     }
 
-    private static func environment(_ name: String) -> String? {
+    static func environment(_ name: String) -> String? {
         // The value is copied at once, and no code of this process changes the environment.
         unsafe getenv(name).map { unsafe String(cString: $0) }
     }

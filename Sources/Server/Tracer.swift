@@ -17,6 +17,7 @@ struct Tracer: Sendable {
 
     private let queue: SpanQueue
     private let settings: ServerConfiguration.Tracing
+    private let resource: Resource
     private let sampler: Sampler
     private let ids = TraceIDs()
 
@@ -25,7 +26,10 @@ struct Tracer: Sendable {
         guard settings.enabled else { return nil }
         self.settings = settings
         sampler = Sampler(perMillion: settings.samplesPerMillion)
-        queue = try SpanQueue(lost: metrics.requests.tracesLost)
+        let export = ExportSettings(environment: Daemon.environment)
+        resource = Resource(
+            serviceName: settings.serviceName, instanceID: settings.instanceID, attributes: export.attributes)
+        queue = try SpanQueue(lost: metrics.requests.tracesLost, settings: export)
     }
 
     /// Sends the spans to the collector until `stop` is called. Runs on a thread of its own.
@@ -34,8 +38,7 @@ struct Tracer: Sendable {
         do throws(NetError) {
             let exporter = try SpanExporter(
                 queue: queue, address: SpanExporter.Address(host: collector.host, port: collector.port),
-                resource: Resource(serviceName: settings.serviceName, instanceID: settings.instanceID),
-                logger: logger)
+                resource: resource, logger: logger)
             exporter.run()
         } catch {
             logger.error("traces are not sent", metadata: ["error": "\(error)"])

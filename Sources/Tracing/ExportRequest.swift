@@ -4,13 +4,13 @@ import Wire
 
 /// Whose spans are exported.
 package struct Resource: Sendable {
-    package var serviceName: String
-    /// Empty: it is not told.
-    package var instanceID: String
+    fileprivate var attributes: [String: String]
 
-    package init(serviceName: String, instanceID: String) {
-        self.serviceName = serviceName
-        self.instanceID = instanceID
+    /// The name and the ID replace those among `attributes`, unless the ID is empty.
+    package init(serviceName: String, instanceID: String, attributes: [String: String] = [:]) {
+        self.attributes = attributes
+        self.attributes["service.name"] = serviceName
+        if !instanceID.isEmpty { self.attributes["service.instance.id"] = instanceID }
     }
 }
 
@@ -33,10 +33,7 @@ enum ExportRequest {
 
     static func encode(_ spans: [CallSpan], of resource: Resource) -> [UInt8] {
         var about: [UInt8] = []
-        if !resource.instanceID.isEmpty {
-            about.appendAttribute(1, "service.instance.id", resource.instanceID)
-        }
-        about.appendAttribute(1, "service.name", resource.serviceName)
+        for (key, value) in resource.attributes.sorted(by: <) { about.appendAttribute(1, key, value) }
         var name: [UInt8] = []
         name.appendField(1, text: scope)
         var group: [UInt8] = []

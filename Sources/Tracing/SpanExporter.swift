@@ -1,10 +1,11 @@
 import HTTP
 import Logging
 import Net
+import TLS
 import Telemetry
 import Wire
 
-/// Sends finished calls to a collector, on a thread of its own: OTLP over gRPC, without TLS, as etcd does.
+/// Sends finished calls to a collector, on a thread of its own: OTLP over gRPC.
 ///
 ///     idle ──there are spans──▶ dialling ──▶ exporting ──taken──▶ idle
 ///                                  └───no answer, or "later"──▶ resting ──▶ idle, with the same spans
@@ -24,10 +25,8 @@ package final class SpanExporter {
         var text: String { host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]:\(port)" : "\(host):\(port)" }
     }
 
-    /// Spans wait so long at most, while the collector takes them.
-    private static let interval: Duration = .seconds(1)
     private static let dialTimeout: Duration = .seconds(5)
-    private static let exportTimeout: Duration = .seconds(10)
+    private static let restsMin: Duration = .seconds(1)
     private static let restsMax: Duration = .seconds(30)
     /// For what is left when the member stops.
     private static let lastTime: Duration = .seconds(1)
@@ -35,6 +34,8 @@ package final class SpanExporter {
     private enum State {
         case idle
         case dialling(ConnectAttempt)
+        /// Connected, and waiting for the end of the TLS handshake until the timer fires.
+        case securing(Timer)
         case exporting(GRPCClientCall)
         case resting(Timer)
     }
@@ -50,7 +51,9 @@ package final class SpanExporter {
     private var state = State.idle
     /// The calls of the request under way.
     private var batch: [CallSpan] = []
-    private var rest = SpanExporter.interval
+    /// How often they were sent.
+    private var attemptCount = 0
+    private var rest = SpanExporter.restsMin
     private var isEnding = false
     /// The log was told that the collector does not take them.
     private var isFailing = false
@@ -68,7 +71,9 @@ package final class SpanExporter {
         loop = try EventLoop(doorbell: queue.doorbell)
         connector = Connector(loop: loop, budget: ConnectionBudget(limit: 2))
         headers = GRPCRequestHeaders(
-            path: "/opentelemetry.proto.collector.trace.v1.TraceService/Export", authority: address.text)
+            path: "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
+            scheme: queue.settings.security == nil ? "http" : "https", authority: address.text,
+            metadata: queue.settings.headers.map { (name: $0.key, value: $0.value) })
     }
 
     /// Exports until the queue is closed.
@@ -86,7 +91,7 @@ package final class SpanExporter {
     private func tick() {
         proceed()
         tellLosses()
-        loop.schedule(after: Self.interval) { [unowned self] in tick() }
+        loop.schedule(after: queue.settings.interval) { [unowned self] in tick() }
     }
 
     /// The member stops, and does not wait for a collector that fails.
@@ -125,17 +130,44 @@ package final class SpanExporter {
                 [unowned self] result in
                 switch result {
                 case .success(let socket):
-                    let made = GRPCClientConnection(
-                        socket, GRPCClientConfiguration(limits: HTTPLimits()), whenClosed: {})
-                    connection = made
-                    export(on: made)
+                    if let security = queue.settings.security {
+                        secure(socket, security)
+                    } else {
+                        use(socket)
+                    }
                 case .failure(let error): postpone("\(error)")
                 }
             })
     }
 
+    /// Reads the files of TLS for each connection, so that renewed certificates are used.
+    private func secure(_ socket: Connection, _ settings: TLSSettings) {
+        do throws(TLSError) {
+            let context = try TLSContext(.client, settings)
+            state = .securing(
+                loop.schedule(after: Self.dialTimeout) { [unowned self] in
+                    postpone("the TLS handshake timed out")
+                    socket.close()
+                })
+            TLSSession(socket, context, host: address.host) { [unowned self] error in
+                guard case .securing(let timer) = state else { return }
+                loop.cancel(timer)
+                if let error { postpone(error.description) } else { use(socket) }
+            }
+        } catch {
+            socket.close()
+            postpone(error.description)
+        }
+    }
+
+    private func use(_ socket: Connection) {
+        let made = GRPCClientConnection(socket, GRPCClientConfiguration(limits: HTTPLimits()), whenClosed: {})
+        connection = made
+        export(on: made)
+    }
+
     private func export(on connection: GRPCClientConnection) {
-        let call = GRPCClientCall(headers, deadline: loop.now + Self.exportTimeout, self)
+        let call = GRPCClientCall(headers, deadline: loop.now + queue.settings.timeout, self)
         call.send(ExportRequest.encode(batch, of: resource))
         call.halfClose()
         state = .exporting(call)
@@ -175,7 +207,6 @@ package final class SpanExporter {
     }
 
     private func succeeded() {
-        rest = Self.interval
         guard isFailing else { return }
         isFailing = false
         let lost = queue.lost.value
@@ -194,7 +225,8 @@ extension SpanExporter: GRPCResponseHandler {
 
     package func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
         guard case .exporting(let mine) = state, mine === call else { return }
-        if status.code != .ok, Self.isPassing(status.code) {
+        attemptCount += 1
+        if attemptCount < Self.attempts(after: status.code) {
             return postpone("\(status.code.rawValue): \(status.message)")
         }
         if status.code == .ok {
@@ -203,18 +235,20 @@ extension SpanExporter: GRPCResponseHandler {
             queue.lost.add(batch.count)
             fail("refused with code \(status.code.rawValue): \(status.message)")
         }
-        batch = []
+        (batch, attemptCount, rest) = ([], 0, Self.restsMin)
         state = .idle
         proceed()
     }
 
-    /// Whether the same request may be taken later (OTLP specification, "Failures" of OTLP/gRPC).
-    private static func isPassing(_ code: GRPCCode) -> Bool {
+    /// How often a request is sent that ends with this code (OTLP specification, "Failures" of OTLP/gRPC).
+    /// There is a limit, because a request that the collector never takes would hold up all later ones.
+    private static func attempts(after code: GRPCCode) -> Int {
         switch code {
-        case .cancelled, .deadlineExceeded, .resourceExhausted, .aborted, .outOfRange, .unavailable,
-            .dataLoss:
-            true
-        default: false
+        // With the pauses between them these take a minute, as in etcd.
+        case .cancelled, .deadlineExceeded, .aborted, .outOfRange, .unavailable, .dataLoss: 7
+        // The collector is busy for a moment, or the request is too large for it.
+        case .resourceExhausted: 2
+        default: 1
         }
     }
 }

@@ -5,9 +5,7 @@ import Telemetry
 /// Finished calls on their way to the collector. Any thread may add some, and never waits: what finds the
 /// queue full is lost, and counted.
 package final class SpanQueue: Sendable {
-    package static let capacity = 2048
-    /// The number of calls in one request.
-    static let batchMax = 512
+    let settings: ExportSettings
 
     private struct State {
         var spans: [CallSpan] = []
@@ -19,20 +17,21 @@ package final class SpanQueue: Sendable {
     /// Calls whose spans no collector got.
     let lost: Counter
 
-    package init(lost: Counter) throws(NetError) {
+    package init(lost: Counter, settings: ExportSettings = ExportSettings()) throws(NetError) {
+        self.settings = settings
         self.lost = lost
         doorbell = try Doorbell()
     }
 
     package func add(_ span: CallSpan) {
         let count: Int? = state.withLock { state in
-            guard state.spans.count < Self.capacity, !state.isClosed else { return nil }
+            guard state.spans.count < settings.capacity, !state.isClosed else { return nil }
             state.spans.append(span)
             return state.spans.count
         }
         guard let count else { return lost.add() }
         // Fewer are fetched by the clock.
-        if count == Self.batchMax { doorbell.ring() }
+        if count == settings.batchMax { doorbell.ring() }
     }
 
     /// Takes no more. The exporter sends what there is, if that is quickly done, and ends.
@@ -46,13 +45,13 @@ package final class SpanQueue: Sendable {
     /// The next request's, the oldest first.
     func take() -> [CallSpan] {
         state.withLock { state in
-            if state.spans.count <= Self.batchMax {
+            if state.spans.count <= settings.batchMax {
                 var all: [CallSpan] = []
                 swap(&all, &state.spans)
                 return all
             }
-            let batch = Array(state.spans.prefix(Self.batchMax))
-            state.spans.removeFirst(Self.batchMax)
+            let batch = Array(state.spans.prefix(settings.batchMax))
+            state.spans.removeFirst(settings.batchMax)
             return batch
         }
     }

@@ -20,15 +20,6 @@ struct TLSOptions: ParsableArguments {
         help: "=false: TLS also where an endpoint has no scheme and no certificate is named.")
     var isTransportInsecure = true
 
-    /// Go's `--flag=false` as ArgumentParser has it.
-    static func arranged(_ argument: String) -> String? {
-        switch argument {
-        case "--insecure-transport=false": "--no-insecure-transport"
-        case "--insecure-skip-tls-verify=false": nil
-        default: argument
-        }
-    }
-
     /// What connections to these endpoints need; nil where all of them are plain.
     func context(_ endpoints: [Endpoint]) throws -> TLSContext? {
         let isGiven = [cert, key, cacert].contains { $0 != nil } || skipsVerification || !isTransportInsecure

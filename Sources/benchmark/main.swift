@@ -2,4 +2,4 @@ import LoadGeneration
 import Terminal
 
 Interruption.catchSignals()
-launch(Benchmark.self, arranged: Benchmark.commandFirst)
+launch(Benchmark.self)

@@ -1,4 +1,4 @@
 import OfflineCommands
 import Terminal
 
-launch(Etcdutl.self) { commandFirst($0, global: ["write-out", "w", "timeout"]) }
+launch(Etcdutl.self)

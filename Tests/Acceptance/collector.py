@@ -22,16 +22,22 @@ class Collector(trace_service_pb2_grpc.TraceServiceServicer):
     """Listens on a free port of this machine until `close`.
 
     `delay`: seconds for which it keeps each request waiting. `refusal`: the status with which it refuses them.
+    `identity`: the files of a certificate and its key, with which it speaks TLS.
     """
 
-    def __init__(self, delay=0, refusal=None, port=0):
+    def __init__(self, delay=0, refusal=None, port=0, identity=None):
         self.delay = delay
         self.refusal = refusal
         self.requests = []
+        self.headers = {}
         self.changed = threading.Condition(threading.RLock())
         self.server = grpc.server(concurrent.futures.ThreadPoolExecutor(max_workers=4))
         trace_service_pb2_grpc.add_TraceServiceServicer_to_server(self, self.server)
-        self.port = self.server.add_insecure_port(f"127.0.0.1:{port}")
+        if identity:
+            credentials = grpc.ssl_server_credentials([(identity[1].read_bytes(), identity[0].read_bytes())])
+            self.port = self.server.add_secure_port(f"127.0.0.1:{port}", credentials)
+        else:
+            self.port = self.server.add_insecure_port(f"127.0.0.1:{port}")
         self.server.start()
 
     @property
@@ -41,6 +47,7 @@ class Collector(trace_service_pb2_grpc.TraceServiceServicer):
     def Export(self, request, context):  # noqa: N802, the name on the wire
         with self.changed:
             self.requests.append(request)
+            self.headers = dict(context.invocation_metadata())
             self.changed.notify_all()
         time.sleep(self.delay)
         if self.refusal:

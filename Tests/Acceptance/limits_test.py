@@ -160,3 +160,12 @@ def test_a_tool_reads_with_the_process_number_that_the_member_has_in_another_con
         done = subprocess.run(
             [*alone, PROGRAMS / "etcd-dump-db", "list-bucket", server.data / "d"], capture_output=True, text=True)
         assert done.returncode == 0 and "members\n" in done.stdout, done.stderr
+
+
+@pytest.mark.parametrize("mebibytes", [2100, 16_500])
+def test_a_limit_of_the_address_space_leaves_room_for_threads_and_a_defragmentation(mebibytes):
+    with Server(OURS) as server:
+        server.start(prefix=["prlimit", f"--as={mebibytes << 20}"])
+        for words in (["put", "k", "v"], ["defrag"], ["defrag"], ["snapshot", "save", str(server.data / "backup")]):
+            assert server.etcdctl(*words)[0] == 0, server.log_text()
+        assert server.etcdctl("get", "k")[1] == "k\nv\n"

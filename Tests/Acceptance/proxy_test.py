@@ -5,6 +5,7 @@ What clients see is compared with the same commands through the proxy of a real 
 
 import collections
 import json
+import queue
 import re
 import signal
 import subprocess
@@ -182,6 +183,28 @@ def test_a_watch_from_a_compacted_revision_ends_as_at_a_member():
             answers.append((answer.watch_id, answer.canceled, answer.compact_revision, answer.cancel_reason))
             watch.close()
         assert answers[0] == answers[1] and answers[0][2] == 5
+
+
+@pytest.mark.parametrize("binary", [OURS, REAL])
+def test_the_cancel_of_a_compacted_watch_is_answered_once(binary):
+    with Server(binary) as server, Proxy(server.start().endpoint) as proxy:
+        client = Client(server.endpoint)
+        for _ in range(3):
+            client.kv("Put", message("PutRequest")(key=b"k"))
+        client.compact(4)
+        for address in (server.endpoint, proxy.address):
+            requests = queue.SimpleQueue()
+            call = Client(address).stream(
+                "etcdserverpb.Watch", "Watch", iter(requests.get, None), "WatchRequest", "WatchResponse", timeout=20)
+            requests.put(message("WatchRequest")(create_request=creation(b"k", start_revision=2, watch_id=7)))
+            assert next(call).created and next(call).compact_revision == 4
+            for _ in range(2):
+                requests.put(message("WatchRequest")(cancel_request={"watch_id": 7}))
+            requests.put(message("WatchRequest")(create_request=creation(b"k", watch_id=7)))
+            answers = [(each.watch_id, each.canceled, each.created) for each in (next(call), next(call))]
+            assert answers == [(7, True, False), (7, False, True)]
+            requests.put(None)
+            call.cancel()
 
 
 def test_a_slow_reader_misses_nothing_and_holds_up_nobody():

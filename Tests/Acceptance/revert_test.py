@@ -98,7 +98,7 @@ def test_what_cannot_work_is_refused_and_changes_nothing(tmp_path):
     with Server(OURS) as server:
         run(server.start(), "put kept 1")
         eventually(lambda: '"etcdcluster":"3.7.0"' in server.get("/version")[1])
-        assert "another process" in revert(server, "3.7", "--timeout=0s")[2]
+        assert "another process" in revert(server, "3.7", "--timeout=1ms")[2]
         server.stop()
         before = files(server)
         code, _, err = revert(server, "3.5")

@@ -33,10 +33,11 @@ def test_a_password_is_neither_logged_nor_served(flags, environment):
 
 @pytest.mark.parametrize("line", [
     "etcdctl --debug --user=a:hunter2 --password=b --endpoints=ADDRESS --command-timeout=10ms get k",
-    "etcdctl --debug --endpoints=http://a:hunter2@ADDRESS get k",
+    "etcdctl --debug --endpoints=http://a:hunter2@ADDRESS --command-timeout=10ms get k",
+    "etcdctl --debug --endpoints=http://a:hunter2@ADDRESS --command-timeout=10ms endpoint health -w json",
     "etcdctl --usr a:hunter2 get k",
     "etcd --listen-client-urls=http://a:hunter2@ADDRESS/path",
-    "etcd grpc-proxy start --endpoints=http://a:hunter2@ADDRESS",
+    "etcd grpc-proxy start --endpoints=ftp://a:hunter2@ADDRESS",
 ])
 def test_a_password_is_not_printed(line):
     code, out, err = run(*line.replace("ADDRESS", f"127.0.0.1:{free_ports(1)[0]}").split())

@@ -7,6 +7,7 @@ import urllib.request
 import grpc
 import pytest
 
+from certificates import make
 from collector import Collector, attributes
 from metrics_test import Metrics
 from rpc import Client, message
@@ -127,6 +128,40 @@ def test_without_the_flag_nothing_is_sent(collector):
         put(server.start(), metadata=[("traceparent", f"00-{TRACE}-{CALLER}-01")])
         time.sleep(2)
     assert not collector.requests
+
+
+def test_the_variables_of_opentelemetry_count_as_in_etcd(tmp_path):
+    identity = make(tmp_path, "collector", names="IP:127.0.0.1")
+    variables = {
+        "OTEL_EXPORTER_OTLP_HEADERS": "replaced=1",
+        "OTEL_EXPORTER_OTLP_TRACES_HEADERS": " Api-Key = a%20b=c+d ,no-value,bad=%zz,x-bin=%01%ff,te=no,a b=1",
+        "OTEL_RESOURCE_ATTRIBUTES": "zone = a%2Cb ,service.name=other,service.instance.id=one,bad=%zz,no-value",
+        "OTEL_SERVICE_NAME": "other", "OTEL_EXPORTER_OTLP_CERTIFICATE": str(identity[0]),
+        "OTEL_BSP_SCHEDULE_DELAY": "50", "OTEL_BSP_MAX_EXPORT_BATCH_SIZE": "1", "OTEL_EXPORTER_OTLP_TIMEOUT": "soon",
+    }
+    for binary in (OURS, REAL):
+        with contextlib.closing(Collector(identity=identity)) as collector, traced(
+                collector.address, binary=binary) as server:
+            server.environment = variables
+            server.start()
+            for _ in range(3):
+                put(server)
+            spans = collector.wait_for(lambda spans: sum(span.name == f"{KV}/Put" for span in spans) == 3)
+            assert len(collector.requests) >= 3
+            assert spans[0][0] == {"zone": "a,b", "service.name": "etcd", "service.instance.id": "one", "bad": "%zz"}
+            collector.headers.pop("user-agent", None)
+            assert collector.headers == {"api-key": "a b=c+d", "x-bin": b"\x01\xff"}
+
+
+def test_a_request_that_the_collector_never_takes_does_not_hold_up_later_ones():
+    with contextlib.closing(Collector(refusal=grpc.StatusCode.RESOURCE_EXHAUSTED)) as collector, traced(
+            collector.address) as server:
+        server.environment = {"OTEL_BSP_SCHEDULE_DELAY": "50"}
+        put(server.start())
+        collector.wait_for(len)
+        Client(server.endpoint).kv("Range", message("RangeRequest")(key=b"a"))
+        collector.wait_for(lambda spans: any(span.name == f"{KV}/Range" for span in spans))
+        assert Metrics(server)["etcd_server_traces_lost_total"] >= 1
 
 
 def failures(server):

@@ -87,7 +87,8 @@ import Testing
     func `a value of the wrong kind is refused in the words of etcd`(text: String, message: String) {
         let failure = start(["--config-file=/c"], files: ["/c": text]).failure
         #expect(failure?.exitCode == 1)
-        #expect(failure?.message == "error unmarshaling JSON: while decoding JSON: json: " + message)
+        let words = "error unmarshaling JSON: while decoding JSON: json: \(message) (line 1)"
+        #expect(failure?.message.hasPrefix(words) == true)
     }
 
     @Test func `an unreadable, malformed or contradictory file is refused`() {
@@ -125,6 +126,33 @@ import Testing
         #expect(configuration?.limits.txnOperationsMax == 256)
         let half = start(["--config-file=/c"], files: ["/c": "max-txn-ops: 1.5"]).failure
         #expect(half?.message.contains("cannot unmarshal number 1.5 into") == true)
+    }
+
+    @Test(arguments: [
+        ("name:\u{a0}m1\n", "line 1 has a no-break or other special space (U+00A0)"),
+        ("# a\u{a0}b\nmax-wals: 1\nname:\u{202f}m1\nmax-snapshots: 1\n", "line 3 has a no-break"),
+        ("\nname:m1\n", "(line 2): `key: value` is expected"),
+    ])
+    func `a colon without its space is named with its line`(text: String, complaint: String) {
+        #expect(start(["--config-file=/c"], files: ["/c": text]).failure?.message.contains(complaint) == true)
+    }
+
+    @Test func `keys without effect are named in warnings`() {
+        let command = start(["--config-file=/c"], files: ["/c": "name: a\nname: b\ndata-dir\u{a0}: d\n"])
+        let values = command.warnings.flatMap(\.fields).map(\.value)
+        #expect(command.configuration?.member.name == "b")
+        #expect(values.contains("name (line 1)") && values.contains { $0.hasPrefix("line 3 has a no-break") })
+    }
+
+    @Test func `an empty document, commas in elements and the older keys are taken`() {
+        #expect(start(["--config-file=/c"], files: ["/c": "---\n# nothing\n"]).configuration != nil)
+        let text = """
+            experimental-snapshot-catch-up-entries: 7
+            peer-transport-security: {allowed-cn: ["Example, Inc."]}
+            """
+        let configuration = start(["--config-file=/c"], files: ["/c": text]).configuration
+        #expect(configuration?.consensus.snapshotCatchUpEntries == 7)
+        #expect(configuration?.security.peer.allowedCommonNames == ["Example, Inc."])
     }
 
     @Test func `a file may be saved as Windows saves it`() {

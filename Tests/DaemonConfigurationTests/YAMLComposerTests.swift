@@ -52,7 +52,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("true", "bool"), ("Off", "bool"), ("y", "string"), ("'true'", "string"), ("~", "null"),
+        ("true", "bool"), ("Off", "bool"), ("y", "bool"), ("'true'", "string"), ("~", "null"),
         ("null", "null"), ("''", "string"), ("0", "number"), ("-12_000", "number"), ("0x1F", "number"),
         ("0xg", "string"), ("0b102", "string"), ("0o17", "number"), ("1.5e-3", "number"), (".5", "number"),
         ("1.", "number"), (".", "string"), ("-x", "string"), ("1e", "string"), ("-.inf", "number"),
@@ -73,7 +73,6 @@ import Testing
         ("a: 1\nb:\n\t- x\n", "line 3: found character that cannot start any token"),
         ("a: 1\nb: *none\n", "line 2: unknown anchor 'none' referenced"),
         ("a: &a [*a]\n", "line 1: unknown anchor 'a' referenced"),
-        ("a: 1\nb: 2\na: 3\n", "line 3: key \"a\" already set in map"),
         ("a: 1\n<<: 2\n", "line 2: map merge requires map or sequence of maps as the value"),
         ("[a]: 1\n", "line 1: a key of a map is no scalar"),
         ("a: 'open\n", "line 2: found unexpected end of stream"),
@@ -93,7 +92,7 @@ import Testing
         #expect(entries.map(\.value.text) == ["1", "1", "2", "2"])
     }
 
-    @Test func `a merge key brings in what the map does not say itself`() throws {
+    @Test func `a merge key stands for the entries of its maps, the first map last`() throws {
         let text = """
             one: &one {a: 1, b: 1}
             two: &two {b: 2, c: 2}
@@ -108,7 +107,7 @@ import Testing
             Issue.record("not maps")
             return
         }
-        #expect(both.map { "\($0.key)\($0.value.text ?? "")" } == ["a3", "b1", "c2"])
+        #expect(both.map { "\($0.key)\($0.value.text ?? "")" } == ["b2", "c2", "a1", "b1", "a3"])
         #expect(quoted.map(\.key) == ["<<"])
     }
 

@@ -13,6 +13,18 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        (" http://a:1/v3?x#y\n", "a", "a"), ("HTTPS://user:word@a:1", "a", "a"),
+        ("http://[fe80::1%25lo]:1", "fe80::1%lo", "fe80::1%lo"), ("unix:/run/s", "/run/s", "localhost"),
+        ("unix:s", "./s", "localhost"), ("unixs://m1:2379", "./m1:2379", "m1"),
+        ("unixs:///run/m1:2379", "/run/m1:2379", "m1"),
+    ])
+    func `a URL names its host or its socket file`(text: String, host: String, name: String) throws {
+        #expect(try Endpoint(text).host == host)
+        #expect(try Endpoint(text).serverName == name)
+        #expect(try !Endpoint(text).description.contains("word"))
+    }
+
     @Test func `an IPv6 address stands in brackets`() throws {
         let endpoint = try Endpoint("http://[::1]:2379")
         #expect(endpoint.host == "::1")

@@ -18,6 +18,16 @@ struct ProxyCommandTests {
         #expect(parse(line) == .start(options))
     }
 
+    @Test func `flags may stand before the command, and the uses of a list add up`() {
+        var options = ProxyOptions()
+        options.endpoints = ["a:1", "b:2", "c:3"]
+        options.namespace = "help"
+        options.isVerbose = true
+        options.ignored = ["true"]
+        let line = "--endpoints a:1 --namespace=x start --endpoints=b:2,c:3 --namespace help --debug true"
+        #expect(parse(line) == .start(options))
+    }
+
     /// Source: `etcd grpc-proxy start --help` of 3.5.30.
     @Test func `every flag of etcd is there, with its default`() {
         let defaults = [
@@ -48,7 +58,7 @@ struct ProxyCommandTests {
         ("start --dial-keepalive-time=5", "a time with its unit"),
         ("start --resolver-prefix=x", "--resolver-prefix needs --resolver-ttl"),
         ("start --resolver-ttl=5", "--resolver-prefix, which is missing"),
-        ("start x", "unexpected word \"x\""),
+        ("--endpoints=a:1", "the command is missing"),
         ("start --cert-file=x", "--cert-file and --key-file belong together"),
         ("start --experimental-leasing-prefix=x", "leave it out"), ("start --endpoints=", "names no member"),
     ])

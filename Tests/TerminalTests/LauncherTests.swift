@@ -8,6 +8,9 @@ private struct Sample: ParsableCommand {
 
     struct Work: ParsableCommand {
         @Option var number: Int = 0
+        @Option(name: [.long, .short]) var word = ""
+        @Flag var raw = false
+        @Flag(inversion: .prefixedNo) var secure = true
         @Argument var ending: String = "well"
 
         func validate() throws { if number < 0 { throw ValidationError("number is not negative.") } }
@@ -26,7 +29,7 @@ private struct Sample: ParsableCommand {
 @Suite struct LauncherTests {
     /// `launch` reads the arguments of the process and ends it, so what it decides by is tested.
     private func status(_ arguments: [String]) -> (status: Int32, text: String) {
-        let ending = outcome(Sample.self, of: goStyle(arguments))
+        let ending = outcome(Sample.self, of: GoArguments(arguments, for: Sample.self).arranged)
         return (ending.status, ending.message)
     }
 
@@ -44,23 +47,17 @@ private struct Sample: ParsableCommand {
         #expect(help.status == 0 && help.text.contains("USAGE: "))
     }
 
-    @Test func `Go's flags have one dash or two, and true needs not be said`() {
-        #expect(
-            goStyle(["-raw", "--raw=true", "-w", "-end-index=5"]) == [
-                "--raw", "--raw", "-w", "--end-index=5",
-            ])
-        #expect(goStyle(["--", "-raw"]) == ["--", "-raw"])
-        #expect(goStyle(["-5", "-", "data"]) == ["-5", "-", "data"])
-    }
-
-    @Test func `global flags may stand before the command`() {
-        let global: Set<String> = ["write-out", "w"]
-        #expect(
-            commandFirst(["-w", "json", "status", "f"], global: global) == ["status", "f", "-w", "json"])
-        #expect(
-            commandFirst(["--write-out=json", "status", "--", "f"], global: global)
-                == ["status", "--write-out=json", "--", "f"])
-        #expect(commandFirst(["--help", "status"], global: global) == ["--help", "status"])
-        #expect(commandFirst(["-w"], global: global) == ["-w"])
+    @Test(arguments: [
+        ("work -raw -number 5", "work --raw --number=5"), ("--number -5 wo x", "work x --number=-5"),
+        ("-w=json work", "work -w json"), ("-wjson work", "work -w json"), ("work -word w", "work --word=w"),
+        ("work --word=true", "work --word=true"), ("--word work work", "work --word=work"),
+        ("work --word= x", "work x --word "), ("work --raw=1", "work --raw"), ("work --raw --raw=F", "work"),
+        ("work --raw=perhaps", "work --raw=perhaps"), ("work --secure=false", "work --no-secure"),
+        ("--raw work -- -raw", "work --raw -- -raw"), ("work -5 - work", "work -5 - work"), ("-w json", ""),
+        ("-help work", "work --help"), ("work -w", "work -w"),
+    ])
+    func `a line is read as Go's tools read it`(line: String, arranged: String) {
+        let words = GoArguments(line.split(separator: " ").map(String.init), for: Sample.self).arranged
+        #expect(words.joined(separator: " ") == arranged)
     }
 }

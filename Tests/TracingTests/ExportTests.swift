@@ -151,9 +151,9 @@ private final class Lines: LogHandler, Sendable {
         let lost = Counter()
         let queue = try SpanQueue(lost: lost)
         let span = CallSpan(trace: TraceID(high: 1, low: 1), span: 1, path: "/s/m", began: 1, ended: 2)
-        for _ in 0..<SpanQueue.capacity + 10 { queue.add(span) }
+        for _ in 0..<queue.settings.capacity + 10 { queue.add(span) }
         #expect(lost.value == 10)
-        #expect(queue.take().count == SpanQueue.batchMax)
+        #expect(queue.take().count == queue.settings.batchMax)
     }
 
     @Test func `a collector that refuses costs the traces, and one line in the log`() throws {

@@ -1,5 +1,7 @@
 /// Where a server listens: `127.0.0.1:2379`, `[::1]:2379`, `http://name:2379`, `https://name:2379`, or at a
-/// socket file: `unix:///path`, `unixs:///path` with TLS.
+/// socket file: `unix:///path`, `unix:path`, and `unixs:` with TLS.
+///
+/// Only the scheme, host and port of a URL count. Source: etcd client/v3/internal/endpoint/endpoint.go.
 package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     /// Whether TLS is spoken there; clientv3 decides alike (endpoint.RequiresCredentials).
     package enum Security: Hashable, Sendable {
@@ -20,30 +22,38 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     package let host: String
     package let port: UInt16
     package let security: Security
-    /// As it was given.
-    package let description: String
+    /// As it was given, but without the user and password of a URL.
+    package private(set) var description: String
 
     package init(_ text: String) throws(Problem) {
-        var rest = text[...]
-        var security = Security.asGiven
+        var rest = text.drop(while: \.isWhitespace)
+        while rest.last?.isWhitespace == true { rest.removeLast() }
+        let text = String(rest)
+        description = text
+        if let scheme = ["unix:", "unixs:"].first(where: { text.hasPrefix($0) }) {
+            let path = rest.dropFirst(scheme.count).trimmingPrefix("//")
+            if path.isEmpty { throw Problem(description: "endpoint \(text): missing path of the socket") }
+            host = path.contains("/") ? String(path) : "./" + path
+            port = 0
+            security = scheme == "unixs:" ? .secure : .asGiven
+            return
+        }
         if let scheme = text.firstRange(of: "://") {
-            switch text[..<scheme.lowerBound] {
+            switch text[..<scheme.lowerBound].lowercased() {
             case "http": security = .plain
             case "https": security = .secure
-            case "unix", "unixs":
-                let path = text[scheme.upperBound...]
-                if path.isEmpty { throw Problem(description: "endpoint \(text): missing path of the socket") }
-                host = path.contains("/") ? String(path) : "./" + path
-                port = 0
-                self.security = text.hasPrefix("unixs") ? .secure : .asGiven
-                description = text
-                return
             default:
                 throw Problem(description: "endpoint \(text): the scheme is http, https, unix or unixs")
             }
-            rest = text[scheme.upperBound...]
+            rest = text[scheme.upperBound...].prefix { !"/?#".contains($0) }
+            if let user = rest.lastIndex(of: "@") {
+                description.removeSubrange(scheme.upperBound...user)
+                rest = rest[user...].dropFirst()
+            }
+        } else {
+            security = .asGiven
+            if rest.hasSuffix("/") { rest = rest.dropLast() }
         }
-        if rest.hasSuffix("/") { rest = rest.dropLast() }
         guard let colon = rest.lastIndex(of: ":"), let port = UInt16(rest[rest.index(after: colon)...]) else {
             throw Problem(description: "endpoint \(text): missing port in address")
         }
@@ -54,10 +64,9 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
             throw Problem(description: "endpoint \(text): too many colons in address")
         }
         if host.isEmpty { host = "127.0.0.1" }
-        self.host = String(host)
+        // In a URL the zone of `fe80::1%eth0` follows an escaped `%25`.
+        self.host = security == .asGiven ? String(host) : String(host.replacing("%25", with: "%"))
         self.port = port
-        self.security = security
-        description = text
     }
 
     private var isFile: Bool { host.contains("/") }
@@ -68,13 +77,19 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
         return host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
     }
 
-    /// Who the server's certificate is for.
-    var serverName: String { isFile ? "localhost" : host }
+    /// Who the server's certificate is for. A socket file that is named `host:port` stands for that host.
+    var serverName: String {
+        guard isFile else { return host }
+        let file = host.split(separator: "/").last ?? ""
+        return file.lastIndex(of: ":").map { String(file[..<$0]) } ?? "localhost"
+    }
 
     /// A comma separated list.
     package static func list(_ text: String) throws(Problem) -> [Endpoint] {
         var endpoints: [Endpoint] = []
-        for part in text.split(separator: ",") { endpoints.append(try Endpoint(String(part))) }
+        for part in text.split(separator: ",") where !part.allSatisfy(\.isWhitespace) {
+            endpoints.append(try Endpoint(String(part)))
+        }
         if endpoints.isEmpty { throw Problem(description: "no endpoint given") }
         return endpoints
     }

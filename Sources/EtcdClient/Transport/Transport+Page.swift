@@ -26,7 +26,7 @@ extension Transport {
         let context = try security(endpoints[0], protocols: ["http/1.1"])
         let result: Result<WebPage, EtcdError> = await withCheckedContinuation { continuation in
             let fetch = PageFetch(endpoints[0], path) { continuation.resume(returning: $0) }
-            fetch.begin(connector, loop, context, configuration.tls?.serverName, configuration.dialTimeout)
+            fetch.begin(connector, loop, context, configuration.tls?.serverName, configuration.attemptTimeout)
         }
         return try result.get()
     }

@@ -72,7 +72,7 @@ actor Transport {
         let made = Channel(
             endpoints, connector: connector, loop: loop,
             configuration: GRPCClientConfiguration(limits: limits), security: try security(),
-            serverName: configuration.tls?.serverName, dialTimeout: configuration.dialTimeout)
+            serverName: configuration.tls?.serverName, dialTimeout: configuration.attemptTimeout)
         made.token = configuration.token
         made.requiresLeader = true
         opened = made

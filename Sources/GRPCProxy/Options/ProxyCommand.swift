@@ -24,45 +24,33 @@ enum ProxyCommand: Equatable {
     }
 
     static func parse(_ words: [String]) -> ProxyCommand {
-        if words.isEmpty || words.contains(where: { ["-h", "--help", "help"].contains($0) }) { return .help }
-        guard words[0] == "start" else {
-            return .refused(
-                words[0].hasPrefix("-")
-                    ? "flags stand behind the command: etcd grpc-proxy start \(words[0])"
-                    : "unknown command \"\(words[0])\" for \"etcd grpc-proxy\"; it has only \"start\"")
+        let line: StartLine?
+        do throws(ValueError) {
+            line = try StartLine(words, of: "etcd grpc-proxy") { ProxyFlag.find($0)?.kind }
+        } catch {
+            return .refused(error.text)
         }
-        do throws(FlagError) { return try start(words.dropFirst()) } catch {
-            let name = bare(error.name)
-            if error.reason == .missingValue { return .refused("flag needs an argument: --\(name)") }
-            return error.word.count > 2 ? .refused("unknown flag: --\(name)") : unexpected(error.word)
+        guard let line else { return .help }
+        var options = ProxyOptions(ignored: line.ignored)
+        for (name, value) in line.flags {
+            guard let flag = ProxyFlag.find(name), !flag.set(value, in: &options) else { continue }
+            return .refused("invalid argument \"\(value)\" for --\(name): it takes \(flag.expected)")
         }
-    }
-
-    private static func start(_ words: ArraySlice<String>) throws(FlagError) -> ProxyCommand {
-        var options = ProxyOptions()
-        var reader = FlagReader<ProxyFlag>(words, .flag) { name in
-            ProxyFlag.find(bare(name)).map { ($0, $0.isSwitch) }
-        }
-        while let item = try reader.next() {
-            switch item {
-            case .flag(let flag, _, let bytes):
-                let value = String(decoding: bytes, as: UTF8.self)
-                if flag.set(value, in: &options) { continue }
-                return .refused("invalid argument \"\(value)\" for --\(flag.name): it takes \(flag.expected)")
-            case .argument(let word): return unexpected(String(decoding: word, as: UTF8.self))
-            case .endOfFlags: return unexpected("--")
-            }
-        }
+        options.replaceZeroes()
         return options.problem.map { .refused($0) } ?? .start(options)
     }
-
-    /// The proxy accepts any number of dashes before a name.
-    private static func bare(_ name: FlagName) -> String { String(name.description.drop { $0 == "-" }) }
-
-    private static func unexpected(_ word: String) -> ProxyCommand { .refused("unexpected word \"\(word)\"") }
 }
 
 extension ProxyOptions {
+    /// Gives a zero the meaning that it has in etcd's client and in grpc-go.
+    fileprivate mutating func replaceZeroes() {
+        if maxConcurrentStreams == 0 { maxConcurrentStreams = Int(UInt32.max) }
+        if sendBytesMax == 0 { sendBytesMax = 2 << 20 }
+        if receivedBytesMax == 0 { receivedBytesMax = Int(Int32.max) }
+        if dialKeepaliveTimeout == .zero { dialKeepaliveTimeout = ProxyOptions().dialKeepaliveTimeout }
+        if selfSignedYears == 0 { selfSignedYears = 1 }
+    }
+
     /// What is wrong with the options as a whole.
     fileprivate var problem: String? {
         if !leasingPrefix.isEmpty {

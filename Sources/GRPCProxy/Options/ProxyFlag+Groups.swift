@@ -1,5 +1,5 @@
 extension ProxyFlag {
-    private static let versions = ["TLS1.2", "TLS1.3"]
+    private static let versions = ["", "TLS1.2", "TLS1.3"]
 
     /// Every flag of etcd 3.5 to 3.7.
     static let groups: [(title: String, flags: [ProxyFlag])] = [
@@ -10,7 +10,7 @@ extension ProxyFlag {
     private static let clients = [
         ProxyFlag("listen-addr", .text(\.listenAddress), "Address on which clients are accepted."),
         ProxyFlag(
-            "max-concurrent-streams", .number(\.maxConcurrentStreams, 1...Int(UInt32.max)),
+            "max-concurrent-streams", .number(\.maxConcurrentStreams, 0...Int(UInt32.max)),
             "Calls that one connection of a client may have open."),
         ProxyFlag(
             "grpc-keepalive-min-time", .duration(\.keepaliveMinTime),
@@ -34,7 +34,7 @@ extension ProxyFlag {
         ),
         ProxyFlag("auto-tls", .isSet(\.makesCertificate), "Speak TLS with a certificate made by the proxy."),
         ProxyFlag(
-            "self-signed-cert-validity", .number(\.selfSignedYears, 1...1000),
+            "self-signed-cert-validity", .number(\.selfSignedYears, 0...1000),
             "Years for which that certificate holds."),
         ProxyFlag("data-dir", .text(\.dataDirectory), "Folder where it is kept."),
         ProxyFlag(
@@ -42,7 +42,7 @@ extension ProxyFlag {
             "Cipher suites of TLS 1.2 that clients may use; empty: the usual."),
         ProxyFlag("tls-min-version", .word(\.tlsMinVersion, of: versions), "Oldest TLS that is spoken."),
         ProxyFlag(
-            "tls-max-version", .word(\.tlsMaxVersion, of: [""] + versions),
+            "tls-max-version", .word(\.tlsMaxVersion, of: versions),
             "Newest TLS that is spoken; empty: the newest there is."),
     ]
 
@@ -64,8 +64,8 @@ extension ProxyFlag {
             "How long it has to answer before another is asked."),
         ProxyFlag(
             "permit-without-stream", .isSet(\.pingsWithoutCalls), "Ping members also while no call is open."),
-        ProxyFlag("max-send-bytes", .number(\.sendBytesMax, 1...Int(Int32.max)), "Largest request."),
-        ProxyFlag("max-recv-bytes", .number(\.receivedBytesMax, 1...Int(Int32.max)), "Largest answer."),
+        ProxyFlag("max-send-bytes", .number(\.sendBytesMax, 0...Int(Int32.max)), "Largest request."),
+        ProxyFlag("max-recv-bytes", .number(\.receivedBytesMax, 0...Int(Int32.max)), "Largest answer."),
     ]
 
     private static let memberSecurity = [

@@ -27,7 +27,13 @@ struct ProxyFlag: Sendable {
         self.usage = usage
     }
 
-    var isSwitch: Bool { if case .isSet = target { true } else { false } }
+    var kind: StartLine.Kind {
+        switch target {
+        case .isSet: .boolean
+        case .list: .list
+        case .text, .word, .number, .duration: .single
+        }
+    }
 
     /// Stores a value; false where it is none.
     func set(_ text: String, in options: inout ProxyOptions) -> Bool {
@@ -36,16 +42,16 @@ struct ProxyFlag: Sendable {
         case .word(let path, let words):
             guard words.contains(text) else { return false }
             options[keyPath: path] = text
-        case .list(let path): options[keyPath: path] = text.split(separator: ",").map(String.init)
+        case .list(let path): options[keyPath: path] = GoValue.list(text)
         case .isSet(let path):
             guard let isSet = GoValue.boolean(text) else { return false }
             options[keyPath: path] = isSet
         case .number(let path, let range):
-            guard let number = Int(text), range.contains(number) else { return false }
+            guard let number = try? GoValue.signed(text), range.contains(number) else { return false }
             options[keyPath: path] = number
         case .duration(let path):
-            guard let time = GoDuration.nanoseconds(text), time >= 0 else { return false }
-            options[keyPath: path] = .nanoseconds(time)
+            guard let time = GoDuration.nanoseconds(text) else { return false }
+            options[keyPath: path] = .nanoseconds(max(0, time))
         }
         return true
     }

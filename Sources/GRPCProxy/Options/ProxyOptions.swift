@@ -49,6 +49,8 @@ struct ProxyOptions: Sendable, Equatable {
     var servesProfiles = false
     var isVerbose = false
     var logsCalls = false
+    /// Words of the command line that mean nothing.
+    var ignored: [String] = []
 
     /// Whether clients speak TLS with the proxy.
     var isSecure: Bool { makesCertificate || !certificateFile.isEmpty || !keyFile.isEmpty }

@@ -42,6 +42,8 @@ final class ClientWatches: GRPCHandler {
     private let caller: Caller
     private var followers: [Int64: Follower] = [:]
     private var nextID: Int64 = 0
+    /// The watchers that a compaction has ended. Their cancel is answered, as by a member.
+    private var compactedIDs: Set<Int64> = []
     private var parked: [Follower] = []
     private var round: ProgressRound?
 
@@ -103,6 +105,7 @@ final class ClientWatches: GRPCHandler {
             try WatchSubject(caller, request, key: key, rangeEnd: rangeEnd), from: creation.number(3),
             notifiesProgress: creation.number(4) != 0)
         followers[follower.id] = follower
+        compactedIDs.remove(follower.id)
         calls.watches.admit(follower)
     }
 
@@ -113,9 +116,12 @@ final class ClientWatches: GRPCHandler {
     }
 
     private func cancel(_ id: Int64) {
-        guard let follower = followers.removeValue(forKey: id) else { return }
-        parked.removeAll { $0 === follower }
-        calls.watches.leave(follower)
+        if let follower = followers.removeValue(forKey: id) {
+            parked.removeAll { $0 === follower }
+            calls.watches.leave(follower)
+        } else if compactedIDs.remove(id) == nil {
+            return
+        }
         var answer = calls.header.encoded(revision: calls.header.revision)
         answer.appendField(4, true)
         send(answer, to: id)
@@ -157,6 +163,7 @@ final class ClientWatches: GRPCHandler {
 
     func canceled(_ follower: Follower, _ reason: WatchAnswer) {
         followers[follower.id] = nil
+        if reason.compactRevision != 0 { compactedIDs.insert(follower.id) }
         var answer = reason.header.encoded(revision: reason.header.revision)
         answer.appendField(3, !follower.hasBegun)
         answer.appendField(4, true)

@@ -188,7 +188,8 @@ final class IncomingStream: HTTPExchange {
     private var refusalText: String? {
         guard let refusal else { return nil }
         let text = String(decoding: refusal.text.prefix { $0 >= 0x20 && $0 < 0x7f }, as: UTF8.self)
-        return "status \(refusal.status) \(text)"
+        // Scripts look for `"error":"cluster ID mismatch"` in the log.
+        return refusal.status == 412 && !text.isEmpty ? text : "status \(refusal.status) \(text)"
     }
 
     /// Closes the connection, and dials again after the pause.

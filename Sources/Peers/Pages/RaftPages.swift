@@ -1,4 +1,6 @@
 import HTTP
+import Logging
+import Net
 import Raft
 import Store
 import Telemetry
@@ -10,6 +12,8 @@ final class RaftPages: WebApplication {
     private let peers: PeerTable
     private let snapshots: SnapshotReceiver
     private let others: any WebApplication
+    /// A member whose stream is refused asks again ten times a second.
+    private var mismatchLines = LineBudget(lines: 1, per: .seconds(10))
 
     init(
         _ context: PeerContext, peers: PeerTable, snapshots: SnapshotReceiver, others: any WebApplication
@@ -90,11 +94,24 @@ final class RaftPages: WebApplication {
             return respond(responder, text(404, "error sender not found"))
         }
         guard request.header(PeerHeaders.to) == context.identity.member.hex else {
+            reportMismatch(from: from, to: request.header(PeerHeaders.to) ?? "")
             return respond(responder, text(412, "to field mismatch"))
         }
         peer.accept(
             kind, of: PeerHeaders.program(request), responder,
             WebResponse(status: 200, headers: clusterHeader + [versionHeader, PeerHeaders.respectsTerms]))
+    }
+
+    /// The cluster knows this address under another ID. Start scripts such as Bitnami's wait for these words
+    /// to learn that the member was replaced.
+    private func reportMismatch(from sender: MemberID, to wanted: String) {
+        guard mismatchLines.take(at: context.loop.now.nanoseconds) != nil else { return }
+        context.logger.warning(
+            "ignored streaming request; ID mismatch",
+            metadata: [
+                "local-member-id": "\(context.identity.member.hex)", "remote-peer-id-from": "\(sender.hex)",
+                "remote-peer-id-header": "\(wanted.prefix(16))",
+            ])
     }
 
     private func respond(_ responder: WebResponder, _ response: WebResponse) {

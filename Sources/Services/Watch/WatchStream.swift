@@ -30,6 +30,8 @@ final class WatchStream: GRPCHandler {
     private let call: GRPCCall
     private var watchdog: LeaderWatchdog?
     private var watching: [Int64: Watching] = [:]
+    /// The watchers that a compaction has ended. Clients cancel them like others, and wait for the answer.
+    private var compactedIDs: Set<Int64> = []
     /// False on most streams, whose events are then sent without a search in `watching`.
     private var hasAskedForFragments = false
     /// The next id for a watcher without one. It never decreases.
@@ -106,6 +108,7 @@ final class WatchStream: GRPCHandler {
             return service.responder.send(call, .watch, answer)
         }
         let id = creation.watchID == 0 ? drawID() : creation.watchID
+        compactedIDs.remove(id)
         let (watcher, current) = unsafe service.watchers.begin(
             creation.options, for: .stream(.passUnretained(self), id: id))
         watching[id] = Watching(
@@ -137,9 +140,12 @@ final class WatchStream: GRPCHandler {
     }
 
     private func cancel(_ id: Int64) {
-        guard let watched = watching.removeValue(forKey: id) else { return }
-        service.watchers.end(watched.watcher)
-        service.responder.noteWatches(1, of: call, .cancelledByClient)
+        if let watched = watching.removeValue(forKey: id) {
+            service.watchers.end(watched.watcher)
+            service.responder.noteWatches(1, of: call, .cancelledByClient)
+        } else if compactedIDs.remove(id) == nil {
+            return
+        }
         var answer = response(revision: service.context.keyspace.currentRevision, id: id)
         answer.appendField(WatchResponse.Field.canceled, true)
         service.responder.send(call, .watch, answer)
@@ -205,6 +211,7 @@ final class WatchStream: GRPCHandler {
     /// etcd.
     func compacted(id: Int64, compactRevision: Int64) {
         watching[id] = nil
+        compactedIDs.insert(id)
         service.responder.noteWatches(1, of: call, .compacted)
         var answer = response(revision: 0, id: id)
         answer.appendField(WatchResponse.Field.canceled, true)

@@ -85,10 +85,20 @@ struct CommandPath {
             let argument = line[place]
             if argument == Array("--".utf8) { return nil }
             guard argument.first == UInt8(ascii: "-"), argument.count > 1 else { return place }
-            let flag = path.flag(String(decoding: argument, as: UTF8.self))
-            place += flag?.isSwitch == false ? 2 : 1
+            let next = line.dropFirst(place + 1).first ?? []
+            let hasValue = path.takesValue(
+                String(decoding: argument, as: UTF8.self), before: String(decoding: next, as: UTF8.self))
+            place += hasValue ? 2 : 1
         }
         return nil
+    }
+
+    /// Whether `next` is the value of the flag `word`. The flag may be one of a command that is named later,
+    /// as in `--limit 1 get k`. Commands differ in which flags are switches, so a command's name is no value.
+    private func takesValue(_ word: String, before next: String) -> Bool {
+        if let flag = flag(word) { return !flag.isSwitch }
+        if command.commands.contains(where: { $0.name == next || $0.aliases.contains(next) }) { return false }
+        return command.commands.contains { CommandPath(commands: [$0]).takesValue(word, before: next) }
     }
 
     private func unknown(_ typed: String) -> Exit {

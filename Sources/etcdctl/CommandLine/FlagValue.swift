@@ -85,14 +85,7 @@ struct TextList: FlagValue {
     static var typeName: String { "strings" }
 
     static func read(_ text: [UInt8], previous: TextList?) throws(FlagProblem) -> TextList {
-        let parts = String(decoding: text, as: UTF8.self).split(
-            separator: ",", omittingEmptySubsequences: false)
-        // Go reads a line of CSV, in which a text may be quoted.
-        let texts = parts.map { part in
-            part.count > 1 && part.hasPrefix("\"") && part.hasSuffix("\"")
-                ? String(part.dropFirst().dropLast()) : String(part)
-        }
-        return TextList(texts: (previous?.texts ?? []) + (text.isEmpty ? [] : texts))
+        TextList(texts: (previous?.texts ?? []) + GoValue.list(String(decoding: text, as: UTF8.self)))
     }
 
     var shownDefault: String? { texts.isEmpty ? nil : "[" + texts.joined(separator: ",") + "]" }

@@ -30,7 +30,24 @@ extension Invocation {
                 + "command timeout \(configuration.timeout?.goText ?? "none")")
     }
 
+    /// Leaves out, with a warning, the endpoints that cannot be read, as long as another one can: etcd's
+    /// client uses the others too.
+    private static func usable(_ endpoints: [String]) -> [String] {
+        guard endpoints.contains(where: { (try? Endpoint($0)) != nil }) else { return endpoints }
+        return endpoints.filter { text in
+            do throws(Endpoint.Problem) {
+                _ = try Endpoint(text)
+                return true
+            } catch {
+                report("warning: \(error); it is left out")
+                return false
+            }
+        }
+    }
+
     static func client(_ configuration: Configuration) async throws -> Client {
+        var configuration = configuration
+        configuration.endpoints = usable(configuration.endpoints)
         do throws(EtcdError) {
             let client = try Client(configuration)
             if configuration.credentials != nil || configuration.tls != nil { try await client.prepare() }
@@ -51,12 +68,13 @@ extension Invocation {
 
     func configuration() async throws -> Configuration {
         let domain = text(GlobalFlags.discoveryDomain)
-        var configuration = Configuration(
-            endpoints: domain.isEmpty ? self[GlobalFlags.endpoints].texts : try await discovered(domain))
+        // Endpoints are printed, and the password in a URL has no use.
+        let given = self[GlobalFlags.endpoints].texts.map(Secrets.hidden(inURLsOf:))
+        var configuration = Configuration(endpoints: domain.isEmpty ? given : try await discovered(domain))
         configuration.timeout = self[GlobalFlags.commandTimeout]
         configuration.dialTimeout = self[GlobalFlags.dialTimeout]
         configuration.keepaliveTime = self[GlobalFlags.keepaliveTime]
-        configuration.keepaliveTimeout = self[GlobalFlags.keepaliveTimeout]
+        configuration.keepaliveTimeout = keepaliveTimeout
         if self[GlobalFlags.maxRequestBytes] > 0 {
             configuration.requestBytesMax = Int(self[GlobalFlags.maxRequestBytes])
         }
@@ -76,6 +94,12 @@ extension Invocation {
             configuration.token = token
         }
         return configuration
+    }
+
+    /// As in etcd's client, a time of zero turns the pings off, and a timeout of zero is that of grpc-go.
+    private var keepaliveTimeout: Duration {
+        if self[GlobalFlags.keepaliveTime] <= .zero { return .zero }
+        return self[GlobalFlags.keepaliveTimeout] == .zero ? .seconds(20) : self[GlobalFlags.keepaliveTimeout]
     }
 
     private func tls() throws(Exit) -> Configuration.TLS? {

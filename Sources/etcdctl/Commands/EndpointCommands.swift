@@ -97,8 +97,6 @@ extension Invocation {
     /// The endpoints given, or those of all members with `--cluster`.
     func members(_ configuration: Configuration) async throws -> [String] {
         guard self[Flag("cluster", false, "")] else { return configuration.endpoints }
-        var configuration = configuration
-        configuration.credentials = nil  // the list is nobody's secret
         let client = try await Self.client(configuration)
         do throws(EtcdError) {
             let response: MemberListResponse = try await client.ask(.memberList, MemberListRequest())

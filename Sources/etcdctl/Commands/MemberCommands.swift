@@ -48,7 +48,10 @@ extension Etcdctl {
         request.isLearner = invocation[learner]
         let (client, printer) = try await invocation.connect()
         let response: MemberAddResponse = try await client.ask(.memberAdd, request)
-        try printer.print(response)
+        try printer.print(MemberAddition(response: response, isLearner: request.isLearner))
+        if response.member.isLearner, !request.isLearner {
+            report("note: the member begins as a learner, and gets its vote by itself when it has caught up")
+        }
         guard printer.format == .simple else { return }
         // What the new member is started with. The answer has the list as it is now.
         let name = invocation.text(0)

@@ -122,7 +122,7 @@ enum OfflineForm {
 
     /// Runs a command of etcdutl, and ends as that does where it fails.
     static func run(_ line: [String]) throws(Exit) {
-        let ending = outcome(Etcdutl.self, of: line)
+        let ending = outcome(Etcdutl.self, of: GoArguments(line, for: Etcdutl.self).arranged)
         if ending.status == 0 { return }
         if !ending.message.isEmpty { report(ending.message) }
         throw ending.status == 2 ? Exit(.badArguments, nil) : Exit(status: ending.status)

@@ -35,17 +35,25 @@ extension MemberListResponse: Tabular {
     }
 }
 
-extension MemberAddResponse: Answer {
+/// The answer to `member add`. Its line says what was asked for, also of a voter that enters as a learner:
+/// scripts look for ` added to cluster `.
+struct MemberAddition: Answer {
+    let response: MemberAddResponse
+    let isLearner: Bool
+
+    var message: (any Message)? { response }
+
     func writeSimple(_ printer: Printer) {
-        let asLearner = member.isLearner ? " as learner" : ""
-        printer.line("Member \(wide(member.id)) added\(asLearner) to cluster \(wide(header.clusterID))")
+        let added = isLearner ? "added as learner" : "added"
+        printer.line(
+            "Member \(wide(response.member.id)) \(added) to cluster \(wide(response.header.clusterID))")
     }
 
     func writeJSON(_ json: inout JSONWriter, isHex: Bool) {
         json.object { json in
-            if hasHeader { json.header(header, isHex: isHex) }
-            if hasMember { json.member("member", member, isHex: isHex) }
-            json.array("members", omitEmpty: members) { $0.member(nil, $1, isHex: isHex) }
+            if response.hasHeader { json.header(response.header, isHex: isHex) }
+            if response.hasMember { json.member("member", response.member, isHex: isHex) }
+            json.array("members", omitEmpty: response.members) { $0.member(nil, $1, isHex: isHex) }
         }
     }
 }
