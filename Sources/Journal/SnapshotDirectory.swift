@@ -104,8 +104,8 @@ package struct SnapshotDirectory: Sendable {
         return removed
     }
 
-    /// Undoes `setAside`, if the file is there and its name is free. A real etcd sets aside every file of this
-    /// server that it finds.
+    /// Undoes `setAside`, if the file is there and its name is free. A real etcd sets aside every file of
+    /// this server that it finds.
     package func takeBack(_ snapshot: EntryID) throws(JournalError) {
         let (name, names) = (Self.name(of: snapshot), try list())
         guard names.contains(name + ".broken"), !names.contains(name) else { return }

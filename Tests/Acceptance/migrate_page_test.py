@@ -1,6 +1,6 @@
 """docs/operating/migrate.md from Debian's real packages, with apt and dpkg, on machines that are overlays of this one.
 
-Only systemd is not real: see systemctl.py.
+Only systemd and the kubelet are not real: see systemctl.py and kubelet.py.
 """
 
 import hashlib
@@ -11,8 +11,10 @@ import subprocess
 
 import pytest
 
+from certificates import make
+from moving import minor_version
 from operations_page_test import PLACES, blocks
-from servers import REPOSITORY
+from servers import REAL, REPOSITORY
 from tools import PROGRAMS
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="machines of their own need root")
@@ -60,6 +62,7 @@ on() {
 }
 """
 
+ENDPOINTS = "10.0.0.11:2379,10.0.0.12:2379,10.0.0.13:2379"
 CLUSTER = "etcd1=http://10.0.0.11:2380,etcd2=http://10.0.0.12:2380,etcd3=http://10.0.0.13:2380"
 # The first member has Debian's name and data directory, the second has its data elsewhere, the third uses flags.
 THREE_MEMBERS = f"""
@@ -102,10 +105,24 @@ def on(machines, commands):
     return f"echo '== {machines}'\non {machines} <<'BLOCK'\n{commands}\nBLOCK\n"
 
 
-def section(heading, machines):
-    return "".join(
-        on(machines if place in PLACES else place.removeprefix("on "), commands)
-        for found, place, commands in blocks("migrate") if found == heading)
+def section(heading, machines, in_turn=True):
+    """The blocks under a heading, on those of `machines` that each is for. A cluster of one has one endpoint."""
+    script = ""
+    for found, place, commands in blocks("migrate"):
+        if found != heading:
+            continue
+        if machines == "etcd1":
+            commands = commands.replace(ENDPOINTS, "localhost:2379")
+        if place not in PLACES:
+            script += on(place.removeprefix("on "), commands)
+        elif len(PLACES[place]) == 1:
+            script += on(machines, commands)
+        elif in_turn:
+            script += "".join(on(each, commands) for each in machines.split())
+        else:
+            script += on(machines, commands.removesuffix("etcdctl endpoint health\n"))
+    assert script, heading
+    return script
 
 
 def check(machines, endpoint, is_ours):
@@ -146,9 +163,49 @@ def test_a_cluster_of_debians_etcd_comes_over_and_goes_back(tmp_path, packages):
     machines, endpoint = "etcd1 etcd2 etcd3", "10.0.0.1$(hostname | tr -dc 0-9):2379"
     run(tmp_path, packages, "".join([
         debian(machines, THREE_MEMBERS, endpoint),
-        section("Come from etcd", machines), check(machines, endpoint, is_ours=True),
+        section("Check first", machines), section("Come from etcd", machines),
+        check(machines, endpoint, is_ours=True),
         on("etcd3", "grep --null-data --line-regexp -e --max-snapshots=7 /proc/$(cat /run/etcd.pid)/cmdline"),
         section("Go back to etcd", machines), check(machines, endpoint, is_ours=False)]))
+
+
+def test_a_cluster_comes_over_at_once_and_goes_back_through_a_backup(tmp_path, packages):
+    machines, endpoint = "etcd1 etcd2 etcd3", "10.0.0.1$(hostname | tr -dc 0-9):2379"
+    run(tmp_path, packages, "".join([
+        debian(machines, THREE_MEMBERS, endpoint),
+        section("Come from etcd", machines, in_turn=False), check(machines, endpoint, is_ours=True),
+        section("Go back through a backup", machines), check(machines, endpoint, is_ours=False)]))
+
+
+def test_the_pods_of_kubeadm_come_over_and_go_back(tmp_path, packages):
+    authority = make(packages, "ca")
+    make(packages, "member", authority, "IP:10.0.0.11,IP:10.0.0.12,IP:10.0.0.13,IP:127.0.0.1")
+    shutil.copy(REAL, packages / "etcd")
+    for name in ("kubelet.py", "kubeadm-etcd.yaml"):
+        shutil.copy(pathlib.Path(__file__).with_name(name), packages)
+    ask = (
+        "ETCDCTL_API=3 etcdctl --endpoints=https://10.0.0.1$(hostname | tr -dc 0-9):2379 --cacert=/media/ca.crt "
+        "--cert=/media/member.crt --key=/media/member.key")
+
+    def runs(language):
+        return on(machines, f"""[ "$({ask} get kept --print-value-only)" = value ]
+curl -s "http://10.0.0.1$(hostname | tr -dc 0-9):2381/metrics" | grep -i 'server_go_version="{language}'""")
+
+    machines = "etcd1 etcd2 etcd3"
+    run(tmp_path, packages, "".join([
+        on(machines, f"""install -D /media/etcd /usr/local/bin/etcd
+chown root: /var/lib/etcd
+mkdir -p /etc/kubernetes/{{manifests,pki/etcd}}
+cp /media/ca.crt /etc/kubernetes/pki/etcd
+for name in server peer; do
+  for kind in crt key; do cp /media/member.$kind /etc/kubernetes/pki/etcd/$name.$kind; done
+done
+sed "s/NUMBER/$(hostname | tr -dc 0-9)/g" /media/kubeadm-etcd.yaml | tee /run/first >/etc/kubernetes/manifests/etcd.yaml
+setsid python3 /media/kubelet.py &>/run/etcd.log &
+{ask} --dial-timeout=60s --command-timeout=60s put kept value"""),
+        section("Come from etcd under kubeadm", machines), runs("swift"),
+        section("Go back to etcd under kubeadm", machines).replace("version 3.5", f"version {minor_version(REAL)}"),
+        runs("go"), on(machines, "cmp /run/first /etc/kubernetes/manifests/etcd.yaml")]))
 
 
 def test_where_debians_etcd_never_ran_the_package_keeps_its_own_settings(tmp_path, packages):

@@ -48,7 +48,8 @@ def contents(server):
 
 
 def files(server):
-    return {each.name: each.read_bytes() for each in (server.data / "d/member/snap").iterdir() if "lock" not in each.name}
+    folder = server.data / "d/member/snap"
+    return {each.name: each.read_bytes() for each in folder.iterdir() if "lock" not in each.name}
 
 
 @pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "judge"])

@@ -72,6 +72,8 @@ if words & {"enable", "disable", "is-enabled", "preset"}:
     arguments = [each for each in sys.argv[1:] if each != "--now"]
     if status := subprocess.call(["systemctl.real", *arguments], env={**os.environ, "SYSTEMD_OFFLINE": "1"}):
         sys.exit(status)
+if "MainPID" in words:
+    print(PID.read_text())
 if "is-active" in words:
     sys.exit(0 if PID.exists() else 3)
 if PID.exists() and (words & {"stop", "restart"} or {"disable", "--now"} <= words):
