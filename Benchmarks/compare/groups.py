@@ -6,6 +6,7 @@ import frontends
 import leases
 import limits
 import million
+import neighbours
 import one_member
 import operators
 import ranges
@@ -34,6 +35,8 @@ GROUPS = {
     "ten-million": ("The same with ten million keys; takes longest by far.", operators.ten_million),
     "ranges": ("Ranges of 100,000 keys.", ranges.whole),
     "beside-writes": ("Reads while others write, and both while others read much.", ranges.beside_writes),
+    "neighbour": ("One member, a careless client and a well-behaved one.", neighbours.one_member),
+    "neighbour-of-3": ("The same with three members.", neighbours.three_members),
     "lone": ("One client beside what it has to wait for.", limits.lone),
     "log": ("The log beside dd.", limits.log_rate),
     "large-range": ("A large Range beside the download of a file.", limits.large_range),

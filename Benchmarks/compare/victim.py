@@ -1,0 +1,101 @@
+"""A well-behaved client, and what it notices of the others."""
+
+import contextlib
+import itertools
+import queue
+import threading
+import time
+import urllib.request
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import grpc
+
+from rpc import Client, message
+
+PATIENCE = 12
+LEASES, LEASE_SECONDS = 6, 5
+
+
+def login(client: Client, name: str) -> str:
+    """The token of a user whose password is the name."""
+    request = message("AuthenticateRequest")(name=name, password=name)
+    return str(client.unary("etcdserverpb.Auth", "Authenticate", request, timeout=PATIENCE).token)
+
+
+class Victim:
+    """Makes 50 small Gets and Puts a second, watches its key, renews leases, logs in and probes.
+
+    `longest` is the longest wait for a Get, a Put or the event of a Put, in seconds.
+    """
+
+    def __init__(self, endpoint: str) -> None:
+        self.endpoint = endpoint
+        self.client = Client(endpoint)
+        self.options: dict[str, Any] = {"metadata": [("token", login(self.client, "victim"))], "timeout": PATIENCE}
+        self.longest = 0.0
+        self.failures = 0
+        self.leases_lost = 0
+        self.is_over = threading.Event()
+
+    @contextlib.contextmanager
+    def running(self) -> Iterator[None]:
+        grant = message("LeaseGrantRequest")(TTL=LEASE_SECONDS)
+        leases = [self.client.lease("LeaseGrant", grant, **self.options).ID for _ in range(LEASES)]
+        create = message("WatchRequest")(create_request={"key": b"victim"})
+        requests = itertools.chain([create], iter(queue.Queue[Any]().get, None))
+        events = self.stream("Watch/Watch", "WatchResponse")(requests, **{**self.options, "timeout": 600})
+        next(events)
+        threads = [
+            threading.Thread(target=self.repeat, args=work)
+            for work in (
+                (0.04, self.get), (0.04, lambda: self.put(events)), (1, lambda: self.renew(leases)),
+                (1, self.probe), (2, lambda: login(self.client, "victim")))]
+        for each in threads:
+            each.start()
+        try:
+            yield
+        finally:
+            self.is_over.set()
+            for each in threads:
+                each.join()
+            events.cancel()
+        for lease in leases:
+            request = message("LeaseTimeToLiveRequest")(ID=lease)
+            self.leases_lost += self.client.lease("LeaseTimeToLive", request, **self.options).TTL < 0
+
+    def stream(self, method: str, answer: str) -> Any:
+        return self.client.channel.stream_stream(
+            f"/etcdserverpb.{method}", lambda request: request.SerializeToString(), message(answer).FromString)
+
+    def repeat(self, pause: float, work: Callable[[], object]) -> None:
+        while not self.is_over.wait(pause):
+            try:
+                work()
+            except (grpc.RpcError, OSError, StopIteration):
+                self.failures += 1
+
+    @contextlib.contextmanager
+    def waiting(self) -> Iterator[None]:
+        began = time.monotonic()
+        try:
+            yield
+        finally:
+            self.longest = max(self.longest, time.monotonic() - began)
+
+    def get(self) -> None:
+        with self.waiting():
+            self.client.kv("Range", message("RangeRequest")(key=b"victim"), **self.options)
+
+    def put(self, events: Iterator[Any]) -> None:
+        with self.waiting():
+            revision = self.client.kv("Put", message("PutRequest")(key=b"victim"), **self.options).header.revision
+            while next(events).events[-1].kv.mod_revision < revision:
+                pass
+
+    def renew(self, leases: list[int]) -> None:
+        requests = (message("LeaseKeepAliveRequest")(ID=each) for each in leases)
+        list(self.stream("Lease/LeaseKeepAlive", "LeaseKeepAliveResponse")(requests, **self.options))
+
+    def probe(self) -> None:
+        urllib.request.urlopen(f"http://{self.endpoint}/health", timeout=1).close()
