@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import json
 import re
+import shutil
 import subprocess
 import threading
 import time
@@ -126,6 +127,12 @@ class MovingCluster(SecureCluster):
                 assert code == 0, err
             stack.pop_all()
         return self
+
+    def __exit__(self, failure=None, *_):
+        """After a failure the logs stay in the test's folder."""
+        for log in self.folder.glob("*.log") if failure else ():
+            shutil.copy(log, self.directory)
+        super().__exit__()
 
     def call(self, service, method, through=None, **fields):
         """One call as root, through the next member."""
