@@ -69,8 +69,8 @@ def harm(cluster: Cluster, case: str, keys: int) -> Harm:
     with contextlib.ExitStack() as stack:
         memories = [stack.enter_context(PeakMemory(each)) for each in cluster.members]
         with victim.running():
-            neighbour = subprocess.run(
-                [*ON_LOAD_CORE, sys.executable, careless.__file__, case, member.endpoint, token, str(keys)], check=False)
+            program = [*ON_LOAD_CORE, sys.executable, careless.__file__]
+            neighbour = subprocess.run([*program, case, member.endpoint, token, str(keys)], check=False)
             # The end of a client is work, too.
             time.sleep(2)
     faults = victim.failures + victim.leases_lost + term() - first_term + (neighbour.returncode != 0)

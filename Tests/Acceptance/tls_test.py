@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from certificates import LOCAL, SecureServer, flags, make
+from certificates import LOCAL, SecureServer, bundle, flags, make
 from rpc import Client, message
 from servers import OURS, Server, eventually, free_ports
 
@@ -166,3 +166,16 @@ def test_auto_tls_makes_its_own_certificate_and_keeps_it(pki):
         server.start()
         assert made.read_bytes() == before
         assert (made.parent / "key.pem").stat().st_mode & 0o777 == 0o600
+
+
+def test_intermediates_in_the_file_of_authorities_are_sent_to_clients_that_know_only_the_root(tmp_path):
+    root = make(tmp_path, "root")
+    middle = tmp_path / "middle.crt", tmp_path / "middle.key"
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=middle", "-CA", root[0],
+         "-CAkey", root[1], "-out", middle[0], "-keyout", middle[1]], check=True, capture_output=True)
+    bundle(tmp_path / "both.crt", root, middle)
+    client = make(tmp_path, "client", root)
+    with SecureServer((tmp_path / "both.crt",), make(tmp_path, "own", middle, LOCAL), pair=client) as server:
+        done = server.start().curl(f"https://{server.endpoint}/version", credentials=flags(root, client))
+        assert done.returncode == 0, done.stderr
