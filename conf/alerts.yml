@@ -31,6 +31,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "member {{ $labels.server_id }} has raised the alarm {{ $labels.alarm_type }}"
+      - alert: EtcdMembersDiffer
+        expr: max by (job, server_id) (etcd_server_member_to_replace{job="etcd"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "member {{ $labels.server_id }} has to be replaced; etcdctl doctor says how"
       - alert: EtcdSpace
         expr: >
           etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd"}

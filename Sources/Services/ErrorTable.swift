@@ -114,6 +114,12 @@ extension GRPCStatus {
     static let memberURLsInvalid = etcd(.invalidArgument, "given member URLs are invalid")
     static let learnerNotReady = etcd(
         .failedPrecondition, "can only promote a learner member which is in sync with leader")
+    static let learnerNotUpdated = etcd(
+        .failedPrecondition,
+        "a member of etcd would take the updated learner for a voter; remove the learner and add it again")
+    package static let learnerMistaken = etcd(
+        .failedPrecondition,
+        "a member of etcd takes this learner for a voter since its update; remove it and add it again")
     static let unhealthyCluster = etcd(.unavailable, "unhealthy cluster")
     static let clusterVersionNotFound = etcd(
         .failedPrecondition, "cluster version not found during downgrade")

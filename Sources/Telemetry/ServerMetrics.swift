@@ -54,6 +54,8 @@ package struct MemberMetrics: Sendable {
     package let features: Labelled<Gauge>
     /// Labels: the member's id, the alarm's name.
     package let alarms: Labelled<Gauge>
+    /// Labels: the id of a member whose state has parted from the others, the reason. Set to 1.
+    package let toReplace: Labelled<Gauge>
     /// Label: the file of a certificate. Days until it expires.
     package let certificateDays: Labelled<Gauge>
     package let quotaBytes: Gauge
@@ -82,6 +84,9 @@ package struct MemberMetrics: Sendable {
             "etcd_server_feature_enabled", "Whether a feature is on.", "name", "stage")
         alarms = r.gauges(
             "etcd_debugging_server_alarms", "Alarms that are raised.", "server_id", "alarm_type")
+        toReplace = r.gauges(
+            "etcd_server_member_to_replace", "Members whose state has parted from the others.", "server_id",
+            "reason")
         quotaBytes = r.gauge("etcd_server_quota_backend_bytes", "The quota of the database in bytes.")
         authRevision = r.computed("etcd_debugging_auth_revision", "The revision of the auth store.")
         learnerPromoteSuccesses = r.counter(

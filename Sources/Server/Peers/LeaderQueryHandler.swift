@@ -110,9 +110,14 @@ final class LeaderQueryHandler {
     }
 
     /// Calls `proceed` when this member, leader or not, has applied what is committed now, or after a second.
-    func whenUpToDate(_ proceed: @escaping () -> Void) {
+    func whenUpToDate(_ proceed: @escaping () -> Void) { afterReadPoint { _ in proceed() } }
+
+    /// As `whenUpToDate`; `proceed` is told whether the read point was reached.
+    func afterReadPoint(_ proceed: @escaping (Bool) -> Void) {
         gathered.append(
-            Waiting(request: nil, committed: LogIndex(0), deadline: loop.now) { _ in proceed() })
+            Waiting(request: nil, committed: LogIndex(0), deadline: loop.now) {
+                proceed($0 != Self.notPrimary)
+            })
     }
 
     /// Counts how a promotion ended.
@@ -159,7 +164,7 @@ final class LeaderQueryHandler {
             case .keepAlive(let lease): renew(lease, &resetProposed)
             case .timeToLive(let lease, let wantsKeys): timeToLive(lease, wantsKeys)
             case .promote(let id, _): promote(id, waiting.reply)
-            case nil: .answered(Self.notPrimary)
+            case nil: .answered(.members(store.membership.members))
             case .change: fatalError("A change of the membership was treated like a read.")
             }
         }
@@ -237,6 +242,10 @@ final class LeaderQueryHandler {
             rules: configuration.membershipRules, active: links.engine.activePeers, now: loop.now)
         if let refusal = guardian.refusalOfPromoting(id, progress: links.engine.progress) {
             return .answered(.failed(refusal))
+        }
+        let compatibility = Compatibility(store.membership, programs: links.engine.peerPrograms)
+        if store.membership.member(id).map(compatibility.isMistaken) == true {
+            return .answered(.failed(.refused(.learnerMistaken)))
         }
         let request = drawID()
         promotions[request] = reply

@@ -24,6 +24,12 @@ enum LeaderWire {
 
     static let changePath = "/members/change"
 
+    /// etcd does not say why it has failed. Before 3.5.28 and 3.6.6 it reads no token, and no release knows
+    /// the certificate of another member's client.
+    private static let unexplainedRefusal =
+        "etcdserver: the leader runs etcd and has refused the promotion without a reason; "
+        + "with authentication on, send it to the leader itself"
+
     struct Request {
         var method = "POST"
         var path: String
@@ -135,7 +141,8 @@ enum LeaderWire {
             return .failed(words.contains("in sync") ? .learnerNotReady : .memberNotLearner)
         case (_, 404): return .failed(.leaseNotFound)
         case (.promote, 500):
-            return .failed(.other(String(decoding: response.body, as: UTF8.self).trimmingNewline))
+            let words = String(decoding: response.body, as: UTF8.self).trimmingNewline
+            return .failed(.other(words.contains("Internal Server Error") ? unexplainedRefusal : words))
         case (_, 408): return .failed(.applyTooSlow)
         default: return nil
         }

@@ -98,7 +98,7 @@ final class MembershipChanger {
             members: membership.members, local: membership.localID, rules: request.rules,
             active: active, now: loop.now)
         let compatibility = Compatibility(membership, programs: links.engine.peerPrograms)
-        switch guardian.judge(request.change, besideEtcd: compatibility.hasEtcd) {
+        switch guardian.judge(request.change, beside: compatibility) {
         case .refuse(let status): reply(.failed(.refused(status)))
         case .propose(let change, let note):
             let tag = drawID()

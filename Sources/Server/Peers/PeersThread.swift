@@ -26,6 +26,7 @@ final class PeersThread {
     private let pages: ActionPages
     private let versions: ClusterVersionPoll
     private let corruption: CorruptionMonitor
+    private let divergence: DivergenceMonitor
     private let initialCheck: InitialCorruptionCheck
     private let promotion: AutomaticPromotion
     private var earlyElection: EarlyElection
@@ -77,6 +78,8 @@ final class PeersThread {
         corruption = CorruptionMonitor(
             configuration: configuration, store: store, status: links.status, logger: telemetry.logger,
             client: transport.client, pages: pages, queries: queries)
+        let comparison = MemberComparison(configuration, store, transport.client, pages, queries, loop: loop)
+        divergence = DivergenceMonitor(store, engine: links.engine, telemetry, comparison)
         initialCheck = InitialCorruptionCheck(
             isEnabled: configuration.features.isEnabled(.initialCorruptCheck), membership: store.membership,
             findings: findings, logger: telemetry.logger, fatal: telemetry.fatal, client: transport.client,
@@ -92,8 +95,15 @@ final class PeersThread {
             configuration.consensus, status: links.status, switchboard: links.switchboard,
             links: transport.links, now: loop.now)
         links.engine.connect(transport.links)
+        try serve(sockets, configuration, security, telemetry.logger)
+    }
+
+    private func serve(
+        _ sockets: [Sockets.Port], _ configuration: ServerConfiguration, _ security: MemberSecurity,
+        _ logger: Logger
+    ) throws {
         let doors = Doors(
-            loop, security.peer?.identity, "peer", telemetry.logger,
+            loop, security.peer?.identity, "peer", logger,
             checksAddress: !configuration.security.peer.skipClientSANVerification)
         transport.whenGreetedByTLS(doors.greetedByTLS)
         for port in sockets { try transport.serve(port.socket, carry: doors.carry(port)) }
@@ -118,6 +128,7 @@ final class PeersThread {
         earlyElection.look(at: loop.now)
         versions.tick(now: loop.now)
         corruption.tick(now: loop.now)
+        divergence.tick(now: loop.now)
         promotion.tick(now: loop.now)
         loop.schedule(after: Self.tickInterval) { [unowned self] in tick() }
     }

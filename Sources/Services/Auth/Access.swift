@@ -61,7 +61,9 @@ final class Access {
         guard let token = Self.token(of: call), let index = SimpleTokens.index(of: token) else {
             return false
         }
-        return index > context.engine.status.applied.rawValue
+        let applied = context.engine.status.applied.rawValue
+        if index != applied { return index > applied }
+        return (try? identity(of: call)) == nil && context.compatibility.numbersTokensEarly
     }
 
     /// Whether the call has to wait for a read point before its token is judged.

@@ -140,12 +140,14 @@ extension AuthService {
     }
 
     func respondToken(_ call: GRPCCall, _ login: Login, checkedAt revision: UInt64, _ outcome: AuthOutcome) {
-        guard case .token(let header, let authRevision, _) = outcome else {
+        guard case .token(let header, let authRevision, let simple) = outcome else {
             fatalError("\(outcome) is no token")
         }
         guard authRevision == revision else { return checkPassword(call, login) }
         guard case .web(let tokens) = context.auth.provider else {
-            return respondAuth(call, .authenticate, outcome)
+            let token = SimpleTokens.renumbered(simple, by: context.compatibility.numbersTokensEarly ? -1 : 0)
+            return respondAuth(
+                call, .authenticate, .token(revision: header, authRevision: authRevision, token))
         }
         guard let token = tokens.sign(user: login.name, revision: authRevision) else {
             return responder.finish(call, .authenticate, .verifyOnly)

@@ -73,6 +73,9 @@ final class ClusterService {
     }
 
     private func memberPromote(_ call: GRPCCall, _ request: MemberPromoteRequest) {
+        if context.membership.member(MemberID(request.id)).map(context.compatibility.isMistaken) == true {
+            return responder.finish(call, .memberPromote, .learnerMistaken)
+        }
         requests.askLeader(.promote(MemberID(request.id), token: token(of: call)), .promote(call))
     }
 
@@ -106,7 +109,7 @@ final class ClusterService {
         var refusal = GRPCStatus(leader: failure)
         if failure == .notServed {
             // The asked member checks the change, as in etcd.
-            switch guardian.judge(request.change, besideEtcd: context.compatibility.hasEtcd) {
+            switch guardian.judge(request.change, beside: context.compatibility) {
             case .propose(let change, _):
                 return context.engine.proposeConfigurationChange(request.id, MembershipProposal(change))
             case .refuse(let status): refusal = status

@@ -59,20 +59,26 @@ package struct MembershipGuard {
     /// Whether so few voters are heard that there can be no leader to ask.
     var lacksQuorum: Bool { rules.isStrict && !isQuorum(voters.count { isHeard($0.id) }, of: voters.count) }
 
-    /// `besideEtcd`: `Compatibility.hasEtcd`.
-    package func judge(_ change: MembershipChange, besideEtcd: Bool = false) -> Verdict {
+    /// `peers` says what members of etcd can apply; nil stands for a cluster without them.
+    package func judge(_ change: MembershipChange, beside peers: Compatibility? = nil) -> Verdict {
         switch change {
         case .add(let member):
             let verdict = judgeAdding(member)
+            guard let peers, case .propose(.add(let added), _) = verdict, added.isLearner else {
+                return verdict
+            }
             // etcd refuses a second learner when it applies the entry, and ends when that member starts.
-            guard besideEtcd, members.contains(where: \.isLearner),
-                case .propose(.add(let added), _) = verdict, added.isLearner
-            else { return verdict }
-            return .refuse(member.isLearner ? GRPCStatus(.tooManyLearners) : .unhealthyCluster)
+            let isSecond = peers.hasEtcd && members.contains(where: \.isLearner)
+            // A leader of etcd would never promote it. etcd itself refuses such a voter.
+            if added.becomesVoter, isSecond || peers.meetsEtcd { return .refuse(.unhealthyCluster) }
+            return isSecond ? .refuse(GRPCStatus(.tooManyLearners)) : verdict
         case .remove(let id):
             if let refusal = refusalOfRemoving(id) { return .refuse(refusal) }
-        // Promotions have a way of their own; URLs put nobody at risk.
-        case .promote, .update: break
+        case .update(let id, _):
+            let isLearner = members.contains { $0.id == id && $0.isLearner }
+            if isLearner, peers?.forgetsUpdatedLearners == true { return .refuse(.learnerNotUpdated) }
+        // Promotions have a way of their own.
+        case .promote: break
         }
         return .propose(change)
     }

@@ -7,6 +7,7 @@ package struct MemberStore: Sendable {
     package let lessor: Lessor
     package let membership: Membership
     package let alarms = Alarms()
+    package let doubtfulEntries = DoubtfulEntries()
     package let auth: AuthStore
 
     /// Restores the state of a database: `state` is what `StoredState.load` has found beside the keys.

@@ -43,6 +43,7 @@ package final class StateMachine {
     package let membership: Membership
     package let alarms: Alarms
     package let auth: AuthStore
+    private let doubtfulEntries: DoubtfulEntries
     private let boot: RequestIDs.Boot
     let compacted: @Sendable (Int64) -> Void
     /// The last entry applied. Entries at or below it are passed over.
@@ -68,6 +69,7 @@ package final class StateMachine {
         membership = store.membership
         alarms = store.alarms
         auth = store.auth
+        doubtfulEntries = store.doubtfulEntries
         self.boot = boot
         self.compacted = compacted
         consistentIndex = state.consistentIndex
@@ -144,6 +146,7 @@ package final class StateMachine {
         }
         guard let outcome else { return .unreadable }
         counts.count(kind, outcome)
+        if isDoubtful(request, outcome) { doubtfulEntries.add() }
         if isAwaited { results.replies.append(Reply(id: request.id, outcome: outcome)) }
         return nil
     }

@@ -5,6 +5,8 @@ import Synchronization
 /// The letters travel in the log, so every member makes the same token; how long it lives is each member's
 /// own business: the time to live begins anew with each use there. Nothing of it is stored, a restart
 /// forgets all.
+///
+/// From 3.5.3 on etcd puts the index of the entry before behind the dot. Both forms are the same token here.
 package final class SimpleTokens: Sendable {
     private struct Holder {
         var user: [UInt8]
@@ -39,6 +41,13 @@ package final class SimpleTokens: Sendable {
         return UInt64(String(decoding: parts[1], as: UTF8.self))
     }
 
+    /// The token with its number moved by `step`.
+    package static func renumbered(_ token: [UInt8], by step: Int) -> [UInt8] {
+        guard let index = index(of: token) else { return token }
+        let letters = token.prefix { $0 != UInt8(ascii: ".") }
+        return letters + Array(".\(index &+ UInt64(truncatingIfNeeded: step))".utf8)
+    }
+
     /// Makes the token of these letters and that entry.
     func add(letters: [UInt8], index: UInt64, user: [UInt8], at now: Duration) -> [UInt8] {
         let token = letters + Array(".\(index)".utf8)
@@ -55,7 +64,10 @@ package final class SimpleTokens: Sendable {
     /// Whose token it is, and lets it live on; nil for an unknown or expired one.
     func use(_ token: [UInt8], at now: Duration) -> [UInt8]? {
         state.withLock { state in
-            guard let place = state.holders.index(forKey: token) else { return nil }
+            guard
+                let place = state.holders.index(forKey: token)
+                    ?? state.holders.index(forKey: Self.renumbered(token, by: 1))
+            else { return nil }
             guard state.holders.values[place].expiry > now else {
                 state.holders.remove(at: place)
                 return nil

@@ -9,6 +9,8 @@ package struct ClusterMember: Sendable, Equatable {
     /// True for a learner that was added as a voter: the leader promotes it as soon as it keeps up. It is
     /// stored on every member, because the leader may change before that.
     package var becomesVoter: Bool
+    /// True for a learner whose URLs were updated beside etcd (`Compatibility.isMistaken`).
+    package var wasUpdated = false
     /// Empty until the member has published its attributes. Then it counts as started.
     package var name: String
     package var clientURLs: [String]
@@ -29,8 +31,8 @@ package struct ClusterMember: Sendable, Equatable {
 
     /// The JSON of bucket `members`, of `/members` on the peer port and of configuration changes:
     /// `{"id":N,"peerURLs":[…],"isLearner":true,"becomesVoter":true,"name":"…","clientURLs":[…]}`, where
-    /// all but the first two are left out at their defaults. Etcd does not know `becomesVoter` and passes it
-    /// over.
+    /// all but the first two are left out at their defaults. Etcd does not know `becomesVoter` and
+    /// `wasUpdated`, and passes them over.
     package var json: String { json(isPromote: false) }
 
     func json(isPromote: Bool) -> String {
@@ -40,6 +42,7 @@ package struct ClusterMember: Sendable, Equatable {
             json.texts("peerURLs", omitEmpty: peerURLs)
             json.flag("isLearner", omitEmpty: isLearner)
             json.flag("becomesVoter", omitEmpty: becomesVoter)
+            json.flag("wasUpdated", omitEmpty: wasUpdated)
             json.text("name", omitEmpty: name)
             json.texts("clientURLs", omitEmpty: clientURLs)
             json.flag("isPromote", omitEmpty: isPromote)
@@ -58,6 +61,7 @@ package struct ClusterMember: Sendable, Equatable {
             id: MemberID(id), peerURLs: value["peerURLs"]?.texts ?? [],
             isLearner: value["isLearner"]?.flag ?? false, becomesVoter: value["becomesVoter"]?.flag ?? false,
             name: value["name"]?.text ?? "", clientURLs: value["clientURLs"]?.texts ?? [])
+        wasUpdated = value["wasUpdated"]?.flag ?? false
     }
 
     /// The body of GET /members: an array by ascending id, and a line end.

@@ -22,6 +22,8 @@ package struct PeerProgram: Sendable, Equatable {
 package struct Compatibility: Sendable {
     private let clusterVersion: ClusterVersion?
     private let programs: [PeerProgram?]
+    /// Whether a voter that may run etcd is not connected.
+    private let missesEtcd: Bool
     /// Whether a member runs etcd, or did so when it was last heard of.
     package let hasEtcd: Bool
 
@@ -33,7 +35,32 @@ package struct Compatibility: Sendable {
         clusterVersion = membership.clusterVersion
         self.programs = Array(programs.values)
         hasEtcd = membership.hasEtcd || programs.values.contains { $0?.isEtcd == true }
+        missesEtcd = hasEtcd && programs.contains { $1 == nil && membership.member($0)?.isLearner == false }
     }
+
+    /// The releases of etcd that are connected.
+    private var releases: [EtcdRelease] {
+        programs.compactMap { $0.flatMap { $0.isEtcd ? EtcdRelease($0.version) : nil } }
+    }
+
+    /// Whether a member that runs etcd is connected.
+    package var meetsEtcd: Bool { !releases.isEmpty }
+
+    /// Whether simple tokens are given out with the index of the entry before their own, which is the only
+    /// form that etcd knows from 3.5.3 on.
+    package var numbersTokensEarly: Bool {
+        meetsEtcd ? releases.contains(where: \.numbersTokensEarly) : missesEtcd && !mayHaveEtcd3_4
+    }
+
+    /// Whether a member may take a learner for a voter once its URLs are updated.
+    package var forgetsUpdatedLearners: Bool {
+        let isOld = clusterVersion.map { EtcdRelease($0).forgetsUpdatedLearners } ?? true
+        return meetsEtcd ? releases.contains(where: \.forgetsUpdatedLearners) : missesEtcd && isOld
+    }
+
+    /// Whether that has happened. Such a member of etcd would refuse the promotion that this server applies,
+    /// and the two would then count different quorums.
+    package func isMistaken(_ member: ClusterMember) -> Bool { member.wasUpdated && forgetsUpdatedLearners }
 
     /// Whether a member may run etcd 3.4, which ends on every kind of request that 3.5 added.
     package var mayHaveEtcd3_4: Bool {

@@ -15,6 +15,14 @@ package struct EtcdRelease: Sendable {
         Self.differences.filter { $0.releases.contains { $0.contains(version) } }.map(\.text)
     }
 
+    /// Whether it takes a learner for a voter after MemberUpdate, although its Raft does not.
+    var forgetsUpdatedLearners: Bool { Self.forgetful.contains { $0.contains(version) } }
+
+    /// Whether the number in a simple token is the index of the entry before its own.
+    var numbersTokensEarly: Bool { version >= Self.v(5, 3) }
+
+    private static let forgetful = [v(4)..<v(5, 31), v(6)..<v(6, 12)]
+
     private static func v(_ minor: Int, _ patch: Int = 0) -> ClusterVersion {
         ClusterVersion(major: 3, minor: minor, patch: patch)
     }
@@ -45,7 +53,7 @@ package struct EtcdRelease: Sendable {
         ),
         (
             "After `member update` of a learner, it no longer counts as one and cannot be promoted.",
-            [v(4)..<v(5, 31), v(6)..<v(6, 12)]
+            forgetful
         ),
     ]
 }

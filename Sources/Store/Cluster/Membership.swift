@@ -139,7 +139,10 @@ package final class Membership: Sendable {
         case .promote:
             state.members[id]?.isLearner = false
             state.members[id]?.becomesVoter = false
-        case .update(_, let urls): state.members[id]?.peerURLs = urls
+            state.members[id]?.wasUpdated = false
+        case .update(_, let urls):
+            state.members[id]?.peerURLs = urls
+            if state.hasEtcd, state.members[id]?.isLearner == true { state.members[id]?.wasUpdated = true }
         case .remove:
             state.members[id] = nil
             state.removed.insert(id)

@@ -10,7 +10,8 @@ extension ClusterExamination {
         let own = members.flatMap { $0.findings(leader: leader, etcdctl) }
         // Versions differ during a move, whose finding says more.
         let move = mixture()
-        let all = majority() + alarmed() + differing() + own + (move.isEmpty ? versions() : move) + clocks()
+        let data = alarmed() + diverged() + differing()
+        let all = majority() + data + own + (move.isEmpty ? versions() : move) + clocks()
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
     }
 

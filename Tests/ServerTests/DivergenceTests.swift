@@ -1,0 +1,69 @@
+import Net
+import Raft
+import Telemetry
+import Testing
+
+@testable import Server
+
+@Suite struct `The comparison of members` {
+    private typealias Doubt = ComparisonSchedule.Doubt
+    private let different = MemberComparison.Result.different(what: "keys", revision: 9)
+
+    private func time(_ seconds: Int) -> MonotonicTime { MonotonicTime(nanoseconds: 0) + .seconds(seconds) }
+
+    /// A schedule that has had these results, one in each minute.
+    private func schedule(_ results: [MemberComparison.Result], doubts: UInt64 = 0) -> ComparisonSchedule {
+        var schedule = ComparisonSchedule(at: time(0))
+        for (minute, result) in results.enumerated() {
+            let isDue = schedule.begin(at: time(minute * 60), Doubt(count: doubts), megabytes: 1)
+            #expect(isDue)
+            schedule.end(result, at: time(minute * 60))
+        }
+        return schedule
+    }
+
+    /// The seconds of ten minutes at which a store of 2 GB is hashed, if each hash has this result.
+    private func hashes(_ doubt: Doubt, _ result: MemberComparison.Result) -> [Int] {
+        var schedule = ComparisonSchedule(at: time(0))
+        return (0..<600).filter { second in
+            defer { schedule.end(result, at: time(second + 2)) }
+            return schedule.begin(at: time(second), doubt, megabytes: 2000)
+        }
+    }
+
+    @Test func `hashes a large store only after a doubtful entry, until the member has applied that`() {
+        let doubt = Doubt(count: 1, revision: 5, time: time(0))
+        #expect(hashes(Doubt(), .same(revision: 5, isCurrent: true)) == [])
+        #expect(hashes(doubt, .same(revision: 5, isCurrent: true)) == [0])
+        #expect(hashes(doubt, .same(revision: 6, isCurrent: false)) == [0])
+        #expect(hashes(doubt, .same(revision: 5, isCurrent: false)) == [0, 22, 44, 66])
+        #expect(hashes(doubt, different) == [0, 3])
+    }
+
+    @Test func `needs a difference twice, and keeps it while the member lags`() {
+        let (early, late) = (
+            MemberComparison.Result.same(revision: 8, isCurrent: false),
+            MemberComparison.Result.same(revision: 9, isCurrent: false)
+        )
+        #expect(schedule([different, late, different]).difference == nil)
+        #expect(schedule([different, .unknown, different, early]).difference != nil)
+        #expect(schedule([different, different, late]).difference == nil)
+    }
+
+    @Test func `keeps this member against a majority only if an entry explains the difference`() {
+        func verdict(_ others: ComparisonSchedule...) -> [UInt64: ReplacementReason] {
+            let schedules = Dictionary(uniqueKeysWithValues: zip([MemberID(2), MemberID(3)], others))
+            let found = DivergenceMonitor.verdict(schedules, local: MemberID(1), size: others.count + 1)
+            return Dictionary(uniqueKeysWithValues: found.map { ($0.rawValue, $1) })
+        }
+        let equal = schedule([.same(revision: 9, isCurrent: true)])
+        let (odd, explained) = (
+            schedule([different, different]), schedule([different, different], doubts: 1)
+        )
+        #expect(verdict(equal, equal) == [:])
+        #expect(verdict(explained, explained) == [2: .misapplied, 3: .misapplied])
+        #expect(verdict(odd, odd) == [1: .minority])
+        #expect(verdict(equal, odd) == [3: .minority])
+        #expect(verdict(odd) == [2: .undecided])
+    }
+}
