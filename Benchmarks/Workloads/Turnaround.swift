@@ -46,7 +46,7 @@ private final class CallOperation: Operation, SessionHost {
         frames = RequestFrames(path: "/etcdserverpb.KV/\(method)", message: request)
         services = LoopServices(
             context: ServicesContext(
-                member: LocalStore.member, clusterID: LocalStore.clusterID, version: "3.6.0",
+                member: LocalStore.member, clusterID: LocalStore.clusterID,
                 limits: ServicesLimits(), engine: engine, keyspace: store.keyspace, lessor: store.lessor,
                 membership: store.membership, alarms: store.alarms, auth: store.auth,
                 metrics: CallMetrics(loops: 1), boot: store.boot, clock: { Self.now }),

@@ -121,8 +121,8 @@ import Glibc
         }
         roots = CertificatePool(authorities)
         for root in roots.all where side == .server { _ = unsafe SSL_CTX_add_client_CA(context, root.x509) }
-        // Unlike etcd, a side whose file has only its own certificate also sends the intermediate ones that are
-        // here: the other side may know only the root.
+        // Unlike etcd, a side whose file has only its own certificate also sends the intermediate ones that
+        // are here: the other side may know only the root.
         for authority in authorities where !authority.isSelfIssued {
             unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(context), authority.x509)
             unsafe SSL_CTX_ctrl(context, SSL_CTRL_CLEAR_MODE, Int(SSL_MODE_NO_AUTO_CHAIN), nil)
