@@ -212,9 +212,10 @@ def test_faults_of_a_snapshot_from_etcd_leave_the_old_state(real):
         assert_caught_up(cluster, ours)
 
 
-def test_etcd_does_not_take_a_snapshot_that_was_cut():
-    with founded(REAL, leader=OURS) as cluster:
-        other = join(cluster, "m2", REAL, fault="cut")
+@BOTH
+def test_etcd_does_not_take_a_snapshot_that_was_cut(real):
+    with founded(real, leader=OURS) as cluster:
+        other = join(cluster, "m2", real, fault="cut")
         eventually(lambda: other.relay.faults > 1)
         assert not other.files("*.snap.db")
         assert_caught_up(cluster, other)
