@@ -121,7 +121,8 @@ def test_our_snapshot_is_what_real_etcdctl_says_it_is(tmp_path):
     status, output, errors = etcdctl("snapshot", "status", target, "-w", "json")
     assert status == 0, errors
     status, ours, errors = run("etcdutl", "snapshot", "status", target, "-w", "json")
-    assert status == 0 and json.loads(ours) == json.loads(output), errors
+    # The tools of 3.5 do not know the storage version.
+    assert status == 0 and json.loads(ours) == {"version": "3.7.0", **json.loads(output)}, errors
 
 
 def test_a_write_that_was_answered_is_in_the_next_snapshot(tmp_path):
