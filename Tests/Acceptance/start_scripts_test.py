@@ -95,5 +95,5 @@ def test_the_image_of_bitnami_turns_authentication_on():
         etcdctl("user add root --interactive=false", stdin="secret\n")
         etcdctl("user grant-role root root")
         etcdctl("auth enable")
-        assert "Authentication Status: true" in etcdctl("auth status --user root:secret")
+        assert "Authentication Status: true" in etcdctl("auth status")
         assert "secret" not in server.log_text()
