@@ -1,5 +1,6 @@
 import ArgumentParser
 import MVCC
+import Store
 import Terminal
 import Transfer
 import Wire
@@ -84,12 +85,17 @@ struct Migrate: ParsableCommand {
     }
 
     func run() throws {
-        let isChanged = try common.transferring { () throws(TransferError) in
+        let (isChanged, cluster) = try common.transferring { () throws(TransferError) in
             try OfflineDatabase.migrate(dataDirectory, to: targetVersion, isForced: force)
         }
         Output.standard().line(
             isChanged
                 ? "updated storage version to \(targetVersion).0"
                 : "storage version up-to-date: \(targetVersion)")
+        if let cluster, let target = ClusterVersion(targetVersion), target < cluster.withoutPatch {
+            report(
+                "the cluster keeps version \(cluster.shortText), and so do its backups: lower it with "
+                    + "`etcdctl downgrade enable \(cluster.previous.shortText)` while it runs")
+        }
     }
 }

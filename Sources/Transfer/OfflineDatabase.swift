@@ -33,36 +33,31 @@ package enum OfflineDatabase {
         return try onKeyspace { () throws(MVCCError) in try keyspace.hashKV(revision: revision) }
     }
 
-    /// Sets or removes `storageVersion` in bucket meta: 3.6 and 3.7 have it, 3.5 has not. False when it was
-    /// right already.
+    /// Sets `storageVersion` in bucket meta, for scripts that expect it of etcdutl. Without that record it is
+    /// the version of the cluster, by which alone members and backups go. Returns whether it has changed.
     ///
     /// A log that holds a request newer than the target is refused, unless it is forced.
     package static func migrate(
         _ dataDirectory: String, to target: String, isForced: Bool
-    ) throws(TransferError) -> Bool {
+    ) throws(TransferError) -> (isChanged: Bool, cluster: ClusterVersion?) {
         let environment = try open(dataDirectory)
-        let key = Array("storageVersion".utf8)
+        let cluster = try storedState(environment).clusterVersion
         let stored = try backend { () throws(BackendError) in
-            try environment.read().value(.meta, key)
+            try environment.read().value(.meta, RecordName.storageVersion)
         }
-        let current = stored.map { String(decoding: $0, as: UTF8.self).split(separator: ".").prefix(2) }
-        let currentText = current.map { $0.joined(separator: ".") } ?? "3.5"
-        if currentText == target { return false }
+        let current = stored.flatMap { ClusterVersion(String(decoding: $0, as: UTF8.self)) } ?? cluster
+        if max(current ?? .v3_5, .v3_5).shortText == target { return (false, cluster) }
         if target == "3.5", !isForced, let index = try firstNewerEntry(dataDirectory + "/member/wal") {
             throw .newerEntry(index: index.rawValue, target: target)
         }
         do throws(BackendError) {
             var transaction = try environment.write()
-            if target == "3.5" {
-                try transaction.delete(.meta, key: key)
-            } else {
-                try transaction.put(.meta, key, Array((target + ".0").utf8))
-            }
+            try transaction.put(.meta, RecordName.storageVersion, Array((target + ".0").utf8))
             try transaction.commit()
         } catch {
             throw .backend(error)
         }
-        return true
+        return (true, cluster)
     }
 
     private static func open(_ dataDirectory: String) throws(TransferError) -> Environment {

@@ -2,6 +2,7 @@ import Backend
 import Bolt
 import CPlatform
 import MVCC
+import Store
 
 /// What `snapshot status` says of a state.
 package struct StateStatus: Equatable, Sendable {
@@ -13,7 +14,7 @@ package struct StateStatus: Equatable, Sendable {
     package var totalKeys = 0
     /// Bytes of the database, without a digest behind it.
     package var totalSize: UInt64 = 0
-    /// `storageVersion` of bucket meta (3.6 and later).
+    /// The storage version, from 3.6 on. In a file of this server it is the version of the cluster.
     package var version: String?
     /// Records and their bytes of each bucket that has any.
     package var buckets: [Bucket: Count] = [:]
@@ -53,8 +54,11 @@ package struct StateStatus: Equatable, Sendable {
             status.buckets[bucket, default: Count()].records += 1
             status.buckets[bucket, default: Count()].bytes += bytes
             if bucket == .key { status.revision = EtcdRevisionKey(etcd: key)?.main ?? status.revision }
-            if bucket == .meta, copy(of: key) == Array("storageVersion".utf8) {
+            if source.kind == .bbolt, bucket == .meta, copy(of: key) == RecordName.storageVersion {
                 status.version = String(decoding: copy(of: value), as: UTF8.self)
+            } else if source.kind != .bbolt, bucket == .cluster, copy(of: key) == RecordName.clusterVersion {
+                let version = ClusterVersion(String(decoding: copy(of: value), as: UTF8.self))
+                if let version, version >= .v3_6 { status.version = version.text }
             }
             done += bytes
             progress(done)

@@ -8,12 +8,13 @@ import contextlib
 import os
 import queue
 import random
+import re
 import threading
 
 import pytest
 
 from rpc import Client, message, outcome
-from servers import OURS, REAL, Server, eventually
+from servers import OURS, REAL, Server, eventually, minor_of
 
 SEED = int(os.environ.get("DIFFERENTIAL_SEED", "20261122"))
 OPERATIONS = int(os.environ.get("DIFFERENTIAL_OPERATIONS", "20000"))
@@ -39,6 +40,9 @@ def canonical(result):
         del answer.leases[:]
         for each in ids:
             answer.leases.add(ID=each)
+    if minor_of(REAL) >= 7:
+        # It leaves out the lease of a key whose value was not asked for.
+        return ("ok", re.sub(r"(version: \d+\n) *lease: .*\n", r"\1", str(answer)))
     return ("ok", str(answer))
 
 

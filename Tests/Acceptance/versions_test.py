@@ -2,6 +2,7 @@
 
 import http.server
 import json
+import subprocess
 import threading
 import urllib.error
 import urllib.request
@@ -10,8 +11,10 @@ import pytest
 
 from beside_etcd_test import BOTH, assert_all_serve, enable_auth, lead, mixed, run, swap
 from clusters import Cluster
+from round_trip_test import restore_flags
 from rpc import Client, message, outcome
-from servers import OURS, REAL, Server, eventually, free_ports, minor_of
+from servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports, minor_of
+from tools import PROGRAMS
 from tools import run as run_tool
 
 TOLD = {4: "3.4.45", 5: "3.5.33", 6: "3.6.14", 7: "3.7.1"}
@@ -36,7 +39,7 @@ def assert_tells(member, minor):
     assert json.loads(ask_peer(member, "/version")[1]) == expected
     assert ask_peer(member, "/raft/stream/message/1")[2]["X-Server-Version"] == TOLD[minor]
     assert f'etcd_server_version{{server_version="{TOLD[minor]}"}} 1' in member.get("/metrics")[1]
-    status = member.status()
+    status = Client(member.endpoint).maintenance("Status", message("StatusRequest")())
     assert (status.version, status.storageVersion) == (TOLD[minor], expected["storage"])
 
 
@@ -150,6 +153,33 @@ def test_a_later_cluster_is_not_joined_and_a_peer_that_needs_one_is_refused():
             headers = {"X-Server-Version": version, "X-Min-Cluster-Version": minimum}
             assert ask_peer(server, "/raft/stream/message/1", **headers)[:2] == (412, "incompatible version\n")
         run(server, "put", "k", "v")
+
+
+@pytest.mark.parametrize("is_held", [False, True], ids=["new", "held"])
+def test_a_backup_has_the_version_of_its_cluster_and_the_judge_restores_it(tmp_path, is_held):
+    minor, backup = minor_of(REAL) if is_held else 7, tmp_path / "backup.db"
+    with Server(OURS) as server:
+        server.start()
+        assert_tells(server.downgrade() if is_held else server, minor)
+        run(server, "put", "k", "v")
+        assert f"Server version 3.{minor}.0" in etcdctl(server, "snapshot", "save", backup)[1]
+        server.stop()
+        for path in (backup, server.data / "d/member/snap/db"):
+            status = json.loads(run_tool("etcdutl", "snapshot", "status", path, "-w", "json")[1])
+            assert status.get("version") == (f"3.{minor}.0" if minor > 5 else None)
+        migrate = ["etcdutl", "migrate", "--data-dir", server.data / "d", "--target-version"]
+        assert run_tool(*migrate, f"3.{minor}") == (0, f"storage version up-to-date: 3.{minor}\n", "")
+        assert (f"the cluster keeps version 3.{minor}" in run_tool(*migrate, "3.5")[2]) == (minor > 5)
+    for binary, tool in ((OURS, str(PROGRAMS / "etcdutl")), (REAL, ETCDUTL)):
+        # From 3.6 on etcd refuses a storage version above its own.
+        if binary == REAL and 6 <= minor_of(REAL) < minor:
+            continue
+        with Server(binary) as back:
+            subprocess.run([tool, "snapshot", "restore", backup, "--data-dir", back.data / "d", *restore_flags(back)],
+                           check=True, capture_output=True)
+            assert run(back.start(), "get", "k") == "k\nv\n"
+            if binary == OURS:
+                assert_tells(back, minor)
 
 
 def answers_that_changed(server):

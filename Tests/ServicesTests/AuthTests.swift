@@ -162,6 +162,8 @@ import Testing
 
     @Test func `every call lets in whom the table names`() throws {
         let member = try TestMember.withAuthentication()
+        // From 3.7 on anybody may ask for AuthStatus.
+        member.setClusterVersion("3.6.0")
         let token = try member.login("u", "pw")
         func refusal(_ method: EtcdAPI.Method, _ metadata: [(String, String)]) -> Failure? {
             let stream = member.open(method, metadata)
