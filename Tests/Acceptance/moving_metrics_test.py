@@ -36,6 +36,7 @@ REASONS = {
     "etcd_grpc_proxy_.*": "etcd registers what its proxy counts in every process",
     "etcd_server_audit_lines_dropped_total": "the disk takes the lines in time",
     "etcd_cluster_version_held": "the cluster is new",
+    "etcd_server_member_to_replace": "all members have the same keys",
     "etcd_server_traces_lost_total": "nothing is traced",
     "promhttp_metric_handler_requests_in_flight": "counts the readings of others",
 }
