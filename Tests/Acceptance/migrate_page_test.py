@@ -189,7 +189,7 @@ def test_the_pods_of_kubeadm_come_over_and_go_back(tmp_path, packages):
 
     def runs(language):
         return on(machines, f"""[ "$({ask} get kept --print-value-only)" = value ]
-curl -s "http://10.0.0.1$(hostname | tr -dc 0-9):2381/metrics" | grep -i 'server_go_version="{language}'""")
+curl -s "http://10.0.0.1$(hostname | tr -dc 0-9):2381/metrics" | grep 'server_go_version="{language}'""")
 
     machines = "etcd1 etcd2 etcd3"
     run(tmp_path, packages, "".join([
@@ -203,7 +203,7 @@ done
 sed "s/NUMBER/$(hostname | tr -dc 0-9)/g" /media/kubeadm-etcd.yaml | tee /run/first >/etc/kubernetes/manifests/etcd.yaml
 setsid python3 /media/kubelet.py &>/run/etcd.log &
 {ask} --dial-timeout=60s --command-timeout=60s put kept value"""),
-        section("Come from etcd under kubeadm", machines), runs("swift"),
+        section("Come from etcd under kubeadm", machines), runs("none (Swift"),
         section("Go back to etcd under kubeadm", machines).replace("version 3.5", f"version {minor_version(REAL)}"),
         runs("go"), on(machines, "cmp /run/first /etc/kubernetes/manifests/etcd.yaml")]))
 
