@@ -15,5 +15,5 @@ def test_the_server_registers_every_metric_that_a_rule_names():
 
 
 def test_the_page_on_monitoring_has_every_alert_and_no_other():
-    page = (REPOSITORY / "docs/operating/monitoring.md").read_text()
+    page = (REPOSITORY / "docs/operating/monitoring.md").read_text().partition("## Prometheus")[2].partition("\n## ")[0]
     assert re.findall(r"^\| `(\w+)` \|", page, re.M) == re.findall(r"- alert: (\w+)", RULES)
