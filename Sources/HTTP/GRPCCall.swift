@@ -99,6 +99,9 @@ package final class GRPCCall: HTTP2Stream {
     /// `HTTPConfiguration.metadataKeys`.
     package func metadata(_ key: StaticString) -> [UInt8]? { metadataBlock.value(key) }
 
+    /// The same for all calls of one connection, and for all calls from within the process on one loop.
+    package var connectionNumber: UInt64 { id >> 32 }
+
     /// The address of the client.
     package var peer: String { session?.peerDescription ?? inner?.peer.description ?? "" }
 
@@ -152,6 +155,40 @@ package final class GRPCCall: HTTP2Stream {
         guard isOpen else { return source.released() }
         outbound.append(source)
         if let session { session.queued(self, bytes: 0) } else { tellInner() }
+    }
+
+    /// Queues the first bytes of a message of `size` bytes. All others have to follow by `send(part:)` before
+    /// the next message. It is not for calls from within the process.
+    package func send(beginning bytes: [UInt8], ofMessage size: Int) {
+        guard isOpen else { return }
+        outbound.append(beginning: bytes, ofMessage: size)
+        session?.queued(self, bytes: OutboundMessages.prefixBytes + bytes.count)
+    }
+
+    /// Queues the next bytes of the message that was begun. They are not copied until they are written.
+    package func send(part bytes: [UInt8]) {
+        guard isOpen else { return }
+        outbound.append(part: bytes)
+        session?.queued(self, bytes: bytes.count)
+    }
+
+    /// The bytes in memory that all calls of the connection have queued.
+    package var queuedBytesOfConnection: Int {
+        // As in `send`, the session is not released during this call.
+        guard let session = unsafe session.map(Unmanaged.passUnretained) else { return 0 }
+        return unsafe session._withUnsafeGuaranteedRef { $0.unsentBytes }
+    }
+
+    /// Has `GRPCHandler.drained` called for a queue that is not empty, even if it never was long.
+    package func expectDrained() { isAboveLowWater = true }
+
+    /// Whether the client of a stream has left so much unread, beyond `allowance`, that it must get no
+    /// further answers.
+    package func hasTooMuchUnread(beyond allowance: Int = 64 * 1024) -> Bool {
+        let unread = queuedBytes - allowance
+        guard unread > 0 else { return false }
+        if unread >= HTTPLimits.unreadAnswerBytesMax { return true }
+        return session.map { $0.unsentBytes >= $0.limits.unsentBytesMax } ?? false
     }
 
     /// Ends the call after the queued messages. An error without any message before it is sent as trailers

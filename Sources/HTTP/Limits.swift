@@ -51,6 +51,9 @@ package struct HTTPLimits: Sendable {
     /// The unsent bytes of the answers of one connection, without message sources. While there are more, new
     /// calls get code 8.
     package var unsentBytesMax = 64 * 1024 * 1024
+    /// The unread answers to the requests of one stream (`GRPCCall.hasTooMuchUnread`). After more its next
+    /// request ends it with code 8.
+    static let unreadAnswerBytesMax = 8 * 1024 * 1024
     /// The size of the headers of one request, as HPACK counts it: names, values and 32 bytes for each field.
     /// A stream that exceeds it is reset.
     package var headerListBytesMax = 65_535

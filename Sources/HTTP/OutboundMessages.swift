@@ -13,10 +13,12 @@ struct OutboundMessages {
     private enum Item {
         case bytes([UInt8])
         case source(Sized)
+        /// Bytes of a message that is queued piece by piece. They get no prefix.
+        case part([UInt8])
 
         var size: Int {
             switch self {
-            case .bytes(let bytes): bytes.count
+            case .bytes(let bytes), .part(let bytes): bytes.count
             case .source(let sized): sized.size
             }
         }
@@ -69,6 +71,23 @@ struct OutboundMessages {
         byteCount -= Self.prefixBytes
     }
 
+    /// Queues the prefix of a message of `size` bytes and the first of them. The others follow as parts.
+    mutating func append(beginning bytes: [UInt8], ofMessage size: Int) {
+        invariant(
+            size <= UInt32.max, "A message has \(size) bytes, but its length has only 32 bits on the wire.")
+        append(
+            part: (0..<Self.prefixBytes).reversed().map { UInt8(truncatingIfNeeded: size >> (8 * $0)) }
+                + bytes)
+    }
+
+    mutating func append(part bytes: consuming [UInt8]) {
+        if bytes.isEmpty { return }
+        if isEmpty { position = Self.prefixBytes }
+        heldBytes += bytes.count
+        byteCount -= Self.prefixBytes
+        append(.part(bytes))
+    }
+
     mutating func append(_ source: any MessageSource) {
         let sized = Sized(source)
         invariant(
@@ -97,6 +116,7 @@ struct OutboundMessages {
             sourceCount -= 1
             advance()
             return .source(sized.source)
+        case .part: fatalError("A call from within the process was sent a message in parts.")
         }
     }
 
@@ -145,7 +165,7 @@ struct OutboundMessages {
         -> Int?
     {
         switch item {
-        case .bytes(let bytes):
+        case .bytes(let bytes), .part(let bytes):
             unsafe bytes.withUnsafeBytes {
                 unsafe part.copyMemory(from: .init(rebasing: $0[start..<start + part.count]))
             }
@@ -191,6 +211,9 @@ struct OutboundMessages {
             return
         }
         first = rest[restStart]
+        // The array must not hold a message that is written.
+        rest[restStart] = .bytes([])
+        if case .part? = first { position = Self.prefixBytes }
         restStart += 1
         if restStart > 32, restStart * 2 > rest.count {
             rest.removeFirst(restStart)
@@ -200,7 +223,7 @@ struct OutboundMessages {
 
     private mutating func forget(_ item: Item) {
         switch item {
-        case .bytes(let bytes): heldBytes -= bytes.count
+        case .bytes(let bytes), .part(let bytes): heldBytes -= bytes.count
         case .source(let sized):
             sourceCount -= 1
             sized.source.released()

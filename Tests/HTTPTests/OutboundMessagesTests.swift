@@ -15,7 +15,12 @@ import Testing
                 let bytes = (0..<Int.random(in: 0...40, using: &random)).map { _ in
                     UInt8.random(in: 0...255, using: &random)
                 }
-                if Bool.random(using: &random) {
+                if random.one(in: 3) {
+                    let cut = random.below(bytes.count + 1)
+                    queue.append(beginning: Array(bytes[..<cut]), ofMessage: bytes.count)
+                    while Bool.random(using: &random) { take(&taken, of: &queue, &random) }
+                    queue.append(part: Array(bytes[cut...]))
+                } else if Bool.random(using: &random) {
                     queue.append(bytes)
                 } else {
                     queue.append(Sips(bytes, atOnce: Int.random(in: 1...9, using: &random)))
