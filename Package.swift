@@ -49,7 +49,7 @@ let package = Package(
         // Without its traits it needs FoundationEssentials only. Foundation would bring ICU: 45 MB.
         .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        // The heap of timers, of leases that are due, and of the simulation's events.
+        // The heap of timers, of leases that are due, of watchers that wait, and of the simulation's events.
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         // The tools' command lines; it needs FoundationEssentials only, and the daemon does not use it.
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
@@ -85,7 +85,7 @@ let package = Package(
 
         // Floor 1.
         module("Raft", []),
-        module("MVCC", ["Backend", "Wire", "CPlatform"]),
+        module("MVCC", ["Backend", "Wire", "CPlatform", heap]),
 
         // Floor 2.
         module("Replication", ["Raft"]),

@@ -121,7 +121,7 @@ extension Keyspace {
         var deleted = deleted[...]
         var damage: MVCCError? = nil
         let blank = lock.read { blankRevision }
-        try log(view, from: 0, through: rule.revision) { revision, isTombstone, record in
+        try log(view, from: Revision(main: 0), through: rule.revision) { revision, isTombstone, record in
             while let first = deleted.first, first.revision < revision {
                 hash.feed(first)
                 deleted.removeFirst()

@@ -80,21 +80,22 @@ extension Keyspace {
     /// more when the state was replaced since the floor joined it.
     @discardableResult
     func changes(
-        from: Int64, through: Int64, floor: WatchFloor?, _ body: (Revision, Bool, borrowing RawSpan) -> Bool
+        from: Revision, through: Int64, floor: WatchFloor?,
+        _ body: (Revision, Bool, borrowing RawSpan) -> Bool
     ) throws(MVCCError) -> Bool {
         var last: Int64 = 0
         let view = try lock.read { () throws(MVCCError) -> View? in
             last = min(through, currentRevision)
             if let floor {
                 if floor.succession != succession.number { return nil }
-            } else if from < compactedRevision {
+            } else if from.main < compactedRevision {
                 throw .compacted(compactedRevision)
             }
-            let isInTail = tail.first.map { $0.main < from || $0 == Revision(main: from) } ?? false
+            let isInTail = tail.first.map { $0 <= from } ?? false
             return try View(self, isStored: !isInTail)
         }
         guard let view = consume view else { return false }
-        guard from <= last else { return true }
+        guard from.main <= last else { return true }
         try log(view, from: from, through: last) { revision, isTombstone, record in
             // A record without a key (`LoadedKeys.blank`) is no change.
             record.byteCount == 0 || body(revision, isTombstone, record)
@@ -105,10 +106,10 @@ extension Keyspace {
     /// Calls `body` with the records of a view in the order of revisions: those of LMDB below the tail,
     /// then the tail.
     func log(
-        _ view: consuming View, from: Int64, through: Int64,
+        _ view: consuming View, from: Revision, through: Int64,
         _ body: (Revision, Bool, borrowing RawSpan) -> Bool
     ) throws(MVCCError) {
-        let start = Revision(main: max(from, 0))
+        let start = max(from, Revision(main: 0))
         var isGoing = true
         if let transaction = view.takeTransaction() {
             let bound = min(view.tail.first ?? Revision(main: .max), Revision(main: through, sub: .max))

@@ -1,5 +1,6 @@
 import Backend
 import Synchronization
+import Wire
 
 /// Reads the keys for one thread, which may have several selections open at a time.
 package final class KeyspaceReader {
@@ -28,17 +29,43 @@ package final class KeyspaceReader {
         from: Int64, through: Int64,
         _ body: (_ revision: Revision, _ isTombstone: Bool, _ record: borrowing RawSpan) -> Bool
     ) throws(MVCCError) {
-        try keyspace.changes(from: from, through: through, floor: nil, body)
+        try keyspace.changes(from: Revision(main: from), through: through, floor: nil, body)
     }
 
-    /// `changes` for a hub that follows the log: everything is there above its floor. False, and nothing
-    /// read, when the state was replaced since the floor was made or `rejoin` was called.
-    func changesAboveFloor(
-        _ floor: WatchFloor, through: Int64,
+    /// `changes` for a hub, which may begin within a revision. With a floor everything above it is there; the
+    /// result is then false, and nothing is read, when the state was replaced since the floor was made or
+    /// `rejoin` was called.
+    func changes(
+        from: Revision, through: Int64, above floor: WatchFloor?,
         _ body: (_ revision: Revision, _ isTombstone: Bool, _ record: borrowing RawSpan) -> Bool
     ) throws(MVCCError) -> Bool {
-        try keyspace.changes(from: floor.revision, through: through, floor: floor, body)
+        try keyspace.changes(from: from, through: through, floor: floor, body)
     }
+
+    /// The stored KeyValue that a change of `key` at `revision` replaced, even if that is compacted by now.
+    /// The floor must have been at `revision` or below since before the compaction.
+    func record(_ key: [UInt8], before revision: Int64, above floor: WatchFloor) throws(MVCCError) -> [UInt8]?
+    {
+        var found: Revision?
+        let view = try keyspace.lock.read { () throws(MVCCError) -> View in
+            guard floor.succession == keyspace.succession.number else { throw .compacted(compactedRevision) }
+            // The buffer does not leave the closure.
+            found = unsafe key.withUnsafeBytes { unsafe keyspace.index.match($0, at: revision - 1)?.revision }
+            let isInTail = keyspace.tail.first.map { $0 <= found ?? $0 } ?? false
+            return try View(keyspace, isStored: !isInTail)
+        }
+        guard let found else { return nil }
+        var copy: [UInt8]?
+        try keyspace.log(view, from: found, through: found.main) { revision, _, record in
+            if revision == found { copy = record.copied() }
+            return false
+        }
+        guard let copy else { throw .damagedRecord(found) }
+        return copy
+    }
+
+    /// The compacted revision. Any later compaction respects the floors as they are now.
+    var settledCompaction: Int64 { keyspace.lock.read { compactedRevision } }
 
     /// A floor at the revision after the current one, for a hub that gets its first watcher.
     func makeFloor(hub: Int) -> WatchFloor {

@@ -99,7 +99,7 @@ extension LoopServices {
     @discardableResult package func endOfPass() -> Bool {
         if watches.watchers.haveWork {
             responder.refreshTerm()
-            watches.advanceHub()
+            watches.advance()
         }
         requests.launchReads()
         if !kv.pulled.isEmpty { kv.parkPulled() }

@@ -151,7 +151,7 @@ import Testing
         let floor = WatchFloor(50, succession: 0)
         keyspace.watchFloors.withLock { $0.add(floor) }
         #expect(try flusher.flush().deleted == 0)
-        floor.raise(to: 101)
+        floor.move(to: 101)
         #expect(try flusher.flush().deleted == 98)
     }
 

@@ -17,9 +17,29 @@ final class Recorder: WatchSink {
     var full: Set<WatcherID> = []
     var order: [WatcherID] = []
     var encodings: [[UInt8]] = []
+    /// What each stream takes at a time.
+    var room = 256 << 10
+    /// The parts of deliveries that are not complete.
+    var parts: [WatcherID: WatchEvents] = [:]
+    /// The calls with events, and their bytes.
+    var taken = (calls: 0, bytes: 0)
+
+    func room(for watcher: WatcherID) -> Int { full.contains(watcher) ? 0 : room }
+
+    func deliver(_ watcher: WatcherID, revision: Int64, part: WatchEvents, of size: Int) {
+        taken = (taken.calls + 1, taken.bytes + part.byteCount)
+        parts[watcher, default: WatchEvents()].append(part)
+        #expect(!full.contains(watcher) && parts[watcher]?.byteCount ?? 0 <= size)
+        guard parts[watcher]?.byteCount == size, let events = parts.removeValue(forKey: watcher) else {
+            return
+        }
+        responses[watcher, default: []].append(Response(revision: revision, events: decode(events)))
+    }
 
     func deliver(_ watcher: WatcherID, revision: Int64, events: WatchEvents) -> Bool {
         if full.contains(watcher) { return false }
+        #expect(parts[watcher] == nil)
+        taken = (taken.calls + 1, taken.bytes + events.byteCount)
         responses[watcher, default: []].append(Response(revision: revision, events: decode(events)))
         order.append(watcher)
         encodings.append(events.bytes)

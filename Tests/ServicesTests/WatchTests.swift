@@ -203,6 +203,98 @@ private final class TestStream {
         #expect(revisions == Array(2...101))
     }
 
+    /// Puts 3000 keys with 400 bytes. To delete them under a watch with prev_kv is too much for one turn.
+    private func fill(_ member: TestMember) throws {
+        for first in stride(from: 1000, to: 4000, by: 100) {
+            let txn = TxnRequest.with {
+                $0.success = (first..<first + 100).map { key in
+                    .with {
+                        $0.requestPut = .with { ($0.key, $0.value) = (data("k\(key)"), Data(count: 400)) }
+                    }
+                }
+            }
+            let _: TxnResponse = try member.call(.txn, txn)
+        }
+    }
+
+    private func deleteAll(_ member: TestMember) throws {
+        let request = DeleteRangeRequest.with { ($0.key, $0.rangeEnd) = (data("k"), data("l")) }
+        let _: DeleteRangeResponse = try member.call(.deleteRange, request)
+    }
+
+    @Test(arguments: [false, true])
+    func `a large revision is queued as it is read, and other answers wait behind it`(fragment: Bool) throws {
+        let member = try TestMember(window: 1024) { $0.watchFragmentBytes = 100_000 }
+        try fill(member)
+        let stream = TestStream(member)
+        try stream.create("k") { ($0.rangeEnd, $0.prevKv, $0.fragment) = (data("l"), true, fragment) }
+        try deleteAll(member)
+        let call = try #require(member.services.watches.streams.values.first)
+        #expect(call.queuedBytes < WatchStream.queuedBytesMax + 128 * 1024)
+        try stream.create("x")
+        try stream.cancel(0)
+        try member.put("x", "1")
+        for _ in 0..<30 { member.allow(stream.id, 64 * 1024) }
+        let responses = try stream.next()
+        let parts = responses.dropFirst().dropLast(3)
+        #expect(fragment ? parts.count > 10 : parts.count == 1)
+        #expect(parts.dropLast().allSatisfy { $0.fragment } && parts.last?.fragment == false)
+        #expect(parts.flatMap(\.events).map { text($0.prevKv.key) } == (1000..<4000).map { "k\($0)" })
+        let rest = responses.suffix(3).map { "\($0.watchID) \($0.created) \($0.canceled) \($0.events.count)" }
+        #expect(rest == ["1 true false 0", "0 false true 0", "1 false false 1"])
+        #expect(member.watcherCount == 1)
+    }
+
+    @Test func `a stream that is not read within a response ends when a late compaction takes the rest`()
+        throws
+    {
+        let member = try TestMember(window: 1024)
+        try fill(member)
+        let stream = TestStream(member)
+        try stream.create("k") { ($0.rangeEnd, $0.prevKv) = (data("l"), true) }
+        try deleteAll(member)
+        member.advance(WatchStream.keepingTime + .seconds(1))
+        let _: CompactionResponse = try member.call(.compact, CompactionRequest.with { $0.revision = 32 })
+        for _ in 0..<30 { member.allow(stream.id, 64 * 1024) }
+        #expect(member.status(stream.id)?.code == 14 && member.watcherCount == 0)
+    }
+
+    @Test func `the streams of a connection that is not read hold 8 MiB, and one that is read goes on`()
+        throws
+    {
+        let member = try TestMember(window: 1024)
+        let streams = (0..<100).map { _ in TestStream(member) }
+        for stream in streams { try stream.create("k") }
+        for _ in 0..<40 { try member.put("k", String(repeating: "v", count: 10_000)) }
+        let queued = member.services.watches.streams.values.reduce(0) { $0 + $1.queuedBytes }
+        #expect(queued < WatchStream.connectionBytesMax + 100_000)
+        member.allow(streams[0].id, 1 << 20)
+        #expect(try streams[0].next().flatMap(\.events).count == 40)
+    }
+
+    @Test func `the watchers of a stream that has ended are ended in portions`() throws {
+        let member = try TestMember()
+        let stream = TestStream(member)
+        for _ in 0..<3000 { try stream.create("k") }
+        try #require(member.services.watches.streams.values.first).end(.serverStopped)
+        #expect(member.watcherCount > 2900)
+        member.services.endOfPass()
+        #expect((1000..<2900).contains(member.watcherCount))
+        try member.put("k", "1")
+        #expect(member.watcherCount == 0)
+    }
+
+    @Test func `progress requests beyond the share of a tick are answered at the next`() throws {
+        let member = try TestMember()
+        let stream = TestStream(member)
+        for _ in 0..<WatchStream.looksPerTick / 16 { try stream.create("k") }
+        _ = try stream.next()
+        for _ in 0..<50 { try stream.requestProgress() }
+        #expect(try stream.next().count == 16)
+        member.advance(.milliseconds(50))
+        #expect(try stream.lines() == Array(repeating: "-1 r1", count: 34))
+    }
+
     @Test func `idle watchers that ask for it are told the revision each interval`() throws {
         let member = try TestMember { $0.progressInterval = .seconds(1) }
         let stream = TestStream(member)

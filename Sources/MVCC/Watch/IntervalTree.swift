@@ -28,6 +28,7 @@ struct IntervalTree {
 
     private var nodes: [Node] = []
     private var free: [Int] = []
+    private var places = ListPlaces()
     private var root = -1
     private var seed: UInt64 = 0x9e37_79b9_7f4a_7c15
 
@@ -63,7 +64,7 @@ struct IntervalTree {
         guard index >= 0 else { return makeNode(member, start, end) }
         let order = order(start, end, index)
         if order == 0 {
-            nodes[index].members.append(member)
+            places.append(member, to: &nodes[index].members)
             return index
         }
         if order < 0 {
@@ -87,7 +88,7 @@ struct IntervalTree {
         } else if order > 0 {
             nodes[index].right = remove(member, start, end, at: nodes[index].right)
         } else {
-            nodes[index].members.removeAll { $0 == member }
+            places.remove(member, from: &nodes[index].members)
             if nodes[index].members.isEmpty { return unlink(index) }
         }
         refresh(index)
@@ -121,8 +122,9 @@ struct IntervalTree {
         seed &+= 0x9e37_79b9_7f4a_7c15
         var mixed = (seed ^ (seed >> 30)) &* 0xbf58_476d_1ce4_e5b9
         mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
-        let node = Node(
-            start: start, end: end, greatestEnd: end, priority: mixed ^ (mixed >> 31), members: [member])
+        var node = Node(
+            start: start, end: end, greatestEnd: end, priority: mixed ^ (mixed >> 31), members: [])
+        places.append(member, to: &node.members)
         if let index = free.popLast() {
             nodes[index] = node
             return index

@@ -77,11 +77,20 @@ import Wire
 
 /// Receives the events of the hub for its watchers. It is called only by `WatchHub.advance`.
 package protocol WatchSink: AnyObject {
+    /// The bytes that the watcher's stream takes now. After 0 the hub keeps the watcher's place until
+    /// `WatchHub.resume`.
+    func room(for watcher: WatcherID) -> Int
+
     /// Takes events of a watcher: whole revisions, ascending, each once. `revision` belongs into the
     /// response's header. False when the watcher's stream has no room: nothing was taken then, and the
     /// hub keeps the watcher's place until `WatchHub.resume`.
     func deliver(_ watcher: WatcherID, revision: Int64, events: WatchEvents) -> Bool
 
-    /// The watcher ended because what it should see next is compacted; it is gone from the hub.
+    /// Takes the next part of the events of one revision, which have `size` bytes together. The stream has
+    /// said that it has room.
+    func deliver(_ watcher: WatcherID, revision: Int64, part: WatchEvents, of size: Int)
+
+    /// The watcher ended because what it should see next is compacted; it is gone from the hub. This may
+    /// come between two parts.
     func compacted(_ watcher: WatcherID, compactRevision: Int64)
 }

@@ -25,8 +25,8 @@ package final class WatchFloor: Sendable {
     /// The first revision still to be read.
     var revision: Int64 { next.load(ordering: .acquiring) }
 
-    /// The hub has read everything below `revision`, which never falls.
-    func raise(to revision: Int64) { next.store(revision, ordering: .releasing) }
+    /// The hub needs nothing below `revision`. A floor that falls does not bring back what is compacted.
+    func move(to revision: Int64) { next.store(revision, ordering: .releasing) }
 }
 
 /// The numbers of the hubs that have watchers. Only these have to be told of new revisions.

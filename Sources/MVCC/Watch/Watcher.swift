@@ -23,6 +23,10 @@ package struct WatchOptions: Sendable, Equatable {
     package var wantsPrevious = false
     /// Takes part in `WatchHub.idleRevision`.
     package var notifiesProgress = false
+    /// Watchers with the same number share the room of one stream.
+    package var stream: UInt64 = 0
+    /// Watchers with the same number share the turns of one client.
+    package var client: UInt64 = 0
 
     package init(range: KeyRange, startRevision: Int64 = 0) {
         self.range = range
@@ -33,6 +37,7 @@ package struct WatchOptions: Sendable, Equatable {
 /// The state of a watcher.
 ///
 ///     create ──▶ synced ──(stream full)──▶ blocked ──resume──▶ lagging ──▶ synced
+///        │         └──(too much work)──▶ lagging
 ///        └─────▶ lagging ─(stream full)──▶ blocked
 ///
 /// A compaction above the next revision of a lagging watcher ends it.
@@ -73,6 +78,15 @@ struct Watcher: BitwiseCopyable {
     }
 
     func wants(isTombstone: Bool) -> Bool { isTombstone ? wantsDeletes : wantsPuts }
+}
+
+/// What the hub needs of a watcher only when its progress changes.
+struct WatcherDetails {
+    let range: KeyRange
+    let stream: UInt64
+    let client: UInt64
+    /// The revision from which the floor keeps the records for it, while it is not synced.
+    var keptFrom: Int64?
 }
 
 /// Events of a watcher gathered in the scan under way. Kept apart from `Watcher`, so that looking at a

@@ -14,7 +14,8 @@ struct HeldRequests {
 
     /// False when it is one too many.
     mutating func hold(_ request: [UInt8], until deadline: MonotonicTime) -> Bool {
-        size += request.count
+        // An empty request takes its place in the list.
+        size += max(request.count, MemoryLayout<[UInt8]>.size)
         guard size <= Self.bytesMax else { return false }
         if self.deadline == nil { self.deadline = deadline }
         requests.append(request)

@@ -47,9 +47,14 @@ final class Responder {
 
     /// Sends one message of a stream.
     func send(_ call: GRPCCall, _ method: Method, _ message: consuming [UInt8]) {
-        counters.sent[method.rawValue] += 1
-        counters.sentBytes += UInt64(message.count)
+        countSent(method, size: message.count)
         call.send(message)
+    }
+
+    /// Counts an answer message of `size` bytes.
+    @inline(__always) func countSent(_ method: Method, size: Int) {
+        counters.sent[method.rawValue] += 1
+        counters.sentBytes += UInt64(size)
     }
 
     /// Ends a call. Does nothing if it has ended already by cancellation or by its deadline.

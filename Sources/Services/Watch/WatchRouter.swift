@@ -3,7 +3,7 @@ import MVCC
 /// Whom a watcher of the hub is for: a client's stream, or a Lock or Election call of this server.
 struct WatchRouter {
     @safe enum Target {
-        /// Held among the open streams (`WatchService.streams`), and forgotten here before it leaves those.
+        /// Held by the `WatchService`, and forgotten here before that lets it go.
         case stream(Unmanaged<WatchStream>, id: Int64)
         case inner(any InnerWatch)
     }
@@ -54,9 +54,9 @@ struct Watchers {
         router[watcher] = nil
     }
 
-    /// Their client has read what it had.
-    mutating func resume(_ blocked: [WatcherID]) {
-        for watcher in blocked { hub.resume(watcher) }
+    /// Its client has read what it had.
+    mutating func resume(_ watcher: WatcherID) {
+        hub.resume(watcher)
         haveWork = true
     }
 }

@@ -13,31 +13,46 @@ import Wire
 /// 3. A progress answer with revision R follows every event up to R, because the hub has delivered them.
 ///
 /// For a client that reads slowly at most `queuedBytesMax` are queued. Beyond that the hub only keeps the
-/// positions of its watchers in the log, until `drained`.
+/// positions of its watchers in the log, until `drained`. Whatever concerns all watchers of the stream is
+/// done in portions.
 final class WatchStream: GRPCHandler {
     /// This is more than `HTTPLimits.lowWaterBytes`, below which `drained` is called.
     static let queuedBytesMax = 256 * 1024
-    /// The limit for unread answers to requests of the client. Beyond it the stream is ended.
-    static let answersBytesMax = 8 * 1024 * 1024
+    /// The watchers that are looked at in a tick to answer progress requests, and to notify of progress.
+    static let looksPerTick = 8192
+    /// A stream with at most so many watchers ends them at once.
+    private static let fewWatchers = 16
 
-    private struct Watching {
+    struct Watching {
         var watcher: WatcherID
         var notifiesProgress: Bool
         var mayFragment: Bool
     }
 
-    private unowned let service: WatchService
-    private let call: GRPCCall
+    unowned let service: WatchService
+    let call: GRPCCall
     private var watchdog: LeaderWatchdog?
-    private var watching: [Int64: Watching] = [:]
+    private(set) var watching: [Int64: Watching] = [:]
     /// The watchers that a compaction has ended. Clients cancel them like others, and wait for the answer.
     private var compactedIDs: Set<Int64> = []
     /// False on most streams, whose events are then sent without a search in `watching`.
-    private var hasAskedForFragments = false
+    private(set) var hasAskedForFragments = false
     /// The next id for a watcher without one. It never decreases.
     private var nextID: Int64 = 0
-    /// Watchers whose events did not fit into the queue.
-    private var blocked: [WatcherID] = []
+    /// Watchers whose events did not fit into the queue, the first one first.
+    var blocked: ArraySlice<WatcherID> = []
+    var sending: Sending?
+    /// The size of the largest response, by which the queue may exceed `queuedBytesMax`.
+    var largestResponse = 0
+    /// The watchers that are left to end, after the stream has ended.
+    private var ending: Dictionary<Int64, Watching>.Values.Iterator?
+    /// True while the service is to call `doChores`.
+    private var hasChores = false
+    private var looksLeft = looksPerTick
+    /// The progress requests that the next tick answers.
+    private var progressRequests = 0
+    /// The watchers that have not been looked at for the present notification of progress.
+    private var notifying: Dictionary<Int64, Watching>.Iterator?
     private var held = HeldRequests()
     private let progressInterval: Duration
     private var progressDue: MonotonicTime
@@ -74,13 +89,17 @@ final class WatchStream: GRPCHandler {
             service.responder.counters.watchStreamFailures += 1
             return end(.malformedStreamMessage)
         }
-        guard call.queuedBytes < Self.answersBytesMax else {
+        let events = Self.queuedBytesMax + largestResponse
+        guard !call.hasTooMuchUnread(beyond: events), sending?.answerBytes ?? 0 < Self.connectionBytesMax
+        else {
             return end(GRPCStatus(.resourceExhausted), because: .clientTooSlow)
         }
         switch message {
         case .create(let creation): create(creation)
         case .cancel(let id): cancel(id)
-        case .progress: reportProgress()
+        case .progress:
+            progressRequests += 1
+            if looksLeft > 0 { reportProgress() }
         case .unknown: break
         }
     }
@@ -94,8 +113,7 @@ final class WatchStream: GRPCHandler {
     }
 
     func drained(_ call: GRPCCall) {
-        service.watchers.resume(blocked)
-        blocked.removeAll(keepingCapacity: true)
+        if !blocked.isEmpty || sending != nil { addChores() }
     }
 
     private func create(_ creation: WatchCreation) {
@@ -105,18 +123,21 @@ final class WatchStream: GRPCHandler {
             answer.appendField(WatchResponse.Field.canceled, true)
             answer.appendField(WatchResponse.Field.cancelReason, Array(reason.utf8))
             service.responder.noteWatches(1, of: call, .refused)
-            return service.responder.send(call, .watch, answer)
+            return send(answer)
         }
         let id = creation.watchID == 0 ? drawID() : creation.watchID
         compactedIDs.remove(id)
+        var options = creation.options
+        options.stream = call.id
+        options.client = call.connectionNumber
         let (watcher, current) = unsafe service.watchers.begin(
-            creation.options, for: .stream(.passUnretained(self), id: id))
+            options, for: .stream(.passUnretained(self), id: id))
         watching[id] = Watching(
             watcher: watcher, notifiesProgress: creation.notifiesProgress, mayFragment: creation.mayFragment)
         if creation.mayFragment { hasAskedForFragments = true }
         var answer = response(revision: current, id: id)
         answer.appendField(WatchResponse.Field.created, true)
-        service.responder.send(call, .watch, answer)
+        send(answer)
     }
 
     private func refusal(of creation: WatchCreation) -> String? {
@@ -141,82 +162,44 @@ final class WatchStream: GRPCHandler {
 
     private func cancel(_ id: Int64) {
         if let watched = watching.removeValue(forKey: id) {
-            service.watchers.end(watched.watcher)
+            // A response that is partly sent needs its watcher to the end.
+            if watched.watcher != sending?.watcher { service.watchers.end(watched.watcher) }
             service.responder.noteWatches(1, of: call, .cancelledByClient)
         } else if compactedIDs.remove(id) == nil {
             return
         }
         var answer = response(revision: service.context.keyspace.currentRevision, id: id)
         answer.appendField(WatchResponse.Field.canceled, true)
-        service.responder.send(call, .watch, answer)
+        send(answer)
     }
 
     private func reportProgress() {
+        let count = progressRequests
+        progressRequests = 0
+        looksLeft -= watching.count
         // This comes first, so that the answer is not older than what the client may have read.
-        service.advanceHub()
-        guard let revision = service.watchers.hub.progressRevision(watching.values.map(\.watcher)) else {
+        service.catchUp()
+        guard let revision = service.watchers.hub.progressRevision(watching.values.lazy.map(\.watcher)) else {
             return
         }
-        service.responder.send(call, .watch, response(revision: revision, id: -1))
-    }
-
-    // From the hub.
-
-    /// Sends events to the client. Returns false when it has to read first. `service` is passed to avoid
-    /// counting a reference.
-    func deliver(
-        _ watcher: WatcherID, id: Int64, revision: Int64, events: WatchEvents, _ service: WatchService
-    ) -> Bool {
-        guard call.queuedBytes < Self.queuedBytesMax else {
-            blocked.append(watcher)
-            return false
-        }
-        service.responder.counters.events += UInt64(events.count)
-        if hasAskedForFragments, events.count > 1, watching[id]?.mayFragment == true {
-            let head = response(revision: revision, id: id)
-            if head.count + events.byteCount >= service.context.limits.fragmentBytes {
-                sendFragments(head: head, events)
-                return true
-            }
-        }
-        let message = service.lastEvents.message(service.responder, id: id, revision: revision, events)
-        service.responder.send(call, .watch, message)
-        return true
-    }
-
-    /// Splits a response into parts below the limit, with at least one event each. All parts but the last
-    /// have `fragment` set.
-    private func sendFragments(head: [UInt8], _ events: WatchEvents) {
-        let room = service.context.limits.fragmentBytes - head.count - 2
-        let ends = events.ends
-        let bytes = events.bytes
-        var start = 0
-        var next = 0
-        while next < ends.count {
-            var end = ends[next]
-            next += 1
-            while next < ends.count, ends[next] - start < room {
-                end = ends[next]
-                next += 1
-            }
-            var part = head
-            part.appendField(WatchResponse.Field.fragment, next < ends.count)
-            part += bytes[start..<end]
-            service.responder.send(call, .watch, part)
-            start = end
-        }
+        let answer = response(revision: revision, id: -1)
+        for _ in 0..<count { send(answer) }
     }
 
     /// Cancels a watcher whose next event is compacted. The header of this answer has no revision, as in
     /// etcd.
-    func compacted(id: Int64, compactRevision: Int64) {
+    func compacted(_ watcher: WatcherID, id: Int64, compactRevision: Int64) {
+        // Half of a response cannot be taken back. The client asks again, and hears of the compaction then.
+        if sending?.watcher == watcher {
+            return end(GRPCStatus(.unavailable, GRPCStatus(.compacted).message), because: .clientTooSlow)
+        }
         watching[id] = nil
         compactedIDs.insert(id)
         service.responder.noteWatches(1, of: call, .compacted)
         var answer = response(revision: 0, id: id)
         answer.appendField(WatchResponse.Field.canceled, true)
         answer.appendField(WatchResponse.Field.compactRevision, compactRevision)
-        service.responder.send(call, .watch, answer)
+        send(answer)
     }
 
     /// Bytes waiting for the client.
@@ -225,6 +208,31 @@ final class WatchStream: GRPCHandler {
     var queuedMessages: Int { call.queuedMessages }
 
     // From the clock and the server.
+
+    func addChores() {
+        if !hasChores { service.addChores(of: self) }
+        hasChores = true
+    }
+
+    /// Resumes watchers while there is room, or ends those of a stream that has ended. Returns how many.
+    func doChores(atMost limit: Int) -> Int {
+        hasChores = false
+        if ending != nil { return endWatchers(atMost: limit) }
+        guard room > 0 else {
+            call.expectDrained()
+            return 0
+        }
+        if let sending {
+            if sending.isBlocked { service.watchers.resume(sending.watcher) }
+            self.sending?.isBlocked = false
+            return 1
+        }
+        let count = min(limit, blocked.count)
+        for watcher in blocked.prefix(count) { service.watchers.resume(watcher) }
+        blocked.removeFirst(count)
+        if !blocked.isEmpty { addChores() }
+        return count
+    }
 
     /// Called at every tick. `service` is passed to avoid counting a reference.
     func tick(_ service: WatchService) {
@@ -237,11 +245,25 @@ final class WatchStream: GRPCHandler {
             // Each span lives as long as its request.
             for request in held.takeAll() where call.isOpen { unsafe take(request.span.bytes) }
         }
-        guard service.requests.now >= progressDue else { return }
-        progressDue = service.requests.now.next(after: progressDue, every: progressInterval)
-        for (id, watched) in watching where watched.notifiesProgress {
-            if let revision = service.watchers.hub.idleRevision(watched.watcher) {
-                service.responder.send(call, .watch, response(revision: revision, id: id))
+        if let sending, service.requests.now >= sending.keptUntil {
+            service.watchers.hub.stopKeeping(for: sending.watcher)
+        }
+        looksLeft = Self.looksPerTick
+        if progressRequests > 0 { reportProgress() }
+        if notifying == nil, service.requests.now >= progressDue {
+            progressDue = service.requests.now.next(after: progressDue, every: progressInterval)
+            notifying = watching.makeIterator()
+        }
+        if notifying != nil { notifyOfProgress() }
+    }
+
+    /// Goes on with the notifications of idle watchers, as far as the client reads them.
+    private func notifyOfProgress() {
+        for _ in 0..<Self.looksPerTick {
+            guard room > 0, sending == nil else { return }
+            guard let (id, watched) = notifying?.next() else { return notifying = nil }
+            if watched.notifiesProgress, let revision = service.watchers.hub.idleRevision(watched.watcher) {
+                send(response(revision: revision, id: id))
             }
         }
     }
@@ -254,12 +276,26 @@ final class WatchStream: GRPCHandler {
 
     private func forgetWatchers(_ reason: EndReason) {
         service.responder.noteWatches(watching.count, of: call, reason)
-        for watched in watching.values { service.watchers.end(watched.watcher) }
-        watching.removeAll()
+        if let sending = sending.take() { service.watchers.end(sending.watcher) }
+        if !watching.isEmpty { ending = watching.values.makeIterator() }
+        (watching, notifying) = ([:], nil)
+        _ = endWatchers(atMost: Self.fewWatchers + 1)
         service.streams[call.id] = nil
     }
 
-    private func response(revision: Int64, id: Int64) -> [UInt8] {
+    private func endWatchers(atMost limit: Int) -> Int {
+        for count in 0..<limit {
+            guard let watched = ending?.next() else {
+                ending = nil
+                return count
+            }
+            service.watchers.end(watched.watcher)
+        }
+        addChores()
+        return limit
+    }
+
+    func response(revision: Int64, id: Int64) -> [UInt8] {
         var bytes = service.responder.responses.begin(revision: revision)
         bytes.appendField(WatchResponse.Field.watchID, id)
         return bytes

@@ -18,6 +18,13 @@ final class WatchScreen: WatchSink {
         return isTaken
     }
 
+    /// Whether a stream has room is drawn when its events come.
+    func room(for watcher: WatcherID) -> Int { 1 << 20 }
+
+    func deliver(_ watcher: WatcherID, revision: Int64, part: WatchEvents, of size: Int) {
+        fatalError("No revision of the simulation is large enough to be delivered in parts.")
+    }
+
     func compacted(_ watcher: WatcherID, compactRevision: Int64) {
         guard let client = clients.removeValue(forKey: watcher) else { return }
         end(client, compactRevision)
