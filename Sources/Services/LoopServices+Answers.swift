@@ -119,7 +119,7 @@ extension LoopServices {
         requests.retryReads()
         auth.tick()
         expiry?.tick()
-        leases.tick()
+        leases.tick(loop: index)
         watches.tick()
         maintenance.tickMoves()
         publishCountersIfDue()

@@ -24,7 +24,7 @@ package final class LoopServices: GRPCApplication {
     private static let publishInterval: Duration = .seconds(1)
 
     let context: ServicesContext
-    private let index: Int
+    let index: Int
     private let access: Access
     let responder: Responder
     let requests: EngineRequests

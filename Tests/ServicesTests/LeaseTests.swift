@@ -1,5 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
+import Raft
 import SwiftProtobuf
 import Synchronization
 import Testing
@@ -69,6 +70,18 @@ import Testing
         let answers = try member.responses(stream, LeaseKeepAliveResponse.self)
         #expect(answers.map(\.id) == [7, 99])
         #expect(answers.map(\.ttl) == [0, 0])
+        #expect(try member.get("k").kvs.isEmpty)
+    }
+
+    @Test func `no lease expires while committed entries are not applied`() throws {
+        let member = try TestMember()
+        _ = try grant(member, id: 7, ttl: 2)
+        try member.put("k", "v", lease: 7)
+        member.engine.state.withLock { $0.status.committed = $0.status.applied + 1 }
+        member.advance(.seconds(10))
+        #expect(try member.get("k").kvs.count == 1)
+        member.engine.state.withLock { $0.status.committed = $0.status.applied }
+        member.advance(.seconds(2))
         #expect(try member.get("k").kvs.isEmpty)
     }
 

@@ -1,4 +1,5 @@
 @testable import Store
+import Synchronization
 import TestSupport
 import Testing
 
@@ -35,6 +36,57 @@ import Testing
         #expect(lessor.expired(at: .seconds(19)) == [7], "its revoke was refused")
         _ = try lessor.revoke(id: 7)
         #expect(lessor.expired(at: .seconds(100)) == [])
+    }
+
+    @Test func `a loop that hangs costs a lease half a second`() throws {
+        let lessor = Lessor(minimumTTL: 2)
+        lessor.promote(extending: .zero, at: .zero)
+        _ = try lessor.grant(id: 7, ttl: 5, at: .zero)
+        func serve(_ loops: [Int], _ tenths: Range<Int>) -> [Int64] {
+            tenths.flatMap { tenth in
+                for loop in loops { lessor.serves(loop: loop, at: .milliseconds(100 * tenth)) }
+                return lessor.expired(at: .milliseconds(100 * tenth))
+            }
+        }
+        #expect(serve([0, 1], 0..<11).isEmpty)
+        #expect(serve([0], 11..<200).isEmpty)
+        #expect(serve([0, 1], 200..<235).isEmpty)
+        #expect(serve([0, 1], 235..<236) == [7])
+    }
+
+    @Test func `after a pause of the process renewals come in time, and grants get their whole TTL`() throws {
+        let lessor = Lessor(minimumTTL: 2)
+        lessor.promote(extending: .zero, at: .zero)
+        lessor.serves(loop: 0, at: .zero)
+        _ = try lessor.grant(id: 7, ttl: 5, at: .zero)
+        #expect(lessor.renew(id: 7, at: .seconds(40)) == .renewed(ttl: 5))
+        // The apply thread has read the clock before the pause.
+        _ = try lessor.grant(id: 8, ttl: 5, at: .zero)
+        #expect(lessor.timeToLive(id: 8, wantsKeys: false, at: .seconds(40))?.remaining == 5)
+    }
+
+    @Test func `long leases that are revoked do not stay in the queues`() throws {
+        let lessor = Lessor(minimumTTL: 2)
+        lessor.promote(extending: .zero, at: .zero)
+        _ = try lessor.grant(id: -1, ttl: 5, at: .zero)
+        for id: Int64 in 1...5000 {
+            _ = try lessor.grant(id: id, ttl: 1_000_000, at: .zero)
+            _ = try lessor.revoke(id: id)
+        }
+        #expect(lessor.state.withLock { max($0.expiries.count, $0.checkpoints.count) } < 1100)
+        #expect(lessor.expired(at: .seconds(5)) == [-1])
+    }
+
+    @Test func `a renewal does not need the lock of the keys`() throws {
+        let lessor = Lessor(minimumTTL: 2)
+        lessor.promote(extending: .zero, at: .zero)
+        for id: Int64 in [7, 8] { _ = try lessor.grant(id: id, ttl: 5, at: .zero) }
+        let keys = (10_000..<13_000).map { "\($0)" }
+        for key in keys.shuffled() { attach(lessor, key, 8) }
+        #expect(lessor.attached.withLock { _ in lessor.renew(id: 7, at: .zero) } == .renewed(ttl: 5))
+        #expect(lessor.keyBounds(of: 8).map { [$0.lowest, $0.highest] } == [bytes("10000"), bytes("12999")])
+        #expect(try lessor.revoke(id: 8) == keys.map { bytes($0) })
+        #expect(!lessor.hasAttachedKeys && lessor.keyBounds(of: 8) == nil)
     }
 
     @Test func `keep-alives prolong, and nothing but a primary renews`() throws {

@@ -56,6 +56,7 @@ final class KeepAliveStream: GRPCHandler {
             service.responder.counters.keepAliveStreamFailures += 1
             return end(.malformedStreamMessage)
         }
+        if call.hasTooMuchUnread() { return end(GRPCStatus(.resourceExhausted), because: .clientTooSlow) }
         if waiting.isEmpty, service.renewAtOnce(request.first, for: call) { return }
         guard waiting.count < Self.waitingMax else { return end(.tooManyRequests) }
         waiting.append(
@@ -90,9 +91,10 @@ final class KeepAliveStream: GRPCHandler {
         }
     }
 
-    func end(_ status: GRPCStatus) {
+    /// `reason`: where the status does not tell.
+    func end(_ status: GRPCStatus, because reason: EndReason? = nil) {
         service.keepAlives[call.id] = nil
-        service.responder.finish(call, .leaseKeepAlive, status)
+        service.responder.finish(call, .leaseKeepAlive, status, because: reason)
     }
 
     private func answerWaiting() {

@@ -18,6 +18,7 @@ final class LeaseService {
     let access: Access
     /// The open streams, by the id of their call.
     var keepAlives: [UInt64: KeepAliveStream] = [:]
+    private var appliedAtTick = LogIndex(0)
     /// Saves a system call for each grant. The id of a lease is no secret: etcd counts them up.
     private var ids = SeededGenerator(seed: .random(in: .min ... .max))
 
@@ -141,7 +142,14 @@ final class LeaseService {
         requests.proposeWhileLeading(status.term, .leaseCheckpoint, request.encoded, .unattended)
     }
 
-    func tick() {
+    /// `loop`: the number of this event loop.
+    func tick(loop: Int) {
+        let status = context.engine.status
+        // In a cluster a renewal waits until what is committed has been applied.
+        if status.applied >= status.committed || status.applied != appliedAtTick {
+            context.lessor.serves(loop: loop, at: context.leaseTime)
+        }
+        appliedAtTick = status.applied
         for stream in keepAlives.values { stream.tick() }
     }
 

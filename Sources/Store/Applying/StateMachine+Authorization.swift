@@ -72,7 +72,7 @@ extension StateMachine {
         let lease = Int64(bitPattern: numbers[1] ?? 0)
         if membership.hasEtcd {
             let trustsRoot = membership.clusterVersion != ClusterVersion(major: 3, minor: 4)
-            if trustsRoot && auth.hasRootRole(asker.user) || lessor.keys(of: lease).isEmpty { return }
+            if trustsRoot && auth.hasRootRole(asker.user) || lessor.keyBounds(of: lease) == nil { return }
         }
         try auth.permissions(of: asker).checkLease(lease, of: lessor)
     }

@@ -30,6 +30,10 @@ package struct UserPermissions: Sendable, Equatable {
     /// (revoking deletes them).
     package func checkLease(_ id: Int64, of lessor: Lessor) throws(StoreError) {
         if id == 0 || isRoot { return }
+        // This spares most puts and renewals a look at every key.
+        guard let (lowest, highest) = lessor.keyBounds(of: id),
+            !writable.contain(KeyInterval(key: lowest, rangeEnd: highest + [0]))
+        else { return }
         for key in lessor.keys(of: id) { try check(.write, key) }
     }
 

@@ -14,11 +14,20 @@ struct DueQueue {
     }
 
     private var heap = Heap<Item>()
+    private var countAfterDrop = 0
 
     var count: Int { heap.count }
     var first: Item? { heap.min }
 
     mutating func removeAll() { heap.removeAll { _ in true } }
+
+    /// Removes the items of leases that are gone, once they are the majority. Those of long leases would
+    /// otherwise stay for years.
+    mutating func dropRevoked(but leases: [Int64: LeaseState]) {
+        guard heap.count > 2 * max(leases.count, countAfterDrop) + 1024 else { return }
+        heap.removeAll { leases[$0.id] == nil }
+        countAfterDrop = heap.count
+    }
 
     mutating func insert(_ id: Int64, due: Duration) { heap.insert(Item(due: due, id: id)) }
 

@@ -15,11 +15,18 @@ extension Lessor {
         case notPrimary
     }
 
+    /// Has to be called at every tick of every event loop, unless renewals wait for entries that are not
+    /// being applied. The time in which a loop does not call it hardly counts against leases (`LeaseClock`).
+    package func serves(loop: Int, at now: Duration) {
+        state.withLock { $0.clock.report(loop: loop, at: now) }
+    }
+
     package func renew(id: Int64, at now: Duration) -> Renewal {
         state.withLock { state in
             guard state.isPrimary else { return .notPrimary }
             guard let place = state.leases.index(forKey: id) else { return .notFound }
             let lease = state.leases[place].value
+            let now = state.clock.time(at: now)
             if let expiry = lease.expiry, expiry <= now { return .expired }
             if lease.remainingTTL > 0 { return .needsCheckpointReset }
             state.setExpiry(at: place, to: now + .seconds(lease.fullTTL))
@@ -44,7 +51,12 @@ extension Lessor {
 
     /// Nil for an unknown lease.
     package func timeToLive(id: Int64, wantsKeys: Bool, at now: Duration) -> TimeToLive? {
-        state.withLock { $0.timeToLive(id, wantsKeys: wantsKeys, at: now) }
+        var found = state.withLock { state in
+            let now = state.clock.time(at: now)
+            return state.timeToLive(id, at: now)
+        }
+        if wantsKeys { found?.keys = keys(of: id) }
+        return found
     }
 
     /// The state of a lease as a leader knows it.
@@ -56,9 +68,14 @@ extension Lessor {
     }
 
     package func standing(of id: Int64, wantsKeys: Bool, at now: Duration) -> Standing {
-        state.withLock { state in
+        // The keys come first: those of a lease that is being revoked are gone, and so is the lease then.
+        let keys = wantsKeys ? keys(of: id) : []
+        return state.withLock { state in
             guard state.isPrimary else { return .notPrimary }
-            return state.timeToLive(id, wantsKeys: wantsKeys, at: now).map { .lives($0) } ?? .notFound
+            let now = state.clock.time(at: now)
+            guard var found = state.timeToLive(id, at: now) else { return .notFound }
+            found.keys = keys
+            return .lives(found)
         }
     }
 
@@ -76,7 +93,12 @@ extension Lessor {
 
     /// Keys attached to a lease, in no order; for permission checks.
     package func keys(of id: Int64) -> [[UInt8]] {
-        state.withLock { state in state.leases[id].map { Array($0.keys) } ?? [] }
+        Array(attached.withLock { $0.leases[id]?.keys } ?? [])
+    }
+
+    /// Two keys between which, inclusively, all keys of a lease lie. Nil if it has none.
+    func keyBounds(of id: Int64) -> (lowest: [UInt8], highest: [UInt8])? {
+        attached.withLock { $0.leases[id].flatMap { $0.keys.isEmpty ? nil : $0.bounds } }
     }
 
     /// Makes this lessor primary. Every lease gets its whole time again, or what the last checkpoint left,
@@ -86,6 +108,7 @@ extension Lessor {
     /// has time for other work.
     package func promote(extending extra: Duration, at now: Duration) {
         state.withLock { state in
+            let now = state.clock.time(at: now)
             state.isPrimary = true
             state.expiries.removeAll()
             state.checkpoints.removeAll()
@@ -128,6 +151,7 @@ extension Lessor {
     /// revocation is not applied is returned again after `revokeRetryInterval`.
     package func expired(at now: Duration, limit: Int = Lessor.expiredBatchMax) -> [Int64] {
         state.withLock { state in
+            let now = state.clock.time(at: now)
             var ids: [Int64] = []
             while ids.count < limit, let item = state.expiries.popDue(at: now) {
                 guard var lease = state.leases[item.id], lease.queuedExpiry == item.due,
@@ -148,6 +172,7 @@ extension Lessor {
     /// is transferred. `expired` returns the lease again after `refusedRetryInterval`.
     package func revokeRefused(id: Int64, at now: Duration) {
         state.withLock { state in
+            let now = state.clock.time(at: now)
             guard state.isPrimary, let lease = state.leases[id], let expiry = lease.expiry, expiry <= now
             else { return }
             let next = now + Lessor.refusedRetryInterval
@@ -162,6 +187,7 @@ extension Lessor {
         at now: Duration, limit: Int = Lessor.checkpointBatchMax
     ) -> [(id: Int64, remainingTTL: Int64)] {
         state.withLock { state in
+            let now = state.clock.time(at: now)
             var due: [(id: Int64, remainingTTL: Int64)] = []
             while due.count < limit, let item = state.checkpoints.popDue(at: now) {
                 guard let lease = state.leases[item.id], lease.queuedCheckpoint == item.due,

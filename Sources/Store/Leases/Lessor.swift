@@ -35,7 +35,12 @@ package final class Lessor: Sendable {
     /// After this time an expired lease whose revocation was not applied is returned again.
     package let revokeRetryInterval: Duration
 
+    /// The keys that a revocation detaches under one hold of their lock: some 100 us.
+    static let detachedKeysMax = 1024
+
     let state: Mutex<LessorState>
+    /// Never locked together with `state`.
+    let attached = Mutex(LeaseKeys())
 
     package init(
         minimumTTL: Int64, checkpointInterval: Duration = .seconds(300),
@@ -66,23 +71,27 @@ package final class Lessor: Sendable {
         let granted = max(ttl, Lessor.storedMinimumTTL)
         let isNew = state.withLock { state in
             guard state.leases[id] == nil else { return false }
+            let now = state.clock.time(at: now)
             state.leases[id] = LeaseState(ttl: granted, shortest: minimumTTL)
             if state.isPrimary { state.refresh(id, at: now, checkpointInterval: checkpointInterval) }
             return true
         }
         guard isNew else { throw .leaseExists }
+        attached.withLock { $0.leases[id] = LeaseKeys.Attached() }
         return LeaseRecord(id: id, ttl: granted)
     }
 
     /// Removes a lease and returns its keys in ascending order, which the caller has to delete. Throws
     /// `leaseNotFound`.
     package func revoke(id: Int64) throws(StoreError) -> [[UInt8]] {
-        let keys: [[UInt8]]? = state.withLock { state in
-            guard let lease = state.leases.removeValue(forKey: id) else { return nil }
-            for key in lease.keys { state.leaseOfKey[key] = nil }
-            return lease.keys.sorted { $0.lexicographicallyPrecedes($1) }
+        guard state.withLock({ $0.remove(id) }) else { throw .leaseNotFound }
+        let lease = attached.withLock { $0.leases.removeValue(forKey: id) }
+        let keys = lease?.keys.sorted(by: LeaseKeys.precedes) ?? []
+        for start in stride(from: 0, to: keys.count, by: Lessor.detachedKeysMax) {
+            attached.withLock { attached in
+                for key in keys[start...].prefix(Lessor.detachedKeysMax) { attached.leaseOfKey[key] = nil }
+            }
         }
-        guard let keys else { throw .leaseNotFound }
         return keys
     }
 
@@ -91,21 +100,21 @@ package final class Lessor: Sendable {
     /// Has to be called for every put: attaches `key` to the lease `id` (0: none) and detaches it from any
     /// other.
     package func attach(_ key: borrowing RawSpan, to id: Int64) {
-        state.withLock { state in
-            if id == 0 && state.leaseOfKey.isEmpty { return }
-            state.attach(key.copied(0..<key.byteCount), to: id)
+        attached.withLock { attached in
+            if id == 0 && attached.leaseOfKey.isEmpty { return }
+            attached.attach(key.copied(0..<key.byteCount), to: id)
         }
     }
 
     /// Has to be called when a key is deleted.
     package func detach(_ key: [UInt8]) {
-        state.withLock { state in
-            if !state.leaseOfKey.isEmpty { state.attach(key, to: 0) }
+        attached.withLock { attached in
+            if !attached.leaseOfKey.isEmpty { attached.attach(key, to: 0) }
         }
     }
 
     /// Whether any key has a lease. If not, `detach` need not be called.
-    package var hasAttachedKeys: Bool { state.withLock { !$0.leaseOfKey.isEmpty } }
+    package var hasAttachedKeys: Bool { attached.withLock { !$0.leaseOfKey.isEmpty } }
 
     /// Stores the remaining time of a checkpoint. Returns the changed record, or nil for an unknown lease.
     package func checkpoint(id: Int64, remainingTTL: Int64, at now: Duration) -> LeaseRecord? {
@@ -115,6 +124,7 @@ package final class Lessor: Sendable {
             lease.queuedCheckpoint = nil
             state.leases[id] = lease
             if state.isPrimary {
+                let now = state.clock.time(at: now)
                 state.scheduleCheckpoint(id, at: now, interval: checkpointInterval)
                 state.correctCheckpoint(id, at: now)
             }
@@ -125,13 +135,16 @@ package final class Lessor: Sendable {
     /// Replaces everything by the leases and attached keys of a database. A key whose lease does not exist
     /// gets none.
     package func restore(_ records: [LeaseRecord], attached: [(key: [UInt8], lease: Int64)]) {
+        var keys = LeaseKeys()
+        for record in records { keys.leases[record.id] = LeaseKeys.Attached() }
+        for (key, lease) in attached where keys.leases[lease] != nil { keys.attach(key, to: lease) }
+        self.attached.withLock { [keys] in $0 = keys }
         state.withLock { state in
-            state = LessorState()
+            state = LessorState(clock: state.clock)
             for record in records {
                 state.leases[record.id] = LeaseState(
                     ttl: record.ttl, shortest: minimumTTL, remainingTTL: record.remainingTTL)
             }
-            for (key, lease) in attached where state.leases[lease] != nil { state.attach(key, to: lease) }
         }
     }
 }

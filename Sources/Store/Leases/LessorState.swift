@@ -1,5 +1,3 @@
-import MVCC
-
 /// One lease, without its id.
 struct LeaseState {
     /// Granted, in seconds, as every member stores it.
@@ -14,7 +12,6 @@ struct LeaseState {
     var queuedExpiry: Duration?
     /// When the entry of the checkpoint queue that holds for this lease falls due.
     var queuedCheckpoint: Duration?
-    var keys: Set<[UInt8]> = []
 
     /// What is left after a leader change: the checkpointed rest, else everything.
     var effectiveTTL: Int64 { remainingTTL > 0 ? remainingTTL : fullTTL }
@@ -23,40 +20,30 @@ struct LeaseState {
     var fullTTL: Int64 { max(ttl, shortest) }
 }
 
-/// What the lessor's lock protects.
+/// What the lessor's lock protects. Its times are those of `clock`.
 ///
-/// Invariants: `leaseOfKey[k] == id` exactly when `leases[id].keys` contains `k`; while primary every
-/// lease has an expiry and one queue entry due no later than it.
+/// Invariant: while primary every lease has an expiry and one queue entry due no later than it.
 struct LessorState {
     var leases: [Int64: LeaseState] = [:]
-    var leaseOfKey: [[UInt8]: Int64] = [:]
+    var clock = LeaseClock()
     var isPrimary = false
     var expiries = DueQueue()
     var checkpoints = DueQueue()
 
-    mutating func attach(_ key: [UInt8], to id: Int64) {
-        let former = leaseOfKey[key]
-        if former == (id == 0 ? nil : id) { return }
-        if let former {
-            let wasThere = leases[former]?.keys.remove(key) != nil
-            storedInvariant(
-                wasThere,
-                "A key of \(key.count) bytes belongs to lease \(former), but that lease does not list it.")
-        }
-        if id == 0 || leases[id] == nil {
-            leaseOfKey[key] = nil
-        } else {
-            leases[id]?.keys.insert(key)
-            leaseOfKey[key] = id
-        }
+    /// False if there is no such lease.
+    mutating func remove(_ id: Int64) -> Bool {
+        guard leases.removeValue(forKey: id) != nil else { return false }
+        expiries.dropRevoked(but: leases)
+        checkpoints.dropRevoked(but: leases)
+        return true
     }
 
-    func timeToLive(_ id: Int64, wantsKeys: Bool, at now: Duration) -> Lessor.TimeToLive? {
+    /// Without its keys.
+    func timeToLive(_ id: Int64, at now: Duration) -> Lessor.TimeToLive? {
         guard let lease = leases[id] else { return nil }
         // Go's longest duration, in whole seconds: what etcd shows for "for ever".
         let remaining = lease.expiry.map { ($0 - now).components.seconds } ?? 9_223_372_036
-        return Lessor.TimeToLive(
-            remaining: remaining, granted: lease.fullTTL, keys: wantsKeys ? Array(lease.keys) : [])
+        return Lessor.TimeToLive(remaining: remaining, granted: lease.fullTTL, keys: [])
     }
 
     /// Starts the lease's time again at `now`.
