@@ -123,6 +123,7 @@ package struct Flusher: ~Copyable {
         let work = keyspace.pending.withLock { pending in
             defer {
                 pending.changes = []
+                pending.rolePlaces = [:]
                 pending.compactions = []
                 pending.through = nil
                 keyspace.isCompactionEnqueued.store(false, ordering: .relaxed)
@@ -223,6 +224,7 @@ package struct Flusher: ~Copyable {
     private func giveBack(_ work: PendingFlush) {
         keyspace.pending.withLock { pending in
             pending.changes = work.changes + pending.changes
+            pending.rolePlaces = [:]
             pending.compactions = work.compactions + pending.compactions
             pending.through = pending.through ?? work.through
         }

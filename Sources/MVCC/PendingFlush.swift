@@ -47,6 +47,8 @@ struct Compaction: Sendable {
 struct PendingFlush {
     /// Oldest first.
     var changes: [BucketChange] = []
+    /// Where the change of each role is in `changes`.
+    var rolePlaces: [[UInt8]: Int] = [:]
     /// Every record up to this revision belongs to the transaction; nil when nothing was enqueued.
     var through: Int64? = nil
     var position: UInt64 = 0
@@ -67,6 +69,20 @@ struct PendingFlush {
         var unfinished: Compaction?
         /// The callbacks that waited for compactions of the old database.
         var completions: [@Sendable () -> Void]
+    }
+
+    /// The record of a role may be large and change with each of many entries, so only its last is written.
+    mutating func add(_ added: [BucketChange]) {
+        for change in added {
+            if change.bucket == .authRoles {
+                if let place = rolePlaces[change.key] {
+                    changes[place] = change
+                    continue
+                }
+                rolePlaces[change.key] = changes.count
+            }
+            changes.append(change)
+        }
     }
 
     mutating func takeStaged() {
@@ -94,7 +110,7 @@ extension Keyspace {
     package func enqueueFlush(_ changes: [BucketChange], position: UInt64, term: UInt64? = nil) {
         let through = currentRevision
         pending.withLock { pending in
-            if !changes.isEmpty { pending.changes += changes }
+            if !changes.isEmpty { pending.add(changes) }
             if !pending.staged.isEmpty {
                 pending.takeStaged()
                 isCompactionEnqueued.store(true, ordering: .relaxed)

@@ -5,6 +5,13 @@ import Testing
 @testable import MVCC
 
 @Suite struct FlusherTests {
+    @Test func `only the last record of a role waits for the flush`() {
+        let roles = (0..<100).map { BucketChange(.authRoles, key: [UInt8($0 % 2)], value: [UInt8($0)]) }
+        var pending = PendingFlush()
+        for role in roles { pending.add([role]) }
+        #expect(pending.changes == Array(roles.suffix(2)))
+    }
+
     @Test func `only what was enqueued is in the database, with the changes of other buckets`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }

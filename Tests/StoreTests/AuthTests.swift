@@ -44,6 +44,38 @@ import Wire
         #expect(revision(machine) == 12)
     }
 
+    @Test func `a role's record has its permissions in order, however they were granted and revoked`() throws
+    {
+        var random = Seeded(seed: 38)
+        var role = AuthRole(name: bytes("r"))
+        var expected: [AuthPermission] = []
+        for _ in 0..<600 {
+            var fields: [UInt8] = []
+            fields.appendField(1, UInt64(random.below(3)))
+            fields.appendField(2, always: [UInt8](repeating: 7, count: 1 + 10 * random.below(20)))
+            if random.one(in: 2) { fields.appendField(3, always: [UInt8(8 + random.below(2))]) }
+            let permission = AuthPermission(try Fields(decoding: fields))
+            func isSame(_ other: AuthPermission) -> Bool {
+                other.key == permission.key && other.rangeEnd == permission.rangeEnd
+            }
+            if random.one(in: 3) {
+                #expect(role.revoke(permission.key, permission.rangeEnd) == expected.contains(where: isSame))
+                expected.removeAll(where: isSame)
+            } else {
+                role.grant(permission)
+                if let first = expected.firstIndex(where: { $0.key == permission.key }),
+                    isSame(expected[first])
+                {
+                    expected[first] = permission
+                } else {
+                    expected.insert(permission, at: expected.count { $0.key.count <= permission.key.count })
+                }
+            }
+            try #require(role.permissions == expected)
+            try #require(AuthRole(decoding: role.encoded) == role)
+        }
+    }
+
     @Test func `enabling needs the user root with the role root`() throws {
         let machine = try Machine()
         #expect(try machine.enableAuth() == .failure(.rootUserNotExist))

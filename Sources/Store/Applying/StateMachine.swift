@@ -208,6 +208,8 @@ package final class StateMachine {
     }
 
     private func enqueueFlush() {
+        // A change of a role also changes the auth revision.
+        if !changes.isEmpty { changes += auth.takeUnstoredRoles() }
         keyspace.enqueueFlush(changes, position: consistentIndex.rawValue, term: consistentTerm.rawValue)
         if !changes.isEmpty { changes.removeAll(keepingCapacity: true) }
     }

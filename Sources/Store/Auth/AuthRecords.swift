@@ -41,7 +41,10 @@ package struct AuthUser: Sendable, Equatable {
 package struct AuthRole: Sendable, Equatable {
     package var name: [UInt8]
     /// Ascending by key; those of one key in the order they were granted.
-    package var permissions: [AuthPermission] = []
+    package private(set) var permissions: [AuthPermission] = []
+    /// The fields of `permissions`, and the size of each. A change of one permission encodes only that.
+    private var fields: [UInt8] = []
+    private var fieldSizes: [Int] = []
 
     init(name: [UInt8]) { self.name = name }
 
@@ -49,17 +52,58 @@ package struct AuthRole: Sendable, Equatable {
     init?(decoding bytes: [UInt8]) {
         guard let fields = try? Fields(decoding: bytes) else { return nil }
         name = fields.bytes(1)
-        for encoded in fields.all(2) {
-            guard let permission = try? Fields(decoding: encoded) else { return nil }
-            permissions.append(AuthPermission(permission))
-        }
+        let all = fields.all(2)
+        let decoded = all.compactMap { try? Fields(decoding: $0) }
+        guard decoded.count == all.count else { return nil }
+        replace(0..<0, with: decoded.map(AuthPermission.init))
     }
 
     var encoded: [UInt8] {
         var bytes: [UInt8] = []
         bytes.appendPresent(1, name)
-        for permission in permissions { bytes.appendField(2, always: permission.encoded) }
-        return bytes
+        return bytes + fields
+    }
+
+    mutating func grant(_ permission: AuthPermission) {
+        let same = places(of: permission.key)
+        if let first = same.first, permissions[first].rangeEnd == permission.rangeEnd {
+            replace(first..<first + 1, with: [permission])
+        } else {
+            replace(same.upperBound..<same.upperBound, with: [permission])
+        }
+    }
+
+    /// False if there is no permission for exactly this range.
+    mutating func revoke(_ key: [UInt8], _ rangeEnd: [UInt8]) -> Bool {
+        let same = places(of: key)
+        let others = permissions[same].filter { $0.rangeEnd != rangeEnd }
+        replace(same, with: others)
+        return others.count < same.count
+    }
+
+    private mutating func replace(_ places: Range<Int>, with new: [AuthPermission]) {
+        let encoded = new.map { permission in
+            var field: [UInt8] = []
+            field.appendField(2, always: permission.encoded)
+            return field
+        }
+        let end = fields.count - fieldSizes[places.upperBound...].reduce(0, +)
+        fields.replaceSubrange(end - fieldSizes[places].reduce(0, +)..<end, with: Array(encoded.joined()))
+        fieldSizes.replaceSubrange(places, with: encoded.map(\.count))
+        permissions.replaceSubrange(places, with: new)
+    }
+
+    /// Where the permissions of a key are, or would be.
+    private func places(of key: [UInt8]) -> Range<Int> {
+        func count(while isBefore: ([UInt8]) -> Bool) -> Int {
+            var (low, high) = (0, permissions.count)
+            while low < high {
+                let middle = (low + high) / 2
+                if isBefore(permissions[middle].key) { low = middle + 1 } else { high = middle }
+            }
+            return low
+        }
+        return count { $0.lexicographicallyPrecedes(key) }..<count { !key.lexicographicallyPrecedes($0) }
     }
 }
 

@@ -18,6 +18,8 @@ struct AuthState: Sendable {
     /// only known that they got theirs by `passwordsKnownSince`.
     private var passwordRevisions: [[UInt8]: UInt64] = [:]
     private var passwordsKnownSince: UInt64 = 1
+    /// A record holds all permissions of its role, so it is made once for a batch of entries.
+    private var unstoredRoles: Set<[UInt8]> = []
     /// A cache. Every change empties it.
     private var permissions: [[UInt8]: UserPermissions] = [:]
 
@@ -146,27 +148,28 @@ struct AuthState: Sendable {
     ) throws(StoreError) -> [BucketChange] {
         guard let permission else { throw .permissionNotGiven }
         guard permission.isValid else { throw .invalidAuthManagement }
-        guard var role = roles[name] else { throw .roleNotFound }
-        let place = role.permissions.firstIndex { !$0.key.lexicographicallyPrecedes(permission.key) }
-        if let place, role.permissions[place].key == permission.key,
-            role.permissions[place].rangeEnd == permission.rangeEnd
-        {
-            role.permissions[place] = permission
-        } else {
-            let end = role.permissions.firstIndex { permission.key.lexicographicallyPrecedes($0.key) }
-            role.permissions.insert(permission, at: end ?? role.permissions.count)
-        }
-        return commit([store(role)])
+        guard roles[name] != nil else { throw .roleNotFound }
+        roles[name]?.grant(permission)
+        unstoredRoles.insert(name)
+        return commit([])
     }
 
     mutating func revokePermission(
         _ key: [UInt8], _ rangeEnd: [UInt8], from name: [UInt8]
     ) throws(StoreError) -> [BucketChange] {
-        guard var role = roles[name] else { throw .roleNotFound }
-        let before = role.permissions.count
-        role.permissions.removeAll { $0.key == key && $0.rangeEnd == rangeEnd }
-        guard role.permissions.count < before else { throw .permissionNotGranted }
-        return commit([store(role)])
+        guard let wasGranted = roles[name]?.revoke(key, rangeEnd) else { throw .roleNotFound }
+        guard wasGranted else { throw .permissionNotGranted }
+        unstoredRoles.insert(name)
+        return commit([])
+    }
+
+    /// The records of the roles whose permissions have changed since the last call. They belong behind all
+    /// other changes of the same entries.
+    mutating func takeUnstoredRoles() -> [BucketChange] {
+        defer { unstoredRoles = [] }
+        return unstoredRoles.sorted { $0.lexicographicallyPrecedes($1) }.compactMap { name in
+            roles[name].map { BucketChange(.authRoles, key: name, value: $0.encoded) }
+        }
     }
 
     private mutating func store(_ user: AuthUser) -> BucketChange {

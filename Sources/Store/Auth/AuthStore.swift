@@ -126,6 +126,9 @@ package final class AuthStore: Sendable {
         }
     }
 
+    /// See `AuthState.takeUnstoredRoles`.
+    func takeUnstoredRoles() -> [BucketChange] { state.withLock { $0.takeUnstoredRoles() } }
+
     func read<Result: Sendable>(_ body: (AuthState) -> Result) -> Result { state.withLock { body($0) } }
 
     /// Replaces everything by what the database holds. Tokens may be of users that are gone: all are
