@@ -22,8 +22,9 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private(set) var isFinished = false
 
     private var scanner = JSONScanner()
-    /// What has come of the next value, and how much of it the scanner has seen.
+    /// What has come of the next value, which begins at `start`, and up to where the scanner has seen it.
     private var body: [UInt8] = []
+    private var start = 0
     private var scanned = 0
 
     var mayEndAnywhere: Bool { false }
@@ -46,14 +47,15 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
         } catch {
             return refuse(GRPCStatus(.invalidArgument, error.text))
         }
+        body.removeFirst(start)
+        (start, scanned) = (0, scanned - start)
         if body.count > gateway.limits.webBodyBytesMax { refuse(.requestTooLarge) }
     }
 
     /// One value is whole: the next message of the call.
     private func takeValue() throws(MalformedJSON) {
-        let message = try RequestReader.read(body, at: 0, as: question.route.request)
-        body.removeFirst(scanned)
-        scanned = 0
+        let message = try RequestReader.read(Array(body[start..<scanned]), at: 0, as: question.route.request)
+        start = scanned
         scanner = JSONScanner()
         deliver(message)
     }

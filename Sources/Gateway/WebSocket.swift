@@ -22,6 +22,9 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
 
     /// Frames to be written.
     private var output: [UInt8] = []
+    /// Beyond so many of them only the last ping is answered (RFC 6455 section 5.5.3).
+    private static let unreadBytesMax = 1 << 20
+    private var lastPing: [UInt8]?
     /// The beginning of a line of the answer.
     private var line: [UInt8] = []
     private(set) var isFinished = false
@@ -129,6 +132,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
             var request = request
             request.body = message.payload
             application.handle(request, WebResponder(self))
+        case .ping where output.count >= Self.unreadBytesMax: lastPing = message.payload
         case .ping: WebSocketFrames.append(.pong, message.payload, to: &output)
         case .pong: break
         case .close:
@@ -200,6 +204,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
             appendLines(piece)
             if source.isFinished { finishStream() }
         }
+        if let ping = lastPing.take(), !isFinished { WebSocketFrames.append(.pong, ping, to: &self.output) }
         output += self.output
         self.output.removeAll(keepingCapacity: true)
     }

@@ -54,13 +54,15 @@ enum WebSocketFrames {
     /// Puts a client's frames together, wherever the bytes are split.
     struct Reader {
         let messageBytesMax: Int
-        private var bytes: [UInt8] = []
+        /// What has come behind the last whole frame.
+        private var unread: ArraySlice<UInt8> = []
         /// The first opcode and what has come of a message in several frames.
-        private var partial: Message?
+        private var firstOpcode: Opcode?
+        private var partial: [UInt8] = []
 
         init(messageBytesMax: Int) { self.messageBytesMax = messageBytesMax }
 
-        mutating func append(_ piece: [UInt8]) { bytes += piece }
+        mutating func append(_ piece: [UInt8]) { unread += piece }
 
         /// The next message, nil until it is whole.
         mutating func next() throws(Ending) -> Message? {
@@ -68,13 +70,15 @@ enum WebSocketFrames {
                 if frame.opcode.rawValue >= Opcode.close.rawValue {
                     return Message(opcode: frame.opcode, payload: frame.payload)
                 }
-                let begun = partial.take()
-                guard (frame.opcode == .more) == (begun != nil) else { throw .protocolError }
-                let message = Message(
-                    opcode: begun?.opcode ?? frame.opcode, payload: (begun?.payload ?? []) + frame.payload)
-                guard message.payload.count <= messageBytesMax else { throw .tooBig }
-                if frame.isLast { return message }
-                partial = message
+                guard (frame.opcode == .more) == (firstOpcode != nil) else { throw .protocolError }
+                let opcode = firstOpcode.take() ?? frame.opcode
+                partial += frame.payload
+                guard partial.count <= messageBytesMax else { throw .tooBig }
+                if frame.isLast {
+                    defer { partial = [] }
+                    return Message(opcode: opcode, payload: partial)
+                }
+                firstOpcode = opcode
             }
             return nil
         }
@@ -82,6 +86,8 @@ enum WebSocketFrames {
         private typealias Frame = (opcode: Opcode, isLast: Bool, payload: [UInt8])
 
         private mutating func nextFrame() throws(Ending) -> Frame? {
+            // The longest head of a frame.
+            let bytes = Array(unread.prefix(14))
             guard bytes.count >= 2 else { return nil }
             let isLast = bytes[0] & 0x80 != 0
             guard bytes[0] & 0x70 == 0, bytes[1] & 0x80 != 0, let opcode = Opcode(rawValue: bytes[0] & 15)
@@ -98,11 +104,11 @@ enum WebSocketFrames {
                 guard long <= UInt64(messageBytesMax) else { throw .tooBig }
                 length = Int(long)
             }
-            guard bytes.count >= start + length else { return nil }
+            guard unread.count >= start + length else { return nil }
             let mask = Array(bytes[start - 4..<start])
-            var payload = Array(bytes[start..<start + length])
+            var payload = Array(unread.dropFirst(start).prefix(length))
             for index in payload.indices { payload[index] ^= mask[index & 3] }
-            bytes.removeFirst(start + length)
+            unread = unread.count > start + length ? unread.dropFirst(start + length) : []
             return (opcode, isLast, payload)
         }
     }
