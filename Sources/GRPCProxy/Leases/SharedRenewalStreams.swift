@@ -107,6 +107,7 @@ final class ClientRenewals: GRPCHandler {
         guard pending < Self.pendingMax else {
             return end(GRPCStatus(.resourceExhausted, "too many renewals"))
         }
+        if call.hasTooMuchUnread() { return end(GRPCStatus(.resourceExhausted)) }
         pending += 1
         calls.renewals.renew(request.number(1), for: self)
     }

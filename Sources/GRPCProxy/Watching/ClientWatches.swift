@@ -1,6 +1,7 @@
 import EtcdAPI
 import EtcdClient
 import HTTP
+import Net
 import Wire
 
 /// A watcher of a client.
@@ -18,6 +19,10 @@ final class Follower {
     var awaitsVerdict = false
     /// Nil until then, and while the client has to read first.
     var source: SharedWatch?
+    /// Its index in the followers of `source`.
+    var place = 0
+    /// True while it waits for its client to read.
+    var isParked = false
 
     init(
         _ client: ClientWatches, id: Int64, _ subject: WatchSubject, from start: Int64, notifiesProgress: Bool
@@ -34,8 +39,12 @@ final class Follower {
 final class ClientWatches: GRPCHandler {
     /// Unread bytes beyond which the watchers leave their sources; more than `HTTPLimits.lowWaterBytes`.
     private static let waitingMax = 1024 * 1024
-    /// Unread bytes beyond which the stream ends: answers to requests of a client that reads none.
-    private static let answersMax = 16 * 1024 * 1024
+    /// The watchers that come back to their sources, or end, in one pass.
+    private static let portion = 1024
+    /// The pause between two portions, in which the loop serves others.
+    private static let pause: Duration = .milliseconds(1)
+    /// The size from which a message is not copied for each watcher.
+    private static let sharedBytesMin = 16 * 1024
 
     private unowned let calls: ProxyCalls
     private let call: GRPCCall
@@ -44,7 +53,14 @@ final class ClientWatches: GRPCHandler {
     private var nextID: Int64 = 0
     /// The watchers that a compaction has ended. Their cancel is answered, as by a member.
     private var compactedIDs: Set<Int64> = []
-    private var parked: [Follower] = []
+    /// Those that are parked, the first one first, and some that were cancelled since.
+    private var parked: ArraySlice<Follower> = []
+    private var isReturnPlanned = false
+    private let share: PassShare
+    /// The size of the largest message, by which the queue may exceed `waitingMax`.
+    private var largestMessage = 0
+    /// The time before which a stream with many watchers begins no further round of progress.
+    private var nextRound = MonotonicTime(nanoseconds: 0)
     private var round: ProgressRound?
 
     /// The client's question how far all of its watchers are.
@@ -57,6 +73,7 @@ final class ClientWatches: GRPCHandler {
         self.calls = calls
         self.call = call
         caller = Caller(call)
+        share = calls.watches.share(of: call)
         call.begin()
     }
 
@@ -65,7 +82,9 @@ final class ClientWatches: GRPCHandler {
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         calls.metrics.received(.watch)
         guard let request = try? Fields(decoding: bytes) else { return end(.malformedRequest) }
-        guard call.queuedBytes < Self.answersMax else { return end(GRPCStatus(.resourceExhausted)) }
+        if call.hasTooMuchUnread(beyond: Self.waitingMax + largestMessage) {
+            return end(GRPCStatus(.resourceExhausted))
+        }
         if request.has(1) {
             do throws(WireError) { try create(request.bytes(1)) } catch { end(.malformedRequest) }
         } else if let cancellation = request.message(2) {
@@ -76,9 +95,24 @@ final class ClientWatches: GRPCHandler {
     }
 
     func drained(_ call: GRPCCall) {
-        let waiting = parked
-        parked = []
-        for follower in waiting { calls.watches.join(follower) }
+        planReturn()
+    }
+
+    /// Lets parked watchers come back in portions, for as long as the client reads.
+    private func planReturn() {
+        if isReturnPlanned || parked.isEmpty { return }
+        isReturnPlanned = true
+        calls.members.loop.schedule(after: Self.pause) { [self] in
+            isReturnPlanned = false
+            if hasUnread { return call.expectDrained() }
+            for _ in 0..<Self.portion {
+                guard let follower = parked.popFirst(), follower.isParked else { continue }
+                follower.isParked = false
+                calls.watches.join(follower)
+            }
+            if parked.isEmpty { parked = [] }
+            planReturn()
+        }
     }
 
     func cancelled(_ call: GRPCCall) {
@@ -117,7 +151,7 @@ final class ClientWatches: GRPCHandler {
 
     private func cancel(_ id: Int64) {
         if let follower = followers.removeValue(forKey: id) {
-            parked.removeAll { $0 === follower }
+            follower.isParked = false
             calls.watches.leave(follower)
         } else if compactedIDs.remove(id) == nil {
             return
@@ -131,6 +165,11 @@ final class ClientWatches: GRPCHandler {
 
     /// No answer comes while a watcher is behind, as from a member: the client asks again.
     private func askProgress() {
+        if followers.count > Self.portion {
+            // As with a source, whoever asks sooner shares the answer.
+            guard calls.members.loop.now >= nextRound else { return }
+            nextRound = calls.members.loop.now + SharedWatch.progressInterval
+        }
         let sources = followers.values.compactMap(\.source)
         guard parked.isEmpty, followers.values.allSatisfy(\.hasBegun), sources.allSatisfy(\.hasBegun)
         else { return }
@@ -175,18 +214,39 @@ final class ClientWatches: GRPCHandler {
     /// `message`: a WatchResponse without an id, which follows: fields may come in any order.
     func send(_ message: [UInt8], to id: Int64) {
         guard call.isOpen else { return }
-        var message = message
-        message.appendField(2, id)
-        calls.send(call, .watch, message)
+        guard message.count >= Self.sharedBytesMin else {
+            var message = message
+            message.appendField(2, id)
+            share.spend(onCopying: message.count, in: calls.members.loop.now)
+            return calls.send(call, .watch, message)
+        }
+        var field: [UInt8] = []
+        field.appendField(2, id)
+        largestMessage = max(largestMessage, message.count)
+        share.spend(onCopying: 0, in: calls.members.loop.now)
+        calls.metrics.sent(.watch)
+        call.send(beginning: [], ofMessage: message.count + field.count)
+        call.send(part: message)
+        call.send(part: field)
     }
 
-    /// The client has much to read already.
-    var isSlow: Bool { call.queuedBytes > Self.waitingMax }
+    /// The client has much to read already. Of a connection with much unread, only streams that are read go
+    /// on.
+    private var hasUnread: Bool {
+        call.queuedBytes > Self.waitingMax
+            || call.queuedBytes > 1024 && call.queuedBytesOfConnection > 16 * Self.waitingMax
+    }
 
-    /// Lets a watcher wait until the client has read.
+    /// False if the client has to read first, or has had its share of this pass.
+    var takesEvents: Bool { call.isOpen && !hasUnread && !share.isSpent(in: calls.members.loop.now) }
+
+    /// Lets a watcher wait until the client takes events again.
     func park(_ follower: Follower) {
         calls.watches.leave(follower)
+        guard call.isOpen else { return }
+        follower.isParked = true
         parked.append(follower)
+        planReturn()
     }
 
     func end(_ status: GRPCStatus) {
@@ -195,9 +255,20 @@ final class ClientWatches: GRPCHandler {
     }
 
     private func leave() {
-        for follower in followers.values { calls.watches.leave(follower) }
+        let ended = followers.values.makeIterator()
         followers = [:]
         parked = []
         round = nil
+        leave(ended)
+    }
+
+    /// Takes watchers from their sources in portions. Until then this object lives, for they refer to it.
+    private func leave(_ ended: Dictionary<Int64, Follower>.Values.Iterator) {
+        var ended = ended
+        for _ in 0..<Self.portion {
+            guard let follower = ended.next() else { return }
+            calls.watches.leave(follower)
+        }
+        calls.members.loop.schedule(after: Self.pause) { [self, ended] in leave(ended) }
     }
 }

@@ -10,7 +10,8 @@ import Wire
 /// 1. Every follower has been told of all events below `next` that are its own to know (`Follower.next`).
 /// 2. `next` moves only behind a whole revision: a watch that is lost begins there again, and nobody sees
 ///    an event twice.
-/// 3. Who reads too slowly leaves, and comes back with its own `next` when it has read.
+/// 3. A follower whose client reads too slowly, or has had its share of a pass, leaves. It comes back with
+///    its own `next`.
 final class SharedWatch: GRPCResponseHandler {
     private unowned let watches: SharedWatches
     let subject: WatchSubject
@@ -24,10 +25,10 @@ final class SharedWatch: GRPCResponseHandler {
     private var dial = 0
     private var pause = pauseMin
     /// Who wants to know how far the watch is, and since when the cluster is asked.
-    private var askers: [ClientWatches] = []
+    private var askers: [ObjectIdentifier: ClientWatches] = [:]
     private var asked: MonotonicTime?
     /// Followers have a part of a revision only.
-    private var isWithinRevision = false
+    private(set) var isWithinRevision = false
 
     private static let pauseMin: Duration = .milliseconds(25)
     private static let pauseMax: Duration = .seconds(1)
@@ -49,13 +50,18 @@ final class SharedWatch: GRPCResponseHandler {
     // Followers.
 
     func add(_ follower: Follower) {
+        follower.place = followers.count
         followers.append(follower)
         follower.source = self
         if hasBegun, !follower.hasBegun { begin(follower, at: max(next - 1, watches.revision)) }
     }
 
     func remove(_ follower: Follower) {
-        followers.removeAll { $0 === follower }
+        let last = followers.removeLast()
+        if last !== follower {
+            last.place = follower.place
+            followers[last.place] = last
+        }
         follower.next = max(follower.next, next)
         follower.source = nil
         if followers.isEmpty { close() }
@@ -89,7 +95,7 @@ final class SharedWatch: GRPCResponseHandler {
 
     /// Tells `client` how far the watch is, if the cluster says it: it does not while it is behind itself.
     func askProgress(for client: ClientWatches) {
-        if !askers.contains(where: { $0 === client }) { askers.append(client) }
+        askers[ObjectIdentifier(client)] = client
         let now = watches.members.loop.now
         if let asked, now - asked < Self.progressInterval { return }
         asked = now
@@ -99,7 +105,7 @@ final class SharedWatch: GRPCResponseHandler {
     }
 
     /// Whoever asks sooner shares the answer.
-    private static let progressInterval: Duration = .milliseconds(50)
+    static let progressInterval: Duration = .milliseconds(50)
 
     // From the cluster.
 
@@ -147,11 +153,12 @@ final class SharedWatch: GRPCResponseHandler {
         next = max(next, answer.header.revision + 1)
         if answer.id == -1 {
             let asked = askers
-            askers = []
+            askers = [:]
             self.asked = nil
-            for client in asked { client.progressed(self, answer.header) }
+            for client in asked.values { client.progressed(self, answer.header) }
         } else {
-            for follower in followers where follower.notifiesProgress && follower.next <= next {
+            for follower in followers
+            where follower.notifiesProgress && follower.next <= next && follower.client.takesEvents {
                 follower.client.send(answer.header.encoded(revision: answer.header.revision), to: follower.id)
             }
         }
@@ -163,7 +170,12 @@ final class SharedWatch: GRPCResponseHandler {
         for event in answer.events { revisions.append(try WatchAnswer.revision(bytes, ofEvent: event)) }
         let whole = try message(answer, answer.events[...], bytes)
         for follower in followers {
-            if follower.next <= revisions[0] {
+            if follower.next > revisions[revisions.count - 1] { continue }
+            if !isWithinRevision, !follower.client.takesEvents {
+                // `next` may be long past, and compacted by now.
+                follower.next = max(follower.next, revisions[0])
+                follower.client.park(follower)
+            } else if follower.next <= revisions[0] {
                 follower.client.send(whole, to: follower.id)
             } else if let start = revisions.firstIndex(where: { $0 >= follower.next }) {
                 follower.client.send(try message(answer, answer.events[start...], bytes), to: follower.id)
@@ -173,7 +185,6 @@ final class SharedWatch: GRPCResponseHandler {
         isWithinRevision = answer.isFragment
         if isWithinRevision { return }
         next = max(next, revisions[revisions.count - 1] + 1)
-        for follower in followers where follower.client.isSlow { follower.client.park(follower) }
         if !followers.isEmpty { watches.mergeInto(self) }
     }
 
@@ -198,6 +209,8 @@ final class SharedWatch: GRPCResponseHandler {
         // Who has half of a revision has to begin again by himself.
         if !isLost || isWithinRevision || isLeaderless && subject.caller.requiresLeader {
             let clients = followers.map(\.client)
+            // Followers leave in portions, and no new one may come meanwhile.
+            watches.forget(self)
             for client in clients { client.end(status) }
             return
         }
