@@ -62,6 +62,8 @@ package final class Connection: ReadinessHandler {
     package let peer: SocketAddress
     /// The time at which bytes were received last. It shows which connections are half-open.
     package private(set) var lastRead: MonotonicTime
+    /// True when the other side has closed its end, even if there is input left to read.
+    package private(set) var hasHungUp = false
     private var registration: Registration?
     private var carrier: (any ByteCarrier)?
     /// The carrier's reason for the end of the connection, set when it is closed.
@@ -181,6 +183,7 @@ package final class Connection: ReadinessHandler {
     }
 
     func ready(_ events: Readiness) {
+        if events.contains(.hangup) { hasHungUp = true }
         if events.contains(.readable) || events.contains(.hangup) { read(untilEnd: events.contains(.hangup)) }
         if events.contains(.writable), isBlocked { requestFlush() }
     }

@@ -15,6 +15,8 @@ package struct PeerSettings: Sendable {
     package var answerTimeout: Duration = .seconds(5)
     /// The pause before a lost stream is dialled again, at the next URL of the peer.
     package var redialPause: Duration = .milliseconds(100)
+    /// That pause grows to this while the peer's host takes connections and the peer does not answer them.
+    package var redialPauseMax: Duration = .seconds(5)
     /// How often every peer is asked `/raft/probing`.
     package var probeInterval: Duration = .seconds(4)
     /// Messages waiting for one stream; more are dropped and the peer reported unreachable.

@@ -31,7 +31,7 @@ package final class PeerTransport {
     package var client: PeerClient { context.client }
 
     private let context: PeerContext
-    private let peers: PeerTable
+    let peers: PeerTable
     private let sender: SnapshotSender
     private let receiver: SnapshotReceiver
     private let server: HTTPServer

@@ -36,6 +36,8 @@ package final class TLSAcceptor {
 
     /// The largest number of handshakes at a time. Further connections are closed at once.
     static let greetingsMax = 4096
+    /// The connections that are passed over in one pass because their clients have closed them.
+    private static let abandonedPerPass = 64
     /// The time limit of a handshake (etcd client/pkg/transport). The machine inside the session closes the
     /// connection.
     static let patience: Duration = .seconds(10)
@@ -92,19 +94,24 @@ package final class TLSAcceptor {
         // The next handshake is done in the next pass: any time later than now will do.
         loop.schedule(at: loop.now + .nanoseconds(1)) { [self] in
             isTurnDue = false
-            takeTurn()
+            for _ in 0..<Self.abandonedPerPass where waitingStart < waiting.count {
+                if takeTurn() { break }
+            }
             planTurn()
         }
     }
 
-    private func takeTurn() {
+    /// Returns false if the client was gone, so that no handshake was done.
+    private func takeTurn() -> Bool {
         let session = waiting[waitingStart]
         waitingStart += 1
         if waitingStart == waiting.count || waitingStart >= 256 {
             waiting.removeFirst(waitingStart)
             waitingStart = 0
         }
-        session.takeTurn()
+        let isAbandoned = session.isAbandoned
+        if isAbandoned { session.inputEnded() } else { session.takeTurn() }
+        return !isAbandoned
     }
 
     // Addresses.

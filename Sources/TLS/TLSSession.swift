@@ -169,6 +169,10 @@ import Net
         acceptor.queue(self)
     }
 
+    /// True if the client has given up before it got an answer to its hello.
+    var isAbandoned: Bool { isHello && connection.hasHungUp }
+    private var isHello: Bool { unsafe SSL_in_before(ssl) == 1 && held.first == Self.handshakeRecord }
+
     /// Begins the handshake with the bytes that were held.
     func takeTurn() {
         guard state == .greeting || state == .secure else { return }

@@ -66,6 +66,27 @@ import Testing
         #expect(village.run { again.messages == [append(1, 2, after: 8, [[9]])] })
     }
 
+    @Test func `a member that hangs is dialled with growing pauses, and at once when it dials`() throws {
+        let village = try Village()
+        let first = try village.settle(1) {
+            ($0.readTimeout, $0.redialPause, $0.redialPauseMax) = (
+                .milliseconds(300), .milliseconds(200), .seconds(60)
+            )
+        }
+        // Nobody accepts its connections, as in a process that is paused.
+        let socket = try ListeningSocket(.tcp(host: "127.0.0.1", port: 0))
+        let address = PeerAddress(id: MemberID(2), urls: ["http://127.0.0.1:\(socket.port)"])
+        first.transport.setPeers([first.address, address], removed: [])
+        let peer = try #require(first.transport.peers[MemberID(2)])
+        try #require(village.run { peer.hangs })
+        #expect(!peer.send(message(1, 2, .heartbeatResponse(context: []))))
+        let again = try village.settle(2, socket: socket)
+        again.transport.setPeers([first.address, again.address], removed: [])
+        try #require(village.run { again.transport.links.activeSince(MemberID(1)) != nil })
+        #expect(!peer.hangs)
+        #expect(village.runUntilConnected())
+    }
+
     @Test func `before the streams are up messages are posted`() throws {
         let village = try Village()
         let first = try village.settle(1)

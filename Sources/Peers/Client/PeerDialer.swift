@@ -32,6 +32,8 @@ final class PeerDial {
     private var attempt: ConnectAttempt?
     private var greeting: Connection?
     private var timer: Timer?
+    /// True when the host has taken the connection, whatever became of the handshake.
+    private(set) var hasConnected = false
 
     fileprivate init(
         _ dialer: PeerDialer, _ url: PeerURL, _ timeout: Duration,
@@ -54,6 +56,7 @@ final class PeerDial {
     }
 
     private func connected(_ connection: Connection) {
+        hasConnected = true
         guard url.isSecure else { return finish(.success(connection)) }
         guard let context = dialer.security else {
             connection.close()

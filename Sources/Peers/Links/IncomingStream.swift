@@ -13,6 +13,9 @@ import Telemetry
 ///
 /// and from anywhere to `stopped`, which also a 410 leads to: this member is no longer one. The URL that
 /// failed is left for the peer's next.
+///
+/// A member that hangs finds every connection that was made meanwhile when it goes on. So the pause grows
+/// while connections are taken and not answered. A port that refuses them is dialled at the usual pace.
 final class IncomingStream: HTTPExchange {
     private enum State {
         case stopped
@@ -36,6 +39,9 @@ final class IncomingStream: HTTPExchange {
     private var url = ""
     /// The beginning of the text with which the other member refused the stream.
     private var refusal: (status: Int, text: [UInt8])?
+
+    /// The connections in a row that were taken and not answered.
+    private(set) var unansweredCount = 0
 
     private static let refusalBytesKept = 200
 
@@ -84,12 +90,19 @@ final class IncomingStream: HTTPExchange {
         dial()
     }
 
+    /// Ends a pause that has grown, because the peer has shown that it runs.
+    func peerAnswers() {
+        if unansweredCount == 0 { return }
+        unansweredCount = 0
+        if case .waiting = state { redial() }
+    }
+
     /// Closes the stream when it has been silent for too long.
     func checkSilence() {
         switch state {
         case .asking(let connection), .streaming(let connection):
             guard context.loop.now - connection.lastRead >= context.settings.readTimeout else { return }
-            lose("read timeout")
+            lose("read timeout", isUnanswered: !isUp)
         case .stopped, .waiting, .dialling: break
         }
     }
@@ -108,7 +121,9 @@ final class IncomingStream: HTTPExchange {
             }
             switch result {
             case .success(let connection): ask(HTTPClientConnection(connection), target)
-            case .failure(let error): lose("\(error)")
+            case .failure(let error):
+                guard case .dialling(let attempt) = state else { return lose("\(error)") }
+                lose("\(error)", isUnanswered: error == .timeout && attempt.hasConnected)
             }
         }
         state = .dialling(attempt)
@@ -127,6 +142,7 @@ final class IncomingStream: HTTPExchange {
 
     func began(_ head: HTTP1ResponseHead) {
         guard case .asking(let connection) = state else { return }
+        unansweredCount = 0
         guard head.status == 200 else {
             refusal = (head.status, [])
             if head.status == 410 { context.removed(by: peer.id) }
@@ -193,8 +209,9 @@ final class IncomingStream: HTTPExchange {
     }
 
     /// Closes the connection, and dials again after the pause.
-    private func lose(_ reason: String) {
+    private func lose(_ reason: String, isUnanswered: Bool = false) {
         if case .stopped = state { return }
+        unansweredCount = isUnanswered ? unansweredCount + 1 : 0
         let wasUp = isUp
         peer.urls.leave(url)
         stop()
@@ -204,7 +221,8 @@ final class IncomingStream: HTTPExchange {
     }
 
     private func wait(_ reason: String) {
-        state = .waiting(
-            context.loop.schedule(after: context.settings.redialPause) { [weak self] in self?.dial() })
+        let grown = context.settings.redialPause * (1 << (2 * min(unansweredCount, 8)))
+        let pause = unansweredCount == 0 ? grown : min(grown, context.settings.redialPauseMax)
+        state = .waiting(context.loop.schedule(after: pause) { [weak self] in self?.dial() })
     }
 }

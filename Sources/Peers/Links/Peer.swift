@@ -76,7 +76,12 @@ final class Peer {
         outgoing.append(stream)
         context.met(program, of: id)
         stream.begin(responder, head)
+        for stream in incoming { stream.peerAnswers() }
     }
+
+    /// True while the peer's host takes connections that the peer does not answer. Only the streams dial it
+    /// then.
+    var hangs: Bool { !incoming.isEmpty && incoming.allSatisfy { $0.unansweredCount > urls.urls.count } }
 
     private func lost(_ stream: OutgoingStream) {
         outgoing.removeAll { $0 === stream }
@@ -118,7 +123,7 @@ final class Peer {
 
     /// Measures the time of a round trip.
     func probe() {
-        guard isMember, let url = urls.current else { return }
+        guard isMember, !hangs, let url = urls.current else { return }
         let start = MonotonicTime.now()
         context.client.request(
             "GET", url: url, path: "/raft/probing", timeout: context.settings.answerTimeout

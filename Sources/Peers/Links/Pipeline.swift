@@ -15,9 +15,11 @@ final class Pipeline {
         self.context = context
     }
 
-    /// Returns false when too many messages wait, or when no URL is known.
+    /// Returns false when too many messages wait, when no URL is known, or when the peer hangs.
     func send(_ message: Message) -> Bool {
-        guard !isClosed, peer.urls.current != nil, queue.count < context.settings.pipelineMessagesMax else {
+        guard !isClosed, !peer.hangs, peer.urls.current != nil,
+            queue.count < context.settings.pipelineMessagesMax
+        else {
             return false
         }
         queue.append(message)
@@ -31,6 +33,7 @@ final class Pipeline {
     }
 
     private func postNext() {
+        if peer.hangs { queue.removeAll() }
         while postCount < context.settings.pipelineConnectionsMax, !queue.isEmpty, let url = peer.urls.current
         {
             post(queue.removeFirst(), url)
