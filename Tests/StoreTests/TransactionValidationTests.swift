@@ -52,6 +52,18 @@ import Wire
         #expect(try refusal(txn(else: operations)) == nil)
     }
 
+    /// Comparing each put with each delete would take 400 million steps.
+    @Test func `40,000 writes are checked, and the one overlap among them is found`()
+        throws
+    {
+        func lists(_ make: (String) -> RequestOp) -> RequestOp {
+            nested(then: (0..<100).map { list in nested(then: (0..<200).map { make("\(list)/\($0)") }) })
+        }
+        let writes = [lists { del("d\($0)", "d\($0)!") }, lists { put("p\($0)") }]
+        #expect(try refusal(txn(then: writes), operationsMax: 400) == nil)
+        #expect(try refusal(txn(then: writes + [put("d57/3")]), operationsMax: 400) == .duplicateKey)
+    }
+
     @Test func `the two branches of one level may put the same key`() throws {
         #expect(try refusal(txn(then: [put("a")], else: [put("a")])) == nil)
     }

@@ -25,7 +25,7 @@ extension Transaction {
         if operations.count == 1 {
             guard case .transaction = operations[0] else { return }
         }
-        _ = try Writes(of: operations, in: bytes)
+        if WriteOverlap.exists(in: operations, of: bytes) { throw .duplicateKey }
     }
 
     /// Counts and single requests. A nested Txn has the allowance that the longest list of its parent
@@ -36,46 +36,6 @@ extension Transaction {
         for comparison in compares where comparison.key.isEmpty { throw .keyNotProvided }
         for operation in success { try operation.validate(allowance: allowance - count) }
         for operation in failure { try operation.validate(allowance: allowance - count) }
-    }
-
-    /// The keys put and the intervals deleted by a list of operations.
-    private struct Writes {
-        var puts: Set<[UInt8]> = []
-        var deletes: [Interval] = []
-
-        struct Interval {
-            var start: [UInt8]
-            /// Empty: the single key.
-            var end: [UInt8]
-
-            func contains(_ key: [UInt8]) -> Bool {
-                if end.isEmpty { return key == start }
-                return !key.lexicographicallyPrecedes(start) && key.lexicographicallyPrecedes(end)
-            }
-        }
-
-        init(of operations: [Operation], in bytes: borrowing RawSpan) throws(StoreError) {
-            for case .deleteRange(let command) in operations {
-                deletes.append(Interval(start: command.key, end: command.rangeEnd))
-            }
-            for case .transaction(let nested) in operations {
-                let then = try Writes(of: nested.success, in: bytes)
-                let otherwise = try Writes(of: nested.failure, in: bytes)
-                for key in then.puts { try add(key, besides: []) }
-                for key in otherwise.puts { try add(key, besides: then.puts) }
-                deletes += then.deletes + otherwise.deletes
-            }
-            for case .put(let command) in operations {
-                try add(bytes.copied(command.key), besides: [])
-            }
-        }
-
-        /// `exclusive`: puts that can never happen together with this one.
-        private mutating func add(_ key: [UInt8], besides exclusive: Set<[UInt8]>) throws(StoreError) {
-            if puts.contains(key) && !exclusive.contains(key) { throw .duplicateKey }
-            if deletes.contains(where: { $0.contains(key) }) { throw .duplicateKey }
-            puts.insert(key)
-        }
     }
 }
 
