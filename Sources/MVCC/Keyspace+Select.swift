@@ -20,11 +20,11 @@ extension Keyspace {
             if revision > top { throw .futureRevision }
             if revision > 0, revision < compactedRevision { throw .compacted(compactedRevision) }
             var started = RangeWalk(range: range, revision: revision > 0 ? revision : top, options: options)
-            step(&started, range)
+            index.step(&started, range, keysMax: options.keysMax > 0 ? options.keysMax : Keyspace.walkKeysMax)
             // Within a write the apply thread asks. It gets one of the views that are kept for threads which
             // must go on.
             let view = try View(self, isStored: needsDatabase(started), visible == nil ? .ordinary : .vital)
-            if !started.isDone {
+            if !started.isDone, options.keysMax == 0 {
                 walks.withLock { $0.begin(started.revision) }
                 walked = index
             }
@@ -64,16 +64,6 @@ extension Keyspace {
         walk.options.wantsTotal = false
         while !walk.isDone { lock.read { index.advance(&walk, keysMax: Keyspace.walkKeysMax) } }
         return walk.count > 0
-    }
-
-    private func step(_ walk: inout RangeWalk, _ range: KeyRange) {
-        if walk.isDone { return }
-        guard range.end == .single else { return index.advance(&walk, keysMax: Keyspace.walkKeysMax) }
-        // The buffer does not leave the closure.
-        if let match = unsafe range.start.withUnsafeBytes({ unsafe index.match($0, at: walk.revision) }) {
-            walk.foundSingle(match)
-        }
-        walk.isDone = true
     }
 
     /// With a `floor` at or below `from`, that keeps the records, whatever is compacted; false and nothing

@@ -10,8 +10,8 @@ package final class KeyspaceReader {
     /// Returns the matches of a range at a revision (<= 0: the current one). The selection keeps their
     /// records readable.
     ///
-    /// Throws `futureRevision` above the current revision and `compacted` below the compacted one. The
-    /// whole range is walked (100 M keys/s), also beyond the limit, unless `wantsTotal` is off.
+    /// Throws `futureRevision` above the current revision and `compacted` below the compacted one. Beyond
+    /// the limit the keys are counted, which looks only at pages that have changed since the revision.
     package func select(
         _ range: KeyRange, revision: Int64 = 0, options: SelectionOptions = SelectionOptions()
     ) throws(MVCCError) -> Selection {

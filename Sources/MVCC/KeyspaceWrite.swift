@@ -95,20 +95,22 @@ package struct KeyspaceWrite: ~Copyable {
     ) throws(MVCCError) -> Deletion {
         var options = SelectionOptions()
         options.wantsKeys = true
-        let selection = try select(range, options: options)
-        defer { selection.release() }
+        options.wantsRecords = request.wantsRecords
+        (options.keysMax, options.bytesMax) = Limits.deletionPortion
         var deletion = Deletion()
-        deletion.count = selection.count
-        if request.wantsRecords {
-            for index in selection.matches.indices {
-                deletion.records.append(try selection.record(index))
+        var rest: KeyRange? = range
+        while let range = rest {
+            let selection = try select(range, options: options)
+            defer { selection.release() }
+            rest = selection.rest
+            deletion.count += selection.count
+            for (index, match) in selection.matches.enumerated() {
+                if request.wantsRecords { deletion.records.append(try selection.record(index)) }
+                let key = selection.key(index)
+                delete(key: key)
+                if match.hasLease { deletion.leasedKeys.append(key) }
+                if request.wantsKeys { deletion.keys.append(key) }
             }
-        }
-        for (index, match) in selection.matches.enumerated() {
-            let key = selection.key(index)
-            delete(key: key)
-            if match.hasLease { deletion.leasedKeys.append(key) }
-            if request.wantsKeys { deletion.keys.append(key) }
         }
         return deletion
     }

@@ -23,6 +23,10 @@ enum Limits {
     /// Nanoseconds for which compaction leaves alone what a slow reader (`Selection.park`) has still to get.
     /// One that takes longer is cut off when it comes to a record that is gone.
     static let parkedTime: Int64 = 30_000_000_000
+    /// Nanoseconds for which compaction leaves alone what a read in portions needs (`ReadPin`).
+    static let pinnedTime: Int64 = 300_000_000_000
+    /// Keys that a deletion selects at a time, and the bytes of their records.
+    static let deletionPortion = (keys: 4096, bytes: 4 << 20)
     /// Threads that read a database when it is opened: more would wait for its file.
     static let loadThreadsMax = 4
     /// Records of a part that is sorted at a time. With their keys they take some 2 MiB, which stay in the

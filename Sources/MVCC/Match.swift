@@ -54,6 +54,11 @@ package struct SelectionOptions: Sendable {
     /// If false, `createRevision` and `version` of the listed matches are 0, and the list takes half the
     /// memory. The bounds above hold in any case, and the records have both values.
     package var wantsVersions = true
+    /// If not 0, the walk stops when it has looked at about this many keys. `count` and `matches` are then
+    /// those of a portion, and `Selection.rest` says what is left.
+    package var keysMax = 0
+    /// With `keysMax`, the walk also stops when the records of its matches have this many bytes.
+    package var bytesMax = Int.max
 
     package init() {}
 }

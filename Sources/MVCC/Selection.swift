@@ -16,6 +16,10 @@ package final class Selection {
     package let matches: MatchList
     /// The sum of their `Match.fieldSize`.
     package let fieldBytes: Int
+    /// The part of the range that a portion (`SelectionOptions.keysMax`) has left, if any.
+    package let rest: KeyRange?
+    /// The keys and pages of the index that were looked at.
+    package let visited: Int
     private let keys: [UInt8]
     private let keyEnds: [Int]
     private var tail: PendingTail
@@ -29,6 +33,8 @@ package final class Selection {
     /// Set while the views are released, and from then on.
     private var ticket: ParkedReads.Ticket?
     private var isParked = false
+    /// True if a `ReadPin` keeps its records, so that it needs no ticket.
+    private var isPinned = false
 
     init(
         _ walk: consuming RangeWalk, currentRevision: Int64, view: consuming View, of keyspace: Keyspace
@@ -39,11 +45,19 @@ package final class Selection {
         count = walk.count
         matches = walk.matches
         fieldBytes = walk.fieldBytes
+        rest = walk.rest
+        visited = walk.visited
         keys = walk.keys
         keyEnds = walk.keyEnds
         tail = view.tail
         tailFirst = view.tail.first
         transaction = view.takeTransaction()
+    }
+
+    /// A selection of a `ReadPin`. It takes its views when the first record is read.
+    convenience init(pinned walk: RangeWalk, currentRevision: Int64, of keyspace: Keyspace) {
+        self.init(walk, currentRevision: currentRevision, view: View(), of: keyspace)
+        (isParked, isPinned) = (true, true)
     }
 
     deinit {
@@ -80,7 +94,7 @@ package final class Selection {
         guard transaction != nil || !tail.chunks.isEmpty else { return }
         letGo()
         isParked = true
-        if ticket == nil { ticket = keyspace.parked.withLock { $0.add(revision: revision) } }
+        if ticket == nil, !isPinned { ticket = keyspace.parked.withLock { $0.add(revision: revision) } }
     }
 
     private func resume() throws(MVCCError) {
@@ -114,6 +128,16 @@ package final class Selection {
         let record = try unsafe find(matches[index])
         // The span ends with the call; tail and transaction live at least as long.
         return body(unsafe RawSpan(_unsafeBytes: record))
+    }
+
+    /// The stored KeyValue of a match, valid until `park` or `release`.
+    package func find(at index: Int) throws(MVCCError) -> UnsafeRawBufferPointer {
+        try unsafe find(matches[index])
+    }
+
+    /// The same for a match that another selection of the same `ReadPin` has found.
+    package func find(other match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
+        try unsafe find(match)
     }
 
     /// Appends the stored KeyValue of a match.
@@ -172,7 +196,9 @@ package final class Selection {
         }
         guard let record = unsafe record, record.count == match.size else {
             // A compaction may have deleted the record while there was no view.
-            throw ticket == nil ? .damagedRecord(revision) : .compacted(keyspace.compactedRevision)
+            let compacted = keyspace.compactedRevision
+            let mayBeGone = isPinned ? compacted > self.revision : ticket != nil
+            throw mayBeGone ? .compacted(compacted) : .damagedRecord(revision)
         }
         return unsafe record
     }

@@ -17,5 +17,11 @@ struct View: ~Copyable {
         }
     }
 
+    /// A view of nothing.
+    init() {
+        tail = PendingTail()
+        transaction = nil
+    }
+
     mutating func takeTransaction() -> ReadTransaction? { transaction.take() }
 }

@@ -12,7 +12,7 @@ final class KeyIndex {
 
     var keyCount: Int { tree.count }
     /// Keys whose newest change is no tombstone.
-    private(set) var liveKeyCount = 0
+    var liveKeyCount: Int { tree.root.liveCount }
     var olderCount: Int { histories.count }
     /// The memory of all parts in bytes.
     var footprint: Int { tree.pool.footprint + histories.footprint + superseded.footprint }
@@ -32,7 +32,8 @@ final class KeyIndex {
 
     /// Sets the newest change of a key. The one before, if there is one, goes into the history.
     private func set(_ payload: Payload, isNew: Bool, to change: Change) {
-        liveKeyCount += (change.isTombstone ? 0 : 1) - (isNew || payload.isTombstone ? 0 : 1)
+        let added = (change.isTombstone ? 0 : 1) - (isNew || payload.isTombstone ? 0 : 1)
+        tree.noteChange(at: change.main, addingLive: added)
         var link: UInt32? = nil
         if !isNew {
             let old = current(payload)
@@ -110,7 +111,7 @@ final class KeyIndex {
         invariant(
             revision.sub >= 0 && revision.sub <= Int64(Payload.subMask),
             "The sub revision \(revision.sub) does not fit into the 29 bits that the index has for it.")
-        guard let payload = unsafe tree.find(key), !payload.isTombstone else { return false }
+        guard let payload = unsafe tree.findToChange(key), !payload.isTombstone else { return false }
         set(payload, isNew: false, to: Change(tombstoneAt: revision, keySize: key.count))
         return true
     }
@@ -121,7 +122,6 @@ final class KeyIndex {
         _ key: UnsafeRawBufferPointer, _ newest: Change, older: [Change], at edge: inout TreeEdge
     ) {
         let payload = unsafe tree.append(key, at: &edge)
-        if !newest.isTombstone { liveKeyCount += 1 }
         let link =
             older.isEmpty
             ? nil
@@ -130,77 +130,123 @@ final class KeyIndex {
         store(newest, link: link, in: payload)
     }
 
-    /// Adds the records of all keys that compactions will delete, in the order in which they are due.
+    /// Ends the appending of keys, and adds the records of all keys that compactions will delete, in the
+    /// order in which they are due.
     func restore(_ superseded: [SupersededRecords.Due]) {
         self.superseded = SupersededRecords(superseded)
+        tree.root.summarizeAll()
     }
 
-    /// The newest change with main <= `revision`, tombstones included.
-    private func newest(_ payload: Payload, at revision: Int64) -> Change? {
-        if payload.mod <= revision { return current(payload) }
+    /// The newest change before `end`, tombstones included.
+    private func newest(_ payload: Payload, before end: Revision) -> Change? {
+        let change = current(payload)
+        if change.revision < end { return change }
         guard payload.isExtended else { return nil }
         let older = histories[payload.link].older
-        let place = KeyIndex.count(of: older, through: revision)
+        let place = KeyIndex.count(of: older) { $0.revision < end }
         return place > 0 ? older[place - 1] : nil
     }
 
-    /// How many of the changes, which are in order, have main <= `revision`.
-    private static func count(of changes: [Change], through revision: Int64) -> Int {
+    /// How many of the changes, which are in order, are early enough.
+    private static func count(of changes: [Change], where isEarly: (Change) -> Bool) -> Int {
         var (low, high) = (0, changes.count)
         while low < high {
             let middle = (low + high) / 2
-            if changes[middle].main <= revision { low = middle + 1 } else { high = middle }
+            if isEarly(changes[middle]) { low = middle + 1 } else { high = middle }
         }
         return low
     }
 
     /// The newest change of `key` with main <= `revision`, tombstones included.
     func newest(_ key: UnsafeRawBufferPointer, at revision: Int64) -> Change? {
-        unsafe tree.find(key).flatMap { newest($0, at: revision) }
+        unsafe tree.find(key).flatMap { newest($0, before: Revision(main: revision, sub: .max)) }
     }
 
-    /// The match of a slot at `revision`; nil when the key does not live there.
-    @inline(__always) private func match(_ payload: Payload, at revision: Int64) -> Match? {
+    /// The match of a slot in the state before `end`; nil when the key does not live there.
+    @inline(__always) private func match(_ payload: Payload, before end: Revision) -> Match? {
         let flags = payload.subFlags
-        if payload.mod <= revision, flags & (Payload.extended | Payload.tombstone) == 0 {
+        if payload.mod < end.main, flags & (Payload.extended | Payload.tombstone) == 0 {
             return Match(
                 createRevision: payload.mod - Int64(payload.link), modRevision: payload.mod,
                 version: Int64(payload.version), subFlags: flags, size: payload.size)
         }
-        return newest(payload, at: revision)?.match
+        return newest(payload, before: end)?.match
     }
 
     /// The match of one key at `revision`.
     func match(_ key: UnsafeRawBufferPointer, at revision: Int64) -> Match? {
-        unsafe tree.find(key).flatMap { match($0, at: revision) }
+        unsafe tree.find(key).flatMap { match($0, before: Revision(main: revision, sub: .max)) }
+    }
+
+    /// Takes the first step of a walk over `range`.
+    @inline(__always) func step(_ walk: inout RangeWalk, _ range: KeyRange, keysMax: Int) {
+        if walk.isDone { return }
+        guard range.end == .single else { return advance(&walk, keysMax: keysMax) }
+        // The buffer does not leave the closure.
+        let payload = unsafe range.start.withUnsafeBytes { unsafe tree.find($0) }
+        if let payload, let match = match(payload, before: walk.horizon) { walk.foundSingle(match) }
+        walk.isDone = true
     }
 
     /// Walks on over the keys of `walk`, about `keysMax` of them (whole leaves).
     func advance(_ walk: inout RangeWalk, keysMax: Int) {
-        let revision = walk.revision
-        var visited = 0
+        let visitedMax = walk.visited + keysMax
+        if walk.room > 0, !list(&walk, until: visitedMax) { return }
+        walk.isDone = count(tree.root, &walk, hasStart: true, hasEnd: true, until: visitedMax)
+    }
+
+    /// Lists matches. Returns true if the list has become full, and the rest of the range is to be counted.
+    private func list(_ walk: inout RangeWalk, until visitedMax: Int) -> Bool {
+        let horizon = walk.horizon
         var cursor = unsafe walk.position.withUnsafeBytes { unsafe TreeCursor(tree, from: $0) }
         while let (page, ahead) = cursor.nextLeaf() {
-            var slots = ahead
-            if let end = walk.end {
-                let bound = unsafe end.withUnsafeBytes { unsafe page.count(below: $0) }
-                slots = slots.lowerBound..<max(slots.lowerBound, bound)
+            let bound = page.count(below: walk.end)
+            let slots = ahead.lowerBound..<max(ahead.lowerBound, bound)
+            let stop = walk.visit(slots, of: page) { match(page.payload($0), before: horizon) }
+            if walk.isSatisfied || stop == slots.upperBound && stop < page.count { break }
+            if stop < slots.upperBound {
+                walk.move(to: stop, of: page)
+                return false
             }
-            walk.visit(slots, of: page) { match(page.payload($0), at: revision) }
-            visited += slots.count
-            if walk.isSatisfied || slots.upperBound < page.count {
-                walk.isDone = true
-                return
-            }
-            if visited >= keysMax, !slots.isEmpty {
-                walk.position.removeAll(keepingCapacity: true)
-                page.appendKey(slots.upperBound - 1, to: &walk.position)
-                // The smallest key above that one.
-                walk.position.append(0)
-                return
+            if !slots.isEmpty, walk.visited >= visitedMax || walk.room == 0 {
+                walk.move(behind: page)
+                return walk.room == 0
             }
         }
         walk.isDone = true
+        return false
+    }
+
+    /// Counts the keys of `walk` below a page, in which its position or its end may lie. Subtrees that are
+    /// wholly inside and have not changed since its revision are not entered. Returns false if it stopped
+    /// early.
+    private func count(
+        _ page: Page, _ walk: inout RangeWalk, hasStart: Bool, hasEnd: Bool, until visitedMax: Int
+    ) -> Bool {
+        let hasEnd = hasEnd && walk.end != nil
+        walk.visited += 1
+        if !hasStart, !hasEnd, page.newest <= walk.revision {
+            walk.count += page.liveCount
+            return true
+        }
+        let first = hasStart ? page.count(below: walk.position) : 0
+        let last = max(first, hasEnd ? page.count(below: walk.end) : page.count)
+        guard page.isLeaf else {
+            // The child before a separator has the keys below it.
+            for place in first...last {
+                let isWhole = count(
+                    page.child(place - 1), &walk, hasStart: hasStart && place == first,
+                    hasEnd: hasEnd && place == last, until: visitedMax)
+                if !isWhole { return false }
+            }
+            return true
+        }
+        let horizon = walk.horizon
+        walk.count += (first..<last).count { match(page.payload($0), before: horizon) != nil }
+        walk.visited += last - first
+        if hasEnd || first == last || walk.visited < visitedMax { return true }
+        walk.move(behind: page)
+        return false
     }
 
     /// Removes the changes of these keys that nobody can read after a compaction at `limit`: those before the
@@ -220,7 +266,8 @@ final class KeyIndex {
             let slot = payload.link
             let older = histories[slot].older
             var dropped =
-                payload.mod <= limit ? older.count : max(0, KeyIndex.count(of: older, through: limit) - 1)
+                payload.mod <= limit
+                ? older.count : max(0, KeyIndex.count(of: older, where: { $0.main <= limit }) - 1)
             if dropped < older.count, older[dropped].isTombstone, older[dropped].main < limit { dropped += 1 }
             if dropped == older.count {
                 let change = current(payload)
@@ -238,6 +285,7 @@ final class KeyIndex {
     /// Ends the process when the tree and the histories contradict themselves or each other.
     func checkInvariants() {
         tree.checkInvariants()
+        invariant(tree.root.isSummarized, "A page of the index miscounts the live keys below it.")
         var (slots, older, tombstones) = (0, 0, 0)
         var cursor = unsafe [UInt8]().withUnsafeBytes { unsafe TreeCursor(tree, from: $0) }
         while let (page, range) = cursor.nextLeaf() {

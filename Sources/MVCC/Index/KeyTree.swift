@@ -17,7 +17,7 @@ import Invariants
     private(set) var root: Page
     /// Keys in the tree.
     private(set) var count = 0
-    private var path: [Step] = []
+    private(set) var path: [Step] = []
 
     static let depthMax = 16
     private static let mergeBytes = Page.size / 4
@@ -104,7 +104,7 @@ import Invariants
     }
 
     /// Fills `path` down to the leaf of `key`; answers whether it is there. The last index is its slot.
-    private func descend(_ key: UnsafeRawBufferPointer) -> Bool {
+    func descend(_ key: UnsafeRawBufferPointer) -> Bool {
         path.removeAll(keepingCapacity: true)
         var page = root
         while true {
@@ -134,6 +134,7 @@ import Invariants
         unsafe scratch.reset(isLeaf: page.isLeaf, prefix: page.prefix)
         if !page.isLeaf { scratch.leftmost = page.leftmost }
         copy(0..<page.count, of: page, to: scratch)
+        (scratch.liveCount, scratch.newest) = (page.liveCount, page.newest)
         unsafe memcpy(page.base, scratch.base, Page.size)
         pool.giveBack(scratch)
         return true
@@ -281,6 +282,8 @@ extension KeyTree {
             copy(middle + 1..<page.count, of: page, to: right)
             if page.suffixSize(middle) == Page.outside { unsafe pool.freeKey(page.outsideKey(middle)) }
         }
+        left.summarize()
+        right.summarize()
         pool.giveBack(page)
         replaceChild(level: level, by: left, separator, right)
     }
@@ -326,6 +329,7 @@ extension KeyTree {
             root = makePage(isLeaf: false, prefix: [])
             root.leftmost = left
             addSeparator(separator, right, to: root, at: 0)
+            root.summarize()
         } else {
             let step = path[level - 1]
             setChild(step.index, of: step.page, to: left)
@@ -377,6 +381,7 @@ extension KeyTree {
             addSeparator(middle, right.leftmost, to: merged, at: merged.count)
         }
         copy(0..<right.count, of: right, to: merged)
+        merged.summarize()
         removeSlot(separator, of: parent)
         setChild(separator - 1, of: parent, to: merged)
         pool.giveBack(left)

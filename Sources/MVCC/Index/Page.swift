@@ -17,6 +17,7 @@ func compareBytes(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> I
 ///
 ///     0   u8   kind: 0 inner, 1 leaf      2  u16 count of slots     4  u16 size of the prefix
 ///     6   u16  lowest used heap byte      8  u16 dead heap bytes    16 pointer: leftmost child (inner)
+///     12  u32  live keys below the page   24 i64 newest revision below it (KeyTree+Summary.swift)
 ///     32  slots of 8 bytes: head u32 (first four bytes of the suffix, big-endian, zero-padded),
 ///         offset u16, size u16 (of the suffix; 0xFFFF: the key lies outside)
 ///     …   free …

@@ -5,11 +5,15 @@ struct RangeWalk {
     /// The key the range ends before, nil for none (and for a range of one key, which is not walked).
     let end: [UInt8]?
     let revision: Int64
+    /// The first change that the walk does not see. It belongs to the write after `revision`.
+    let horizon: Revision
     var options: SelectionOptions
     var isDone = false
+    /// Keys and pages that were looked at.
+    var visited = 0
 
     /// Keys that live in the range.
-    private(set) var count = 0
+    var count = 0
     private(set) var matches: MatchList
     /// Bytes of their records in a message, each a field.
     private(set) var fieldBytes = 0
@@ -17,9 +21,10 @@ struct RangeWalk {
     private(set) var keys: [UInt8] = []
     private(set) var keyEnds: [Int] = []
 
-    init(range: KeyRange, revision: Int64, options: SelectionOptions) {
+    init(range: KeyRange, revision: Int64, changes: Int64 = 0, options: SelectionOptions) {
         position = range.start
         self.revision = revision
+        horizon = Revision(main: revision + 1, sub: changes)
         self.options = options
         matches = MatchList(hasVersions: options.wantsVersions)
         switch range.end {
@@ -31,23 +36,55 @@ struct RangeWalk {
     }
 
     /// Takes in the slots of one leaf; `match` is nil for a key that does not live at the revision. Most
-    /// leaves are listed whole or only counted, and then the options are not looked at for each key.
-    @inline(__always) mutating func visit(_ slots: Range<Int>, of page: Page, match: (Int) -> Match?) {
-        if room == 0 {
-            count += slots.count { match($0) != nil }
-        } else if room >= slots.count, !options.wantsKeys, !options.isFiltered {
+    /// leaves are listed whole, and then the options are not looked at for each key.
+    ///
+    /// Returns the first slot that is left out because of `SelectionOptions.bytesMax`, else the end of
+    /// `slots`.
+    @inline(__always) mutating func visit(_ slots: Range<Int>, of page: Page, match: (Int) -> Match?) -> Int {
+        var stop = slots.upperBound
+        if room >= slots.count, !options.wantsKeys, !options.isFiltered {
             let before = matches.count
-            fieldBytes += matches.append(slots, match)
+            var bytesLeft = options.bytesMax - fieldBytes
+            fieldBytes += matches.append(slots) { slot in
+                guard bytesLeft > 0 else {
+                    stop = min(stop, slot)
+                    return nil
+                }
+                let found = match(slot)
+                bytesLeft -= Int(found?.size ?? 0)
+                return found
+            }
             count += matches.count - before
         } else {
             for slot in slots where !isSatisfied {
+                if fieldBytes >= options.bytesMax, room > 0 {
+                    stop = slot
+                    break
+                }
                 if let match = match(slot) { found(match, page, slot) }
             }
         }
+        visited += stop - slots.lowerBound
+        return stop
     }
 
+    /// Lets the next step begin at a slot.
+    mutating func move(to slot: Int, of page: Page) {
+        position.removeAll(keepingCapacity: true)
+        page.appendKey(slot, to: &position)
+    }
+
+    /// Lets the next step begin at the smallest key above those of a leaf, which is not empty.
+    mutating func move(behind page: Page) {
+        move(to: page.count - 1, of: page)
+        position.append(0)
+    }
+
+    /// The part of the range that is not walked yet.
+    var rest: KeyRange? { isDone ? nil : KeyRange(key: position, rangeEnd: end ?? [0]) }
+
     /// The number of matches that may still be listed.
-    private var room: Int {
+    var room: Int {
         if options.isCountOnly { return 0 }
         return options.limit > 0 ? options.limit - matches.count : .max
     }
@@ -73,7 +110,12 @@ struct RangeWalk {
         }
     }
 
-    @inline(__always) private mutating func add(_ match: Match) {
+    mutating func addKey(_ key: UnsafeRawBufferPointer) {
+        unsafe keys.append(contentsOf: key)
+        keyEnds.append(keys.count)
+    }
+
+    @inline(__always) mutating func add(_ match: Match) {
         matches.append(match)
         fieldBytes += match.fieldSize
     }

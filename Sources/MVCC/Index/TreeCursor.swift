@@ -44,13 +44,19 @@ extension Page {
     /// The payload of a leaf's slot.
     @inline(__always) func payload(_ index: Int) -> Payload { unsafe Payload(base + cellOffset(index)) }
 
-    /// How many of the leaf's slots lie below `end`.
+    /// How many of the page's slots lie below `end`.
     func count(below end: UnsafeRawBufferPointer) -> Int {
         let prefix = unsafe self.prefix
         let shared = unsafe UnsafeRawBufferPointer(rebasing: end[..<min(end.count, prefix.count)])
         let order = unsafe compareBytes(shared, prefix)
         if order != 0 { return order < 0 ? 0 : count }
         return unsafe search(UnsafeRawBufferPointer(rebasing: end[prefix.count...])).index
+    }
+
+    /// The same for an end that may be open.
+    @inline(__always) func count(below end: [UInt8]?) -> Int {
+        guard let end else { return count }
+        return unsafe end.withUnsafeBytes { unsafe count(below: $0) }
     }
 
     /// Appends the whole key of a slot.

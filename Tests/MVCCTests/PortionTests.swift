@@ -1,0 +1,127 @@
+import Backend
+import TestSupport
+import Testing
+
+@testable import MVCC
+
+/// Counts, portions of walks, and the pins that they read from.
+@Suite struct PortionTests {
+    private let scratch = Scratch()
+
+    private static func key(_ number: Int) -> [UInt8] { bytes("key/\(100_000 + number)") }
+
+    private func filled(_ count: Int) throws -> Keyspace {
+        let keyspace = try Keyspace(in: scratch)
+        var write = keyspace.beginWrite()
+        for number in 0..<count { write.put(key: Self.key(number), value: [1], lease: 0) }
+        write.commit()
+        return keyspace
+    }
+
+    @Test func `a page and its count look at what it returns and at what has changed since`() throws {
+        let keyspace = try filled(30_000)
+        var options = SelectionOptions()
+        options.limit = 100
+        let range = KeyRange(key: Self.key(500), rangeEnd: Self.key(29_000))
+        let page = try keyspace.makeReader().select(range, options: options)
+        #expect(page.count == 28_500 && page.matches.count == 100 && page.visited < 900)
+        for number in [7000, 14_000, 21_000] { _ = try keyspace.delete(KeyRange(key: Self.key(number))) }
+        let old = try keyspace.makeReader().select(range, revision: 2, options: options)
+        #expect(old.count == 28_500 && old.visited < 1500)
+        #expect(try keyspace.makeReader().select(range, options: options).count == 28_497)
+    }
+
+    @Test func `counts are right at every revision while pages split, merge and are loaded again`() throws {
+        var live: [Int64: Set<Int>] = [1: []]
+        var random = Seeded(seed: 38)
+        func check(_ keyspace: Keyspace) throws {
+            keyspace.checkInvariants()
+            for (revision, keys) in live.sorted(by: { $0.key < $1.key })
+            where revision >= keyspace.compactedRevision {
+                let (low, high) = (random.below(3000), random.below(6000))
+                var options = SelectionOptions()
+                (options.isCountOnly, options.keysMax) = (true, 50)
+                var rest: KeyRange? = KeyRange(key: Self.key(low), rangeEnd: Self.key(high))
+                var count = 0
+                while let range = rest {
+                    let portion = try keyspace.makeReader().select(
+                        range, revision: revision, options: options)
+                    (count, rest) = (count + portion.count, portion.rest)
+                }
+                #expect(count == keys.count { $0 >= low && $0 < high })
+            }
+        }
+        do {
+            let keyspace = try Keyspace(in: scratch)
+            var flusher = Flusher(keyspace)
+            for round in 0..<12 {
+                var keys = live[keyspace.currentRevision] ?? []
+                var write = keyspace.beginWrite()
+                for _ in 0..<700 {
+                    let number = random.below(6000)
+                    write.put(key: Self.key(number), value: [], lease: 0)
+                    keys.insert(number)
+                }
+                let first = random.below(5000)
+                _ = try write.delete(KeyRange(key: Self.key(first), rangeEnd: Self.key(first + 1500)))
+                write.commit()
+                live[keyspace.currentRevision] = keys.subtracting(first..<first + 1500)
+                if round % 4 == 3 { try keyspace.compact(at: keyspace.currentRevision - 1) }
+                try drain(keyspace, &flusher)
+                try check(keyspace)
+            }
+        }
+        try check(try Keyspace(in: scratch))
+    }
+
+    @Test(arguments: [false, true])
+    func `a portion ends at its bytes, also inside a leaf`(wantsKeys: Bool) throws {
+        let keyspace = try Keyspace(in: scratch)
+        for number in 0..<10 { keyspace.put(Self.key(number), [UInt8](repeating: 1, count: 1000)) }
+        var options = SelectionOptions()
+        (options.keysMax, options.bytesMax, options.wantsKeys) = (100, 2500, wantsKeys)
+        var (rest, portions): (KeyRange?, [[Int64]]) = (.all, [])
+        while let range = rest {
+            let portion = try keyspace.makeReader().select(range, options: options)
+            portions.append(portion.matches.map(\.modRevision))
+            rest = portion.rest
+        }
+        #expect(portions == [[2, 3, 4], [5, 6, 7], [8, 9, 10], [11]])
+    }
+
+    @Test func `a pin keeps its revision through a compaction, and sees a part of a write`() throws {
+        let keyspace = try filled(3)
+        var flusher = Flusher(keyspace)
+        let pin = keyspace.pin()
+        _ = try keyspace.delete(.all)
+        keyspace.put("z", "later")
+        try keyspace.compact(at: 4)
+        keyspace.enqueueFlush([], position: 1)
+        for _ in 0..<3 { #expect(try flusher.flush().deleted == 0) }
+        var options = SelectionOptions()
+        options.keysMax = 100
+        for changes in 0...2 {
+            let portion = try pin.select(.all, revision: 2, changes: Int64(changes), options: options)
+            #expect(portion.count == 3 - changes)
+            #expect(try Model.Pair(portion.record(0))?.key == Self.key(changes))
+        }
+        #expect(pin.isIntact)
+        pin.release()
+        #expect(!pin.isIntact)
+        try drain(keyspace, &flusher)
+        #expect(keyspace.memory.keys == 1)
+    }
+
+    @Test func `a pin lapses when its waits for the client add up, and in any case`() {
+        let second: Int64 = 1_000_000_000
+        var reads = ParkedReads()
+        let (slow, busy) = (reads.pin(revision: 2, now: 0), reads.pin(revision: 2, now: 0))
+        reads.setWaiting(true, slow, now: 40 * second)
+        reads.setWaiting(false, slow, now: 60 * second)
+        reads.setWaiting(true, slow, now: 100 * second)
+        #expect(reads.holds(slow, now: 109 * second) && !reads.holds(slow, now: 111 * second))
+        reads.setWaiting(false, slow, now: 112 * second)
+        #expect(!reads.holds(slow, now: 113 * second))
+        #expect(reads.holds(busy, now: 299 * second) && !reads.holds(busy, now: 301 * second))
+    }
+}
