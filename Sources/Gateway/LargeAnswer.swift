@@ -42,7 +42,7 @@ final class LargeAnswer: WebStreamSource {
         hasProgressed = false
         watchdog = loop.schedule(after: Self.stallTimeout) { [weak self] in
             guard let self else { return }
-            if hasProgressed { watch() } else { stream?.close() }
+            if hasProgressed || isStarved { watch() } else { stream?.close() }
         }
     }
 
@@ -53,11 +53,21 @@ final class LargeAnswer: WebStreamSource {
         if !hasBegun { writer.begin() }
         hasBegun = true
         while writer.json.bytes.count < limit, !isFinished {
-            guard writeField() || readMore() else {
+            if writeField() { continue }
+            if isStarved { return source.whenReady { [weak self] in self?.resume() } }
+            guard readMore() else {
                 stream?.close()  // the source failed, and a part of the answer has left
                 return
             }
         }
+    }
+
+    /// True while the source has not made its next bytes.
+    private var isStarved: Bool { unread > 0 && source.readyBytes == 0 }
+
+    private func resume() {
+        hasProgressed = true
+        stream?.requestFlush()
     }
 
     /// Writes the next field, or the end; false when more has to be read first.
@@ -85,7 +95,7 @@ final class LargeAnswer: WebStreamSource {
         bytes.removeFirst(position)
         position = 0
         // A field that did not fit is read in growing steps.
-        let piece = source.read(upTo: min(unread, max(Self.readBytes, bytes.count)))
+        let piece = source.read(upTo: min(unread, source.readyBytes, max(Self.readBytes, bytes.count)))
         unread -= piece.count
         bytes += piece
         return !piece.isEmpty

@@ -47,4 +47,13 @@ package protocol MessageSource: AnyObject {
     /// Called once, when all bytes were read or the call has ended before that. The source releases what it
     /// holds, such as a view of the database.
     func released()
+    /// The number of bytes that `fill` can write now. It is not asked for more.
+    var readyBytes: Int { get }
+    /// Called while `readyBytes` is 0. The source calls `resume` once, when it has more or has failed.
+    func whenReady(_ resume: @escaping () -> Void)
+}
+
+extension MessageSource {
+    package var readyBytes: Int { size }
+    package func whenReady(_ resume: @escaping () -> Void) {}
 }

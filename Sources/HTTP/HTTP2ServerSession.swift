@@ -268,6 +268,7 @@ import Synchronization
     /// keeps a view of the database open. Otherwise returns when that time ends.
     private func cutOff(_ call: GRPCCall, _ now: MonotonicTime) -> MonotonicTime? {
         guard call.outbound.sourceCount > 0 else { return nil }
+        if call.outbound.readyCount == 0 { call.lastProgress = now }  // the client waits for the server
         let deadline = call.lastProgress + limits.stallTimeout
         if now < deadline { return deadline }
         call.endReason = .clientTooSlow

@@ -96,7 +96,9 @@ extension HTTP2Session {
         if available > 0 {
             let window = min(sendWindow, stream.sendWindow)
             let room = min(HTTP2FrameHead.payloadBytesMax, output.room - HTTP2FrameHead.size)
-            let count = min(available, window, room)
+            let ready = stream.outbound.readyCount
+            guard ready > 0 else { return awaitSource(of: stream) }
+            let count = min(ready, window, room)
             guard count > 0 else { return wait(stream) }
             let isLast = count == available && stream.isOutputWhole
             guard writeData(stream, count, endsStream: isLast && endsWithData) else {
@@ -122,6 +124,15 @@ extension HTTP2Session {
         if stream.isBlocked { return }
         stream.isBlocked = true
         blocked.append(stream)
+    }
+
+    /// Lets a stream write again when its message source has more. That wait is not the client's fault.
+    private func awaitSource(of stream: HTTP2Stream) {
+        stream.outbound.whenReady { [weak self, weak stream] in
+            guard let self, let stream, let host else { return }
+            stream.lastProgress = host.now
+            resume(stream)
+        }
     }
 
     /// Has to be called when END_STREAM was written for the stream.

@@ -51,6 +51,20 @@ struct OutboundMessages {
     /// The number of messages, including one that was copied in part.
     var count: Int { isEmpty ? 0 : 1 + rest.count - restStart }
 
+    /// The part of `byteCount` that `copy` can return now. A source that is not always ready must be the
+    /// first message.
+    var readyCount: Int {
+        guard sourceCount > 0, case .source(let sized) = first else { return byteCount }
+        let ready = sized.source.readyBytes
+        if ready >= sized.size - max(0, position - Self.prefixBytes) { return byteCount }
+        return ready + max(0, Self.prefixBytes - position)
+    }
+
+    /// Lets the first message call `resume` when `readyCount` is no longer 0.
+    func whenReady(_ resume: @escaping () -> Void) {
+        if case .source(let sized) = first { sized.source.whenReady(resume) }
+    }
+
     mutating func append(_ message: consuming [UInt8]) {
         invariant(
             message.count <= UInt32.max,
