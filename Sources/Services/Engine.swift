@@ -16,6 +16,7 @@ import Store
 ///                                 `Keyspace.hubsToTell` says that there are watchers
 ///     endOfPass() -> Bool         after each pass over sockets and mailboxes, before the loop sleeps;
 ///                                 true: run another pass at once
+///     onMoreWork(wake)            once, before the first pass
 ///     tick(now)                   about every 100 ms
 ///     shutdown()                  once: no more answers will come
 ///

@@ -7,9 +7,6 @@ extension GRPCStatus {
     package init(_ error: StoreError) {
         if error == .noPasswordUser {
             self.init(unmapped: error)
-        } else if error == .answerTooLarge {
-            // Nobody made it to see how large it is.
-            self = .answerTooLarge(Responder.messageBytesMax + 1)
         } else {
             let (code, text) = Self.row(error)
             self.init(code, "etcdserver: " + text)

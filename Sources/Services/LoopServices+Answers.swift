@@ -25,7 +25,10 @@ extension LoopServices {
         responder.refreshTerm()
         responder.answering.applied = applied
         for reply in replies {
-            guard let waiter = requests.waiters.remove(reply.id) else { continue }
+            guard let waiter = requests.waiters.remove(reply.id) else {
+                if case .deferred(let answer) = reply.outcome { answer.release() }
+                continue
+            }
             responder.answering.ready.nanoseconds = reply.committed
             answer(waiter, reply.outcome)
         }
@@ -95,15 +98,14 @@ extension LoopServices {
 
     /// Sends new events to watchers, and asks for a read point for all linearizable reads of the pass.
     ///
-    /// True when watchers have more to read: another pass must follow without sleeping.
+    /// True when watchers or long reads have more to read: another pass must follow without sleeping.
     @discardableResult package func endOfPass() -> Bool {
         if watches.watchers.haveWork {
             responder.refreshTerm()
             watches.advanceHub()
         }
         requests.launchReads()
-        if !kv.pulled.isEmpty { kv.parkPulled() }
-        return watches.watchers.haveWork
+        return kv.endOfPass() || watches.watchers.haveWork
     }
 
     /// Ends calls that have timed out, repeats read rounds, and does the periodic work. Called about every
@@ -148,7 +150,19 @@ extension LoopServices {
         }
     }
 
+    private func answer(_ waiter: Waiter, _ deferred: DeferredAnswer) {
+        switch waiter {
+        case .txn(let call): kv.respond(call, .txn, deferred)
+        case .deleteRange(let call): kv.respond(call, .deleteRange, deferred)
+        case .step(let step):
+            // Lock and Election ask for two pairs at most.
+            do { step.replied(try deferred.whole()) } catch { step.failed(GRPCStatus(error)) }
+        default: deferred.release()
+        }
+    }
+
     private func answer(_ waiter: Waiter, _ outcome: Outcome) {
+        if case .deferred(let deferred) = outcome { return answer(waiter, deferred) }
         if case .step(let step) = waiter { return step.replied(outcome) }
         if case .noSpace(let call, let method) = waiter {
             return responder.finish(call, method, GRPCStatus(.noSpace))

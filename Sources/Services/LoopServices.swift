@@ -69,6 +69,9 @@ package final class LoopServices: GRPCApplication {
     package var drivesExpiry: Bool { expiry != nil }
     package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader) }
 
+    /// Sets how the event loop is made to run another pass, for reads that can go on after `endOfPass`.
+    package func onMoreWork(_ wake: @escaping () -> Void) { kv.turns.wake = wake }
+
     // Calls.
 
     package func opened(_ call: GRPCCall) {
@@ -206,7 +209,9 @@ package final class LoopServices: GRPCApplication {
     package func drain() { isStopping = true }
 
     /// True when no call waits for an answer of the engine.
-    package var isDrained: Bool { requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle }
+    package var isDrained: Bool {
+        requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle && kv.turns.isEmpty
+    }
 
     /// Ends every open call. The engine sends no answers after this.
     package func shutdown() {

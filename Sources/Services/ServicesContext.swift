@@ -71,6 +71,7 @@ package struct ServicesContext: Sendable {
     package var trace: (@Sendable (EndedCallReport) -> Void)?
     /// --audit-log.
     package var audit: AuditTrail?
+    let sortRoom = SortRoom()
 
     /// What Status, Snapshot and /version tell as the version of the storage: `3.5.0`. Clients before 3.6
     /// pass it over.

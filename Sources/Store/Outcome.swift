@@ -12,6 +12,9 @@ package enum Outcome: Sendable, Equatable {
     case range(revision: Int64, response: [UInt8])
     /// `response` is a TxnResponse without its header.
     case txn(revision: Int64, response: [UInt8])
+    /// A Txn or DeleteRange whose answer has too many pairs to be read while it is applied. Whoever gets this
+    /// reads or releases it.
+    case deferred(DeferredAnswer)
     /// Reads below `compacted` fail from now on. The records are deleted later. A request with `physical` is
     /// answered after that.
     case compaction(revision: Int64, compacted: Int64)

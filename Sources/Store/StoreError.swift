@@ -18,8 +18,6 @@ package enum StoreError: Error, Hashable, CaseIterable, Sendable {
     case noSpace
     /// The CORRUPT alarm is active.
     case corruptCluster
-    /// The ranges of a Txn together are longer than a message may be.
-    case answerTooLarge
 
     // Leases.
     case leaseNotFound

@@ -148,10 +148,17 @@ final class Machine {
         let transaction = try unsafe Transaction(decoding: encoded.span.bytes)
         try unsafe transaction.validate(operationsMax: operationsMax, in: encoded.span.bytes)
         if transaction.isReadOnly {
-            let answer = try transaction.read(from: reader)
-            return (answer.revision, try TxnResponse(serializedBytes: answer.response))
+            var allowance = ReadAllowance()
+            if let answer = try transaction.read(from: reader, within: &allowance) {
+                return (answer.revision, try TxnResponse(serializedBytes: answer.response))
+            }
+            let read = LongRead(transaction, in: keyspace, room: SortRoom())
+            while !read.isMeasured { try read.measure(&allowance.work) }
+            return (read.revision, try TxnResponse(serializedBytes: read.body(header: []).readAll()))
         }
-        switch try perform(.txn, request) {
+        var outcome = try perform(.txn, request)
+        if case .deferred(let answer) = outcome { outcome = try answer.whole() }
+        switch outcome {
         case .txn(let revision, let response): return (revision, try TxnResponse(serializedBytes: response))
         case .failure(let error): throw error
         default: throw StoreError.keyNotFound

@@ -53,6 +53,7 @@ final class LoopThread {
     func run() {
         loop.onWake { [unowned self] in takeInbox() }
         loop.atEndOfPass { [unowned self] in endPass() }
+        services.onMoreWork { [unowned self] in loop.doorbell.ring() }
         tick()
         loop.run()
     }
@@ -77,7 +78,7 @@ final class LoopThread {
         var hasMore = services.endOfPass()
         // An answer may lead to a new request, such as the next step of a Lock. It belongs to this pass, too.
         while goOn(hasMore: hasMore) { hasMore = services.endOfPass() || hasMore }
-        // Lagging watchers have more to read: the next pass begins at once.
+        // Lagging watchers or long reads have more to read: the next pass begins at once.
         if hasMore { loop.doorbell.ring() }
     }
 

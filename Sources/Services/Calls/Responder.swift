@@ -45,6 +45,14 @@ final class Responder {
         finish(call, method, .ok)
     }
 
+    /// The same for an answer that is made while the client reads it.
+    func respond(_ call: GRPCCall, _ method: Method, from source: any MessageSource) {
+        counters.sent[method.rawValue] += 1
+        counters.sentBytes += UInt64(source.size)
+        call.send(source)
+        finish(call, method, .ok)
+    }
+
     /// Sends one message of a stream.
     func send(_ call: GRPCCall, _ method: Method, _ message: consuming [UInt8]) {
         counters.sent[method.rawValue] += 1

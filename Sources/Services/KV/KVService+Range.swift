@@ -8,9 +8,11 @@ import Wire
 
 /// Reads of the key space: Range and read-only Txns, evaluated on this loop.
 extension KVService {
-    /// Answers up to this size are copied at once. Larger ones are read from the database while the client
-    /// takes them, so that they need no memory.
-    static let copiedBytesMax = 64 * 1024
+    /// The units (`ReadWork`) that all reads of a pass may take at once. When they are spent, each read still
+    /// gets `immediateWorkMin`, so that small ones never wait for turns.
+    static let immediateWorkMax = 2 * ReadWork.portion
+    private static let immediateWorkMin = ReadWork.portion / 8
+
     func range(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         let query: RangeQuery
         do { query = try RangeQuery(decoding: bytes) } catch {
@@ -40,40 +42,63 @@ extension KVService {
 
     /// Answers the query, and counts the time since `began`, when this loop had finished its earlier work.
     func evaluate(_ call: GRPCCall, _ query: RangeQuery, since began: MonotonicTime) {
-        answer(call, query)
+        if let read = answer(call, query) {
+            turns.add(LongReadCall(self, call, .range(query, since: began), read))
+        } else {
+            countRange(since: began)
+        }
+    }
+
+    /// Counts the time of the Range that has just ended.
+    func countRange(since began: MonotonicTime) {
         responder.counters.durations.ranged(
             isSuccess: responder.lastCall.code == .ok,
             nanoseconds: max(0, responder.lastCall.ended.nanoseconds - began.nanoseconds))
     }
 
-    private func answer(_ call: GRPCCall, _ query: RangeQuery) {
+    /// Ends the call, or returns the read that it needs turns for.
+    private func answer(_ call: GRPCCall, _ query: RangeQuery) -> LongRead? {
         let authRevision = context.auth.isEnabled ? context.auth.revision : nil
         if authRevision != nil, let refusal = access.refusalOfReading(call, query.key, query.rangeEnd) {
-            return responder.finish(call, .range, refusal)
+            responder.finish(call, .range, refusal)
+            return nil
         }
         responder.counters.ranges += 1
-        let answer: RangeAnswer
-        do throws(ReadError) { answer = try RangeAnswer.select(query, from: reader) } catch {
-            return responder.finish(call, .range, error)
-        }
-        if let authRevision, access.isStale(authRevision) {
-            answer.release()
-            return responder.finish(call, .range, GRPCStatus(.authOldRevision))
-        }
-        do throws(MVCCError) {
-            try respond(call, answer)
-            responder.noteRead(
-                call, .range, "read-only range ", RequestText.text(of: query),
-                "range_response_count:\(answer.length)")
+        do throws(ReadError) {
+            var allowance = takeAllowance()
+            let answer = try allowance.answer(query, from: reader)
+            immediateWork = allowance.work
+            guard let answer else {
+                let read = try LongRead(query, in: context.keyspace, room: context.sortRoom)
+                try checkPermissions(of: authRevision)
+                return read
+            }
+            try checkPermissions(of: authRevision)
+            do throws(MVCCError) { try respond(call, answer) } catch { throw .failed(error) }
+            noteRead(call, query, pairs: answer.length)
         } catch {
-            answer.release()
-            responder.finish(call, .range, ReadError.failed(error))
+            responder.finish(call, .range, error)
         }
+        return nil
+    }
+
+    private func takeAllowance() -> ReadAllowance {
+        ReadAllowance(work: max(immediateWork, Self.immediateWorkMin))
+    }
+
+    /// Refuses a read whose state is chosen, if the permissions have changed since they were checked.
+    private func checkPermissions(of authRevision: UInt64?) throws(ReadError) {
+        if let authRevision, access.isStale(authRevision) { throw .refused(.authOldRevision) }
+    }
+
+    func noteRead(_ call: GRPCCall, _ query: RangeQuery, pairs: Int) {
+        responder.noteRead(
+            call, .range, "read-only range ", RequestText.text(of: query), "range_response_count:\(pairs)")
     }
 
     private func respond(_ call: GRPCCall, _ answer: RangeAnswer) throws(MVCCError) {
         let size = try answer.bodySize()
-        let isCopied = size <= Self.copiedBytesMax
+        let isCopied = size <= ReadWork.copiedBytesMax
         var message = responder.responses.begin(revision: answer.revision, reserving: isCopied ? size : 0)
         if isCopied {
             try answer.append(to: &message)
@@ -84,17 +109,22 @@ extension KVService {
             answer.release()
             return responder.finish(call, .range, .answerTooLarge(size))
         }
-        let body = RangeMessage(try RangeBody(answer, header: message), of: self)
-        responder.counters.sent[Method.range.rawValue] += 1
-        responder.counters.sentBytes += UInt64(body.size)
-        call.send(body)
-        responder.finish(call, .range, .ok)
+        responder.respond(call, .range, from: RangeMessage(try RangeBody(answer, header: message), of: self))
+    }
+
+    /// Gives long reads their turns. Returns true if some want more.
+    func endOfPass() -> Bool {
+        immediateWork = Self.immediateWorkMax
+        if !pulled.isEmpty { parkPulled() }
+        if turns.isEmpty { return false }
+        turns.run()
+        return !turns.isEmpty
     }
 
     /// Releases the resources of unfinished large answers at the end of a pass, because their clients may be
     /// slow. Until a client goes on, its answer holds no reader slot and no page of the database, only the
     /// list of what is left.
-    func parkPulled() {
+    private func parkPulled() {
         for message in pulled { message.park() }
         pulled.removeAll(keepingCapacity: true)
     }
@@ -104,20 +134,29 @@ extension KVService {
         if authRevision != nil, let refusal = access.refusalOfReading(call, transaction) {
             return responder.finish(call, .txn, refusal)
         }
-        do {
-            let answer = try transaction.read(from: reader)
-            if let authRevision, access.isStale(authRevision) {
-                return responder.finish(call, .txn, GRPCStatus(.authOldRevision))
+        do throws(ReadError) {
+            var allowance = takeAllowance()
+            let answer = try transaction.read(from: reader, within: &allowance)
+            immediateWork = allowance.work
+            guard let answer else {
+                let read = LongRead(transaction, in: context.keyspace, room: context.sortRoom)
+                try checkPermissions(of: authRevision)
+                return turns.add(LongReadCall(self, call, .readOnly(transaction), read))
             }
-            responder.counters.ranges += UInt64(answer.ranges)
-            if answer.ranges > 1 { responder.counters.readTxns += 1 }
+            try checkPermissions(of: authRevision)
             respondTxn(call, revision: answer.revision, response: answer.response)
-            responder.noteRead(
-                call, .txn, "read-only txn ", RequestText.text(ofReading: transaction),
-                "size:\(answer.response.count)")
+            noteRead(call, transaction, ranges: answer.ranges, size: answer.response.count)
         } catch {
             responder.finish(call, .txn, error)
         }
+    }
+
+    /// Counts a read-only Txn that was answered just now.
+    func noteRead(_ call: GRPCCall, _ transaction: Transaction, ranges: Int, size: Int) {
+        responder.counters.ranges += UInt64(ranges)
+        if ranges > 1 { responder.counters.readTxns += 1 }
+        responder.noteRead(
+            call, .txn, "read-only txn ", RequestText.text(ofReading: transaction), "size:\(size)")
     }
 }
 

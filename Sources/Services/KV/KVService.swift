@@ -14,6 +14,9 @@ final class KVService {
     private var compactions = PhysicalCompactions()
     /// Large answers of which a part was sent in this pass.
     var pulled: [RangeMessage] = []
+    let turns = ReadTurns()
+    /// The units that reads may still take in this pass without waiting for turns.
+    var immediateWork = KVService.immediateWorkMax
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
@@ -86,6 +89,15 @@ final class KVService {
         responder.respond(call, .txn, message)
     }
 
+    /// Answers a write whose pairs the apply thread has not read.
+    func respond(_ call: GRPCCall, _ method: Method, _ answer: DeferredAnswer) {
+        if context.audit != nil, call.isOpen {
+            let outline = responder.responses.begin(revision: answer.revision) + answer.outline
+            responder.endAudit(call, .ok, answer: outline)
+        }
+        turns.add(LongReadCall(self, call, .write(method), LongRead(answer, room: context.sortRoom)))
+    }
+
     func compact(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         guard let request = CompactionShape(decoding: bytes) else {
             return responder.finish(call, .compact, .malformedRequest)
@@ -117,6 +129,7 @@ final class KVService {
 
     func endAll(_ status: GRPCStatus) {
         for call in compactions.removeAll() { responder.finish(call, .compact, status) }
+        turns.endAll(status)
     }
 }
 

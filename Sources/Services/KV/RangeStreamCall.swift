@@ -28,83 +28,112 @@ extension KVService {
         }
         responder.counters.ranges += 1
         do {
-            RangeStreamCall(self, call, try RangeAnswer.select(query, from: reader)).start()
+            let range = try RangePortions(query, in: context.keyspace, room: context.sortRoom)
+            RangeStreamCall(self, call, range).start()
         } catch {
             responder.finish(call, .rangeStream, error)
         }
     }
 }
 
-/// KV.RangeStream (3.7): the answer of a Range in chunks, all of one pinned snapshot.
+/// KV.RangeStream (3.7): the answer of a Range in chunks, all of one pinned revision.
 ///
 /// Chunks begin with 10 pairs and double while they stay below half of --max-request-bytes; one above
 /// twice that halves the next. Header, `more` and `count` are in the last chunk only, so that all
 /// chunks merged are what Range would have answered.
-final class RangeStreamCall: GRPCHandler {
+final class RangeStreamCall: GRPCHandler, ReadTask {
     private static let firstChunk = 10
+    /// A chunk ends early at this size, for example where large values follow many small ones.
+    private static let chunkBytesMax = 16 << 20
     private static let queuedBytesMax = 256 * 1024
 
-    private let service: KVService
     private let call: GRPCCall
-    private let answer: RangeAnswer
+    private let service: KVService
+    private let pin: ReadPin
+    private let range: RangePortions
+    /// The pairs of a portion that are in no chunk yet begin at `position`.
+    private var portion: RangeAnswer?
     private var position = 0
+    /// The pairs of the next chunk so far, their number, and the number at which it is full.
+    private var pairs: [UInt8] = []
+    private var pairCount = 0
     private var chunk = RangeStreamCall.firstChunk
-    private var isOver = false
+    /// True while it has no turns because of its client.
+    private var isWaiting = false
 
-    init(_ service: KVService, _ call: GRPCCall, _ answer: RangeAnswer) {
+    init(_ service: KVService, _ call: GRPCCall, _ range: RangePortions) {
         self.service = service
         self.call = call
-        self.answer = answer
+        self.range = range
+        pin = range.pin
     }
+
+    var connection: UInt64 { call.connectionNumber }
 
     func start() {
         call.handler = self
-        fill()
+        service.turns.add(self)
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {}
-    func drained(_ call: GRPCCall) { fill() }
+
+    func drained(_ call: GRPCCall) {
+        guard isWaiting else { return }
+        isWaiting = false
+        pin.setWaiting(false)
+        service.turns.add(self)
+    }
 
     func cancelled(_ call: GRPCCall) {
-        isOver = true
-        answer.release()
+        pin.release()
         service.responder.cancelled(call, .rangeStream)
     }
 
-    private func fill() {
-        do throws(MVCCError) {
-            while !isOver, call.queuedBytes < Self.queuedBytesMax { try sendChunk() }
-            // Until the client has taken most of it: that may be long.
-            if !isOver { answer.park() }
-        } catch {
-            isOver = true
-            answer.release()
-            service.responder.finish(call, .rangeStream, ReadError(error))
-        }
+    func end(_ status: GRPCStatus) {
+        pin.release()
+        service.responder.finish(call, .rangeStream, status)
     }
 
-    private func sendChunk() throws(MVCCError) {
-        let end = min(position + chunk, answer.length)
-        let isLast = end == answer.length
-        var response = isLast ? service.responder.responses.begin(revision: answer.revision) : []
-        while position < end {
-            try answer.appendPair(at: position, to: &response)
-            position += 1
+    func advance(_ work: inout Int) -> Bool {
+        guard call.isOpen else { return false }
+        do throws(MVCCError) { try read(&work) } catch {
+            pin.release()
+            service.responder.finish(call, .rangeStream, ReadError(error))
         }
-        if isLast { answer.appendTail(to: &response) }
+        guard call.isOpen, call.queuedBytes >= Self.queuedBytesMax else { return call.isOpen }
+        isWaiting = true
+        pin.setWaiting(true)
+        return false
+    }
+
+    private func read(_ work: inout Int) throws(MVCCError) {
+        if portion == nil { (portion, position) = (try range.next(&work), 0) }
+        if let portion {
+            defer { portion.park() }
+            while position < portion.length {
+                if pairCount == chunk || pairs.count >= Self.chunkBytesMax { return sendChunk() }
+                try portion.appendPair(at: position, to: &pairs)
+                (position, pairCount) = (position + 1, pairCount + 1)
+            }
+        }
+        portion = nil
+        guard range.isDone else { return }
+        pairs = service.responder.responses.begin(revision: pin.currentRevision) + pairs + range.tail
+        sendChunk()
+        end(.ok)
+    }
+
+    private func sendChunk() {
         var message: [UInt8] = []
-        message.reserveCapacity(response.count + 8)
-        message.appendField(RangeStreamResponse.Field.rangeResponse, always: response)
+        message.reserveCapacity(pairs.count + 8)
+        message.appendField(RangeStreamResponse.Field.rangeResponse, always: pairs)
         let limit = service.context.limits.requestBytesMax
-        if response.count < limit / 2 {
+        if pairs.count < limit / 2 {
             chunk *= 2
-        } else if response.count > 2 * limit {
+        } else if pairs.count > 2 * limit {
             chunk = max(1, chunk / 2)
         }
+        (pairs, pairCount) = ([], 0)
         service.responder.send(call, .rangeStream, message)
-        guard isLast else { return }
-        isOver = true
-        answer.release()
-        service.responder.finish(call, .rangeStream, .ok)
     }
 }

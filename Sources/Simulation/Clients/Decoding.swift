@@ -85,6 +85,10 @@ extension Answer {
         case .deleteRange(let revision, let deleted, let previous):
             self = .deleted(revision: revision, count: Int(deleted), previous: previous.map { Pair($0[...]) })
         case .txn(let revision, let response): self = Answer(transaction: response, revision: revision)
+        case .deferred(let answer):
+            do { self = Answer(try answer.whole()) } catch {
+                fatalError("An answer cannot be read: \(error).")
+            }
         case .compaction(let revision, _): self = .compacted(revision: revision)
         case .leaseGrant(let revision, _, let ttl): self = .granted(revision: revision, ttl: ttl)
         case .leaseRevoke(let revision): self = .revoked(revision: revision)

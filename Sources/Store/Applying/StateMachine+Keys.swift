@@ -1,3 +1,4 @@
+import EtcdAPI
 import MVCC
 import Wire
 
@@ -50,28 +51,38 @@ extension StateMachine {
         return selection.matches.isEmpty ? nil : try selection.record(0)
     }
 
-    func applyDeleteRange(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
+    func applyDeleteRange(
+        in bytes: borrowing RawSpan, _ at: Range<Int>, isAwaited: Bool
+    ) throws(MVCCError) -> Outcome? {
         guard
             let command = decode({ () throws(WireError) in try DeleteRangeCommand(decoding: bytes, at: at) })
         else { return nil }
         if command.key.isEmpty { return .failure(.keyNotProvided) }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         return try write { (write) throws(MVCCError) in
-            let deletion = try delete(command, in: &write)
-            return .deleteRange(
-                revision: write.revision, deleted: Int64(deletion.count), previous: deletion.records)
+            var draft = AnswerDraft(isAwaited: isAwaited)
+            let (deleted, previous) = try delete(command, &draft, in: &write)
+            func outline() -> [UInt8] {
+                var outline: [UInt8] = []
+                outline.appendField(DeleteRangeResponse.Field.deleted, deleted)
+                return outline
+            }
+            let revision = write.revision
+            return draft.deferred(revision: revision, outline: outline(), isTransaction: false, in: keyspace)
+                ?? .deleteRange(revision: revision, deleted: deleted, previous: previous)
         }
     }
 
+    /// Returns the number of deleted keys, and their pairs if they are asked for and `draft` lists them now.
     func delete(
-        _ command: DeleteRangeCommand, in write: inout KeyspaceWrite
-    ) throws(MVCCError) -> Deletion {
+        _ command: DeleteRangeCommand, _ draft: inout AnswerDraft, in write: inout KeyspaceWrite
+    ) throws(MVCCError) -> (deleted: Int64, previous: [[UInt8]]) {
         counts.deletes += 1
-        let deletion = try write.delete(
-            KeyRange(key: command.key, rangeEnd: command.rangeEnd),
-            DeletionRequest(wantsRecords: command.wantsPrevious))
+        let (key, end, field) = (command.key, command.rangeEnd, DeleteRangeResponse.Field.prevKvs)
+        let previous = try command.wantsPrevious ? draft.previous(key, end, field: field, in: write) : []
+        let deletion = try write.delete(KeyRange(key: key, rangeEnd: end))
         for key in deletion.leasedKeys { lessor.detach(key) }
-        return deletion
+        return (Int64(deletion.count), previous)
     }
 
     /// Answers a Range in the log. This server never proposes one, but the log of an etcd may contain some.

@@ -24,11 +24,12 @@ extension StateMachine {
             var response: [UInt8] = []
             response.reserveCapacity(64)
             let earlier = counts.operations
-            try execute(transaction, &path, in: bytes, isAwaited: isAwaited, &write, into: &response)
+            var draft = AnswerDraft(isAwaited: isAwaited)
+            try execute(transaction, &path, in: bytes, &draft, &write, into: &response)
             if counts.operations > earlier + 1 { counts.txns += 1 }
-            // The changes stay, as in etcd.
-            if !path.isWhole { return .failure(.answerTooLarge) }
-            return .txn(revision: write.revision, response: response)
+            let revision = write.revision
+            return draft.deferred(revision: revision, outline: response, isTransaction: true, in: keyspace)
+                ?? .txn(revision: revision, response: response)
         }
     }
 
@@ -53,72 +54,66 @@ extension StateMachine {
         return nil
     }
 
-    /// Executes the chosen branch and appends the TxnResponse from field 2 on. Ranges are skipped when no
-    /// call waits for the answer.
+    /// Executes the chosen branch and appends the TxnResponse from field 2 on, without the pairs that `draft`
+    /// leaves out.
     private func execute(
         _ transaction: Transaction, _ path: inout TransactionPath, in bytes: borrowing RawSpan,
-        isAwaited: Bool, _ write: inout KeyspaceWrite, into response: inout [UInt8]
+        _ draft: inout AnswerDraft, _ write: inout KeyspaceWrite, into response: inout [UInt8]
     ) throws(MVCCError) {
         let holds = path.take()
         response.appendField(TxnResponse.Field.succeeded, holds)
         for operation in transaction.operations(ifHolds: holds) {
             switch operation {
             case .range(let query):
-                if isAwaited, path.isWhole { try read(query, in: write, &path, into: &response) }
+                guard draft.isAwaited else { continue }
+                counts.ranges += 1
+                let answer = try draft.list(query, in: write)
+                defer { answer?.release() }
+                try response.appendOperation(answer, revision: write.revision)
             case .put(let command):
-                try put(command, in: bytes, &write, into: &response)
+                try put(command, in: bytes, &draft, &write, into: &response)
             case .deleteRange(let command):
-                try delete(command, &write, into: &response)
+                try delete(command, &draft, &write, into: &response)
             case .transaction(let nested):
                 // The header is there and empty, unlike those of the operations in it.
                 var message: [UInt8] = []
                 message.appendRevisionHeader(0)
-                try execute(nested, &path, in: bytes, isAwaited: isAwaited, &write, into: &message)
+                try execute(nested, &path, in: bytes, &draft, &write, into: &message)
                 response.appendOperation(ResponseOp.Field.responseTxn, message)
+                continue
             case .empty:
-                break
+                continue
             }
+            draft.operations += 1
         }
-    }
-
-    private func read(
-        _ query: RangeQuery, in write: borrowing KeyspaceWrite, _ path: inout TransactionPath,
-        into response: inout [UInt8]
-    ) throws(MVCCError) {
-        counts.ranges += 1
-        let revision = write.revision
-        let answer = try RangeAnswer(query) { (range, at, options) throws(MVCCError) in
-            try write.select(range, revision: at, options: options)
-        }
-        defer { answer.release() }
-        guard path.hasRoom(for: try answer.bodySize()) else { return }
-        try response.appendOperation(answer, revision: revision)
     }
 
     private func put(
-        _ command: PutCommand, in bytes: borrowing RawSpan, _ write: inout KeyspaceWrite,
-        into response: inout [UInt8]
+        _ command: PutCommand, in bytes: borrowing RawSpan, _ draft: inout AnswerDraft,
+        _ write: inout KeyspaceWrite, into response: inout [UInt8]
     ) throws(MVCCError) {
-        let previous = try command.needsPrevious ? record(of: bytes.copied(command.key), in: write) : nil
-        put(command, in: bytes, over: previous, to: &write)
+        let field = PutResponse.Field.prevKv
+        let previous =
+            try command.wantsPrevious
+            ? draft.previous(bytes.copied(command.key), field: field, in: write) : []
+        let keepsSome = command.ignoreValue || command.ignoreLease
+        let stored = try keepsSome ? record(of: bytes.copied(command.key), in: write) : nil
+        put(command, in: bytes, over: stored, to: &write)
         var message: [UInt8] = []
         message.appendRevisionHeader(write.revision)
-        if command.wantsPrevious, let previous {
-            message.appendField(PutResponse.Field.prevKv, always: previous)
-        }
+        for record in previous { message.appendField(field, always: record) }
         response.appendOperation(ResponseOp.Field.responsePut, message)
     }
 
     private func delete(
-        _ command: DeleteRangeCommand, _ write: inout KeyspaceWrite, into response: inout [UInt8]
+        _ command: DeleteRangeCommand, _ draft: inout AnswerDraft, _ write: inout KeyspaceWrite,
+        into response: inout [UInt8]
     ) throws(MVCCError) {
-        let deletion = try delete(command, in: &write)
+        let (deleted, previous) = try delete(command, &draft, in: &write)
         var message: [UInt8] = []
         message.appendRevisionHeader(write.revision)
-        message.appendField(DeleteRangeResponse.Field.deleted, Int64(deletion.count))
-        for record in deletion.records {
-            message.appendField(DeleteRangeResponse.Field.prevKvs, always: record)
-        }
+        message.appendField(DeleteRangeResponse.Field.deleted, deleted)
+        for record in previous { message.appendField(DeleteRangeResponse.Field.prevKvs, always: record) }
         response.appendOperation(ResponseOp.Field.responseDeleteRange, message)
     }
 }

@@ -157,7 +157,7 @@ package final class StateMachine {
         return switch request.kind {
         case .put: try applyPut(in: bytes, request.at)
         case .txn: try applyTransaction(in: bytes, request.at, isAwaited: isAwaited)
-        case .deleteRange: try applyDeleteRange(in: bytes, request.at)
+        case .deleteRange: try applyDeleteRange(in: bytes, request.at, isAwaited: isAwaited)
         case .range: try applyRange(in: bytes, request.at)
         case .compaction: try applyCompaction(in: bytes, request.at)
         case .leaseGrant: applyLeaseGrant(in: bytes, request.at, at: now)

@@ -1,17 +1,51 @@
 import MVCC
 import Wire
 
-extension Comparison {
-    /// Whether every key of the comparison's range satisfies it in the state `select` sees; where there is
-    /// no key, whether a pair of zeros does, and for values never.
-    func holds(_ select: Selecting) throws(MVCCError) -> Bool {
-        var options = SelectionOptions()
-        options.wantsRecords = target == Target.value || target == Target.lease
-        let selection = try select(KeyRange(key: key, rangeEnd: rangeEnd), 0, options)
+/// Finds out, a portion at a time, whether all comparisons of a Txn hold.
+///
+/// One holds if every key of its range satisfies it; where there is no key, if a pair of zeros does, and for
+/// values never.
+struct ConditionCheck {
+    private var comparisons: ArraySlice<Comparison>
+    /// What is left of the range of the first comparison, once it is begun.
+    private var rest: KeyRange?
+    private var hasKeys = false
+    /// Nil until it is known.
+    private(set) var verdict: Bool?
+
+    init(_ comparisons: [Comparison]) {
+        self.comparisons = comparisons[...]
+        if comparisons.isEmpty { verdict = true }
+    }
+
+    /// Checks one portion in the state that `select` sees, and returns its units of work.
+    @discardableResult
+    mutating func advance(by work: Int = ReadWork.portion, _ select: Selecting) throws(MVCCError) -> Int {
+        guard let comparison = comparisons.first else { return 0 }
+        var options = SelectionOptions().bounded(by: work)
+        options.wantsRecords = comparison.needsRecords
+        let range = rest ?? KeyRange(key: comparison.key, rangeEnd: comparison.rangeEnd)
+        let selection = try select(range, 0, options)
         defer { selection.release() }
-        guard !selection.matches.isEmpty else {
-            return target != Target.value && accepts(order(of: 0, operandNumber))
+        rest = selection.rest
+        hasKeys = hasKeys || !selection.matches.isEmpty
+        if try !comparison.holds(for: selection) || (rest == nil && !hasKeys && !comparison.holdsWithoutKeys)
+        {
+            verdict = false
+        } else if rest == nil {
+            (comparisons, hasKeys) = (comparisons.dropFirst(), false)
+            if comparisons.isEmpty { verdict = true }
         }
+        return selection.work
+    }
+}
+
+extension Comparison {
+    fileprivate var needsRecords: Bool { target == Target.value || target == Target.lease }
+
+    fileprivate var holdsWithoutKeys: Bool { target != Target.value && accepts(order(of: 0, operandNumber)) }
+
+    fileprivate func holds(for selection: Selection) throws(MVCCError) -> Bool {
         for (position, match) in selection.matches.enumerated() {
             guard accepts(try order(of: match, at: position, in: selection)) else { return false }
         }

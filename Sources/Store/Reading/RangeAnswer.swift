@@ -44,36 +44,40 @@ package struct RangeAnswer {
     private let isKeysOnly: Bool
     /// Positions in the selection in the order of the answer; nil when that is the selection's own.
     private let order: [Int32]?
-    private let selection: Selection
+    let selection: Selection
+    /// The first byte of the field of a pair.
+    private let pairTag: UInt8
 
     /// Evaluates `query` (valid, see `RangeQuery.validate`) in the order of docs/protocol/requests.md.
     init(_ query: borrowing RangeQuery, select: Selecting) throws(MVCCError) {
-        let sorting = Sorting(query)
-        var options = SelectionOptions()
-        options.isCountOnly = query.countOnly
-        if !query.countOnly {
-            options.modRevisionMin = query.minModRevision
-            options.modRevisionMax = query.maxModRevision
-            options.createRevisionMin = query.minCreateRevision
-            options.createRevisionMax = query.maxCreateRevision
-            options.wantsKeys = query.keysOnly
-            options.wantsVersions = query.keysOnly || sorting != nil
-            // One more than asked for tells whether there is more. etcd looks at the order alone to decide
-            // whether everything must be fetched first: a target without an order sorts only what the
-            // limit left (etcd 3.4, by experiment).
-            let isCutFirst =
-                sorting == nil || (query.sortOrder == RangeQuery.SortOrder.none && !query.isFiltered)
-            if query.limit > 0, isCutFirst { options.limit = Int(min(query.limit, 1 << 40)) + 1 }
-        }
-        let range = KeyRange(key: query.key, rangeEnd: query.rangeEnd)
-        selection = try select(range, query.revision, options)
+        try self.init(query, select(query.range, query.revision, query.options))
+    }
+
+    /// `selection` is the whole one of the query's range and options.
+    init(_ query: borrowing RangeQuery, _ selection: Selection) throws(MVCCError) {
+        self.selection = selection
         revision = selection.currentRevision
         count = Int64(selection.count)
         isKeysOnly = query.keysOnly
-        let found = query.countOnly ? 0 : selection.matches.count
+        pairTag = UInt8(RangeResponse.Field.kvs << 3 | 2)
+        let found = selection.matches.count
         more = query.limit > 0 && Int64(found) > query.limit
         length = more ? Int(query.limit) : found
-        order = found > 1 ? try sorting?.order(of: selection) : nil
+        if found > 1, let sorting = Sorting(query) {
+            order = try sorting.first(length, of: 0..<found, in: selection).map { Int32($0.ordinal) }
+        } else {
+            order = nil
+        }
+    }
+
+    /// The first pairs of a selection as a portion of a listing. It has no `count` and no `more`.
+    init(portion selection: Selection, length: Int, of listing: Listing) {
+        self.selection = selection
+        self.length = length
+        revision = selection.currentRevision
+        isKeysOnly = listing.query.keysOnly
+        pairTag = UInt8(listing.field << 3 | 2)
+        (count, more, order) = (0, false, nil)
     }
 
     /// Evaluates `query` on the newest state `reader` sees. Refuses with `compacted`, `futureRevision`.
@@ -122,7 +126,7 @@ package struct RangeAnswer {
 
     /// Appends the pair at `position` as field 2.
     package func appendPair(at position: Int, to bytes: inout [UInt8]) throws(MVCCError) {
-        bytes.append(Self.pairTag)
+        bytes.append(pairTag)
         bytes.appendVarint(UInt64(try pairSize(at: position)))
         guard isKeysOnly else { return try selection.appendRecord(place(position), to: &bytes) }
         let match = selection.matches[place(position)]
@@ -141,12 +145,12 @@ package struct RangeAnswer {
     ) throws(MVCCError) -> (count: Int, bytes: Int) {
         guard !isKeysOnly else { return (0, 0) }
         guard let order else {
-            return try unsafe selection.copyFields(position..<length, tag: Self.pairTag, into: buffer)
+            return try unsafe selection.copyFields(position..<length, tag: pairTag, into: buffer)
         }
         var written = (count: 0, bytes: 0)
         for place in order[position..<length] {
             let copied = try unsafe selection.copyFields(
-                Int(place)..<Int(place) + 1, tag: Self.pairTag,
+                Int(place)..<Int(place) + 1, tag: pairTag,
                 into: UnsafeMutableRawBufferPointer(rebasing: buffer[written.bytes...]))
             if copied.count == 0 { break }
             written.count += 1
@@ -163,7 +167,7 @@ package struct RangeAnswer {
 
     /// What comes before the record of such a pair.
     func appendHead(at position: Int, to bytes: inout [UInt8]) {
-        bytes.append(Self.pairTag)
+        bytes.append(pairTag)
         bytes.appendVarint(UInt64(selection.matches[place(position)].size))
     }
 
@@ -182,13 +186,10 @@ package struct RangeAnswer {
         }
     }
 
-    package func appendTail(to bytes: inout [UInt8]) {
+    func appendTail(to bytes: inout [UInt8]) {
         bytes.appendField(RangeResponse.Field.more, more)
         bytes.appendField(RangeResponse.Field.count, count)
     }
-
-    /// Field 2, length-delimited.
-    private static var pairTag: UInt8 { UInt8(RangeResponse.Field.kvs << 3 | 2) }
 
     private func place(_ position: Int) -> Int { order.map { Int($0[position]) } ?? position }
 
@@ -213,6 +214,30 @@ package struct RangeAnswer {
     private func lease(at position: Int, _ match: Match) throws(MVCCError) -> Int64 {
         guard match.hasLease else { return 0 }
         return try selection.withRecord(place(position)) { StoredPair($0)?.lease ?? 0 }
+    }
+}
+
+extension RangeQuery {
+    var range: KeyRange { KeyRange(key: key, rangeEnd: rangeEnd) }
+
+    /// What has to be selected for it.
+    var options: SelectionOptions {
+        var options = SelectionOptions()
+        options.isCountOnly = countOnly
+        if countOnly { return options }
+        let sorting = Sorting(self)
+        options.modRevisionMin = minModRevision
+        options.modRevisionMax = maxModRevision
+        options.createRevisionMin = minCreateRevision
+        options.createRevisionMax = maxCreateRevision
+        options.wantsKeys = keysOnly
+        options.wantsVersions = keysOnly || sorting != nil
+        // One more than asked for tells whether there is more. etcd looks at the order alone to decide
+        // whether everything must be fetched first: a target without an order sorts only what the
+        // limit left (etcd 3.4, by experiment).
+        let isCutFirst = sorting == nil || (sortOrder == SortOrder.none && !isFiltered)
+        if limit > 0, isCutFirst { options.limit = Int(min(limit, 1 << 40)) + 1 }
+        return options
     }
 }
 

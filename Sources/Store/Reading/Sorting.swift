@@ -5,6 +5,19 @@ import MVCC
 /// Ties keep the order of the keys, also when descending. (etcd's sort is not stable; for the few pairs
 /// for which it is, the result is the same.)
 struct Sorting: Equatable {
+    /// What a pair is sorted by. A value is not copied, so a key is valid only while the selection from which
+    /// it was made has its view.
+    @safe struct Key {
+        fileprivate var number: Int64 = 0
+        fileprivate var value = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
+        /// The place of the pair in the order of the keys.
+        let ordinal: Int
+
+        fileprivate init(_ ordinal: Int) { self.ordinal = ordinal }
+
+        var valueSize: Int { unsafe value.count }
+    }
+
     var target: RangeQuery.SortTarget
     var isDescending: Bool
 
@@ -18,41 +31,51 @@ struct Sorting: Equatable {
         isDescending = order == .descend
     }
 
-    /// Positions in the selection's matches in the order asked for.
-    func order(of selection: Selection) throws(MVCCError) -> [Int32] {
-        let positions = (0..<Int32(selection.matches.count))
-        if target == .key { return positions.reversed() }
-        if target == .value { return try orderByValue(selection, positions) }
-        let keys: [Int64] = selection.matches.map { match in
-            switch target {
-            case .version: match.version
-            case .create: match.createRevision
-            default: match.modRevision
-            }
+    func key(of match: Match, ordinal: Int, in selection: Selection) throws(MVCCError) -> Key {
+        var key = Key(ordinal)
+        switch target {
+        case .key: key.number = Int64(ordinal)
+        case .version: key.number = match.version
+        case .create: key.number = match.createRevision
+        case .mod: key.number = match.modRevision
+        case .value:
+            let record = try unsafe selection.find(other: match)
+            let value = unsafe StoredPair(RawSpan(_unsafeBytes: record))?.value ?? 0..<0
+            unsafe key.value = UnsafeRawBufferPointer(rebasing: record[value])
         }
-        return positions.sorted { a, b in
-            let (left, right) = (keys[Int(a)], keys[Int(b)])
-            if left == right { return a < b }
-            return isDescending ? left > right : left < right
-        }
+        return key
     }
 
-    private func orderByValue(
-        _ selection: Selection, _ positions: Range<Int32>
-    ) throws(MVCCError) -> [Int32] {
-        var values: [[UInt8]] = []
+    func precedes(_ a: Key, _ b: Key) -> Bool {
+        var order = a.number < b.number ? -1 : a.number > b.number ? 1 : 0
+        if target == .value {
+            order = unsafe KeyRange.compare(RawSpan(_unsafeBytes: a.value), RawSpan(_unsafeBytes: b.value))
+        }
+        if order == 0 { return a.ordinal < b.ordinal }
+        return isDescending ? order > 0 : order < 0
+    }
+
+    /// The first `limit` in this order of the matches at `positions` that lie between the two bounds. It
+    /// holds at most twice as many. The ordinal of a match is its position plus `offset`.
+    func first(
+        _ limit: Int, of positions: Range<Int>, in selection: Selection, offset: Int = 0,
+        between bounds: (low: Key?, high: Key?) = (nil, nil)
+    ) throws(MVCCError) -> [Key] {
+        var (keys, high): ([Key], Key?) = ([], bounds.high)
+        func cut() {
+            keys.sort(by: precedes)
+            if keys.count > limit { keys.removeLast(keys.count - limit) }
+        }
         for position in positions {
-            values.append(
-                try selection.withRecord(Int(position)) { record in
-                    StoredPair(record).map { record.copied($0.value) } ?? []
-                })
+            let key = try key(of: selection.matches[position], ordinal: offset + position, in: selection)
+            if let high, !precedes(key, high) { continue }
+            if let low = bounds.low, !precedes(low, key) { continue }
+            keys.append(key)
+            guard keys.count / 2 >= limit else { continue }
+            cut()
+            high = keys.last
         }
-        return positions.sorted { a, b in
-            let (left, right) = (values[Int(a)], values[Int(b)])
-            // Bytes have no padding.
-            let order = unsafe KeyRange.compare(left.span.bytes, right.span.bytes)
-            if order == 0 { return a < b }
-            return isDescending ? order > 0 : order < 0
-        }
+        cut()
+        return keys
     }
 }

@@ -6,34 +6,20 @@ struct TransactionPath {
     /// In the order the transactions are met when the chosen operations are walked.
     private var choices: [Bool] = []
     private var position = 0
-    /// Bytes of all ranges answered so far.
-    private var answerBytes = 0
-
-    /// The largest message that gRPC lets a server send.
-    private static let answerBytesMax = 2_147_483_647
 
     init(of transaction: Transaction, _ select: Selecting) throws(MVCCError) {
         try decide(transaction, select)
     }
 
     private mutating func decide(_ transaction: Transaction, _ select: Selecting) throws(MVCCError) {
-        var holds = true
-        for comparison in transaction.compares where holds { holds = try comparison.holds(select) }
+        var check = ConditionCheck(transaction.compares)
+        while check.verdict == nil { try check.advance(select) }
+        let holds = check.verdict == true
         choices.append(holds)
         for case .transaction(let nested) in transaction.operations(ifHolds: holds) {
             try decide(nested, select)
         }
     }
-
-    /// Counts `size` more bytes of the answer. False when they are too many: a Txn of 128 large ranges could
-    /// otherwise exhaust the memory.
-    mutating func hasRoom(for size: Int) -> Bool {
-        answerBytes += size
-        return answerBytes <= Self.answerBytesMax
-    }
-
-    /// Whether every range so far had room.
-    var isWhole: Bool { answerBytes <= Self.answerBytesMax }
 
     /// The branch of the next transaction met.
     mutating func take() -> Bool {

@@ -123,6 +123,7 @@ extension Outcome {
         case .deleteRange(_, let deleted, let previous):
             "deleted:\(deleted) size:\(previous.reduce(0) { $0 + $1.count })"
         case .range(_, let response), .txn(_, let response): "size:\(response.count)"
+        case .deferred(let answer): "size:\(answer.outline.count)"
         case .failure(let error): "error:\(error)"
         default: "size:0"
         }

@@ -318,6 +318,19 @@ final class TestMember: SessionHost {
         }
     }
 
+    /// A unary call that arrives, without a pass after it.
+    func post(_ method: EtcdAPI.Method, _ message: some SwiftProtobuf.Message) throws -> UInt32 {
+        let stream = open(method)
+        feed(WireClient.message(stream, try message.serializedBytes(), end: true))
+        return stream
+    }
+
+    /// Ends one pass of the event loop, in which the engine does nothing.
+    func pass() {
+        services.endOfPass()
+        _ = flush()
+    }
+
     func halfClose(_ stream: UInt32) {
         feed(WireClient.halfClose(stream))
         run()
