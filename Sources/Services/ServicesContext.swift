@@ -69,6 +69,7 @@ package struct ServicesContext: Sendable {
     package var trace: (@Sendable (EndedCallReport) -> Void)?
     /// --audit-log.
     package var audit: AuditTrail?
+    let sortRoom = SortRoom()
 
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }
 
