@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import queue
 import signal
 import socket
@@ -156,6 +157,7 @@ def test_a_tls_client_that_has_given_up_gets_no_handshake(tmp_path):
     authority = make(tmp_path, "ca")
     with SecureServer(authority, make(tmp_path, "server", authority, LOCAL)) as secure:
         secure.start().process.send_signal(signal.SIGSTOP)
+        os.waitpid(secure.process.pid, os.WUNTRACED)
         gone, waiting = (socket.create_connection(("127.0.0.1", secure.client_port), 20) for _ in range(2))
         with gone, waiting:
             gone.sendall(hello)
