@@ -193,21 +193,20 @@ package struct RangeAnswer {
 
     private func place(_ position: Int) -> Int { order.map { Int($0[position]) } ?? position }
 
-    /// Of field 2, which holds a pair of so many bytes.
-    private func fieldSize(_ pair: Int) -> Int { 1 + varintSize(UInt64(pair)) + pair }
+    /// Of a field that holds so many bytes.
+    private func fieldSize(_ size: Int) -> Int { 1 + varintSize(UInt64(size)) + size }
 
     private func pairSize(at position: Int) throws(MVCCError) -> Int {
         let match = selection.matches[place(position)]
         guard isKeysOnly else { return Int(match.size) }
         let keySize = selection.withKey(place(position)) { $0.byteCount }
-        var size = 1 + varintSize(UInt64(keySize)) + keySize
-        for number in [
-            match.createRevision, match.modRevision, match.version, try lease(at: position, match),
-        ]
-        where number != 0 {
-            size += 1 + varintSize(UInt64(bitPattern: number))
-        }
-        return size
+        return fieldSize(keySize) + numberSize(match.createRevision) + numberSize(match.modRevision)
+            + numberSize(match.version) + numberSize(try lease(at: position, match))
+    }
+
+    /// Of a field with this number, which is left out if that is 0.
+    private func numberSize(_ number: Int64) -> Int {
+        number == 0 ? 0 : 1 + varintSize(UInt64(bitPattern: number))
     }
 
     /// Only the record knows the lease.

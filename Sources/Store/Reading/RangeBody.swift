@@ -22,10 +22,15 @@ package final class RangeBody {
 
     /// `header`: the bytes that come first, field 1 of the message. The body takes over the answer and
     /// releases it when the last byte was pulled or the body goes away.
-    package init(_ answer: RangeAnswer, header: [UInt8]) throws(MVCCError) {
+    package convenience init(_ answer: RangeAnswer, header: [UInt8]) throws(MVCCError) {
+        self.init(answer, header: header, bodySize: try answer.bodySize())
+    }
+
+    /// For a caller that knows `RangeAnswer.bodySize` already.
+    init(_ answer: RangeAnswer, header: [UInt8], bodySize: Int) {
         self.answer = answer
         piece = header
-        size = header.count + (try answer.bodySize())
+        size = header.count + bodySize
     }
 
     deinit { release() }

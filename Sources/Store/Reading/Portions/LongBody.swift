@@ -47,28 +47,28 @@ package final class LongBody {
             let source = source ?? measured.source(pin, room)
             self.source = source
             let pairs = try source.next(&work)
+            let before = tally.bytes
             if let pairs { try tally.add(pairs) }
             // The end of a listing is not written unless all of it was what had been measured.
             let isAtEnd = source.isDone || tally.bytes >= measured.tally.bytes
             if isAtEnd, tally != measured.tally { throw .compacted(pin.currentRevision) }
-            if let pairs { try makeReady(pairs) }
+            if let pairs { try makeReady(pairs, size: tally.bytes - before) }
             guard isAtEnd else { return }
             (self.source, tally) = (nil, PairTally())
         }
         pieces.removeLast()
     }
 
-    private func makeReady(_ pairs: RangeAnswer) throws(MVCCError) {
-        let body = try RangeBody(pairs, header: [])
-        guard body.size > Self.copiedPortionMax else {
+    private func makeReady(_ pairs: RangeAnswer, size: Int) throws(MVCCError) {
+        guard size > Self.copiedPortionMax else {
             var bytes: [UInt8] = []
             try pairs.append(to: &bytes)
-            body.release()
+            pairs.release()
             return copy(bytes)
         }
-        body.park()
-        portion = body
-        readyBytes += body.size
+        pairs.park()
+        portion = RangeBody(pairs, header: [], bodySize: size)
+        readyBytes += size
     }
 
     private func copy(_ bytes: [UInt8]) {
