@@ -13,10 +13,12 @@ struct OutboundMessages {
     private enum Item {
         case bytes([UInt8])
         case source(Sized)
+        /// Bytes of a message that is queued piece by piece. They get no prefix.
+        case part([UInt8])
 
         var size: Int {
             switch self {
-            case .bytes(let bytes): bytes.count
+            case .bytes(let bytes), .part(let bytes): bytes.count
             case .source(let sized): sized.size
             }
         }
@@ -51,6 +53,20 @@ struct OutboundMessages {
     /// The number of messages, including one that was copied in part.
     var count: Int { isEmpty ? 0 : 1 + rest.count - restStart }
 
+    /// The part of `byteCount` that `copy` can return now. A source that is not always ready must be the
+    /// first message.
+    var readyCount: Int {
+        guard sourceCount > 0, case .source(let sized) = first else { return byteCount }
+        let ready = sized.source.readyBytes
+        if ready >= sized.size - max(0, position - Self.prefixBytes) { return byteCount }
+        return ready + max(0, Self.prefixBytes - position)
+    }
+
+    /// Lets the first message call `resume` when `readyCount` is no longer 0.
+    func whenReady(_ resume: @escaping () -> Void) {
+        if case .source(let sized) = first { sized.source.whenReady(resume) }
+    }
+
     mutating func append(_ message: consuming [UInt8]) {
         invariant(
             message.count <= UInt32.max,
@@ -67,6 +83,23 @@ struct OutboundMessages {
         append(bytes)
         position = Self.prefixBytes
         byteCount -= Self.prefixBytes
+    }
+
+    /// Queues the prefix of a message of `size` bytes and the first of them. The others follow as parts.
+    mutating func append(beginning bytes: [UInt8], ofMessage size: Int) {
+        invariant(
+            size <= UInt32.max, "A message has \(size) bytes, but its length has only 32 bits on the wire.")
+        append(
+            part: (0..<Self.prefixBytes).reversed().map { UInt8(truncatingIfNeeded: size >> (8 * $0)) }
+                + bytes)
+    }
+
+    mutating func append(part bytes: consuming [UInt8]) {
+        if bytes.isEmpty { return }
+        if isEmpty { position = Self.prefixBytes }
+        heldBytes += bytes.count
+        byteCount -= Self.prefixBytes
+        append(.part(bytes))
     }
 
     mutating func append(_ source: any MessageSource) {
@@ -97,6 +130,7 @@ struct OutboundMessages {
             sourceCount -= 1
             advance()
             return .source(sized.source)
+        case .part: fatalError("A call from within the process was sent a message in parts.")
         }
     }
 
@@ -145,7 +179,7 @@ struct OutboundMessages {
         -> Int?
     {
         switch item {
-        case .bytes(let bytes):
+        case .bytes(let bytes), .part(let bytes):
             unsafe bytes.withUnsafeBytes {
                 unsafe part.copyMemory(from: .init(rebasing: $0[start..<start + part.count]))
             }
@@ -191,6 +225,9 @@ struct OutboundMessages {
             return
         }
         first = rest[restStart]
+        // The array must not hold a message that is written.
+        rest[restStart] = .bytes([])
+        if case .part? = first { position = Self.prefixBytes }
         restStart += 1
         if restStart > 32, restStart * 2 > rest.count {
             rest.removeFirst(restStart)
@@ -200,7 +237,7 @@ struct OutboundMessages {
 
     private mutating func forget(_ item: Item) {
         switch item {
-        case .bytes(let bytes): heldBytes -= bytes.count
+        case .bytes(let bytes), .part(let bytes): heldBytes -= bytes.count
         case .source(let sized):
             sourceCount -= 1
             sized.source.released()

@@ -20,11 +20,11 @@ extension Keyspace {
             if revision > top { throw .futureRevision }
             if revision > 0, revision < compactedRevision { throw .compacted(compactedRevision) }
             var started = RangeWalk(range: range, revision: revision > 0 ? revision : top, options: options)
-            step(&started, range)
+            index.step(&started, range, keysMax: options.keysMax > 0 ? options.keysMax : Keyspace.walkKeysMax)
             // Within a write the apply thread asks. It gets one of the views that are kept for threads which
             // must go on.
             let view = try View(self, isStored: needsDatabase(started), visible == nil ? .ordinary : .vital)
-            if !started.isDone {
+            if !started.isDone, options.keysMax == 0 {
                 walks.withLock { $0.begin(started.revision) }
                 walked = index
             }
@@ -66,35 +66,26 @@ extension Keyspace {
         return walk.count > 0
     }
 
-    private func step(_ walk: inout RangeWalk, _ range: KeyRange) {
-        if walk.isDone { return }
-        guard range.end == .single else { return index.advance(&walk, keysMax: Keyspace.walkKeysMax) }
-        // The buffer does not leave the closure.
-        if let match = unsafe range.start.withUnsafeBytes({ unsafe index.match($0, at: walk.revision) }) {
-            walk.foundSingle(match)
-        }
-        walk.isDone = true
-    }
-
     /// With a `floor` at or below `from`, that keeps the records, whatever is compacted; false and nothing
     /// more when the state was replaced since the floor joined it.
     @discardableResult
     func changes(
-        from: Int64, through: Int64, floor: WatchFloor?, _ body: (Revision, Bool, borrowing RawSpan) -> Bool
+        from: Revision, through: Int64, floor: WatchFloor?,
+        _ body: (Revision, Bool, borrowing RawSpan) -> Bool
     ) throws(MVCCError) -> Bool {
         var last: Int64 = 0
         let view = try lock.read { () throws(MVCCError) -> View? in
             last = min(through, currentRevision)
             if let floor {
                 if floor.succession != succession.number { return nil }
-            } else if from < compactedRevision {
+            } else if from.main < compactedRevision {
                 throw .compacted(compactedRevision)
             }
-            let isInTail = tail.first.map { $0.main < from || $0 == Revision(main: from) } ?? false
+            let isInTail = tail.first.map { $0 <= from } ?? false
             return try View(self, isStored: !isInTail)
         }
         guard let view = consume view else { return false }
-        guard from <= last else { return true }
+        guard from.main <= last else { return true }
         try log(view, from: from, through: last) { revision, isTombstone, record in
             // A record without a key (`LoadedKeys.blank`) is no change.
             record.byteCount == 0 || body(revision, isTombstone, record)
@@ -105,10 +96,10 @@ extension Keyspace {
     /// Calls `body` with the records of a view in the order of revisions: those of LMDB below the tail,
     /// then the tail.
     func log(
-        _ view: consuming View, from: Int64, through: Int64,
+        _ view: consuming View, from: Revision, through: Int64,
         _ body: (Revision, Bool, borrowing RawSpan) -> Bool
     ) throws(MVCCError) {
-        let start = Revision(main: max(from, 0))
+        let start = max(from, Revision(main: 0))
         var isGoing = true
         if let transaction = view.takeTransaction() {
             let bound = min(view.tail.first ?? Revision(main: .max), Revision(main: through, sub: .max))

@@ -24,7 +24,7 @@ package final class LoopServices: GRPCApplication {
     private static let publishInterval: Duration = .seconds(1)
 
     let context: ServicesContext
-    private let index: Int
+    let index: Int
     private let access: Access
     let responder: Responder
     let requests: EngineRequests
@@ -68,6 +68,9 @@ package final class LoopServices: GRPCApplication {
     /// Whether this event loop searches for expired leases.
     package var drivesExpiry: Bool { expiry != nil }
     package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader) }
+
+    /// Sets how the event loop is made to run another pass, for reads that can go on after `endOfPass`.
+    package func onMoreWork(_ wake: @escaping () -> Void) { kv.turns.wake = wake }
 
     // Calls.
 
@@ -206,7 +209,9 @@ package final class LoopServices: GRPCApplication {
     package func drain() { isStopping = true }
 
     /// True when no call waits for an answer of the engine.
-    package var isDrained: Bool { requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle }
+    package var isDrained: Bool {
+        requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle && kv.turns.isEmpty
+    }
 
     /// Ends every open call. The engine sends no answers after this.
     package func shutdown() {

@@ -45,11 +45,24 @@ final class Responder {
         finish(call, method, .ok)
     }
 
+    /// The same for an answer that is made while the client reads it.
+    func respond(_ call: GRPCCall, _ method: Method, from source: any MessageSource) {
+        counters.sent[method.rawValue] += 1
+        counters.sentBytes += UInt64(source.size)
+        call.send(source)
+        finish(call, method, .ok)
+    }
+
     /// Sends one message of a stream.
     func send(_ call: GRPCCall, _ method: Method, _ message: consuming [UInt8]) {
-        counters.sent[method.rawValue] += 1
-        counters.sentBytes += UInt64(message.count)
+        countSent(method, size: message.count)
         call.send(message)
+    }
+
+    /// Counts an answer message of `size` bytes.
+    @inline(__always) func countSent(_ method: Method, size: Int) {
+        counters.sent[method.rawValue] += 1
+        counters.sentBytes += UInt64(size)
     }
 
     /// Ends a call. Does nothing if it has ended already by cancellation or by its deadline.
