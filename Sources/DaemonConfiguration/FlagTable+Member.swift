@@ -73,6 +73,9 @@ extension FlagTable {
             "max-request-bytes", .unsigned(\.configuration.limits.requestBytes),
             "Largest request in bytes."),
         Flag(
+            "max-inflight-bytes", .unsigned(\.configuration.limits.inflightBytes),
+            "Memory for requests and answers in flight (0: 64 MiB, or less under a memory limit)."),
+        Flag(
             "max-concurrent-streams", .unsigned32(\.configuration.limits.concurrentStreams),
             "Most calls a client may have open on one connection."),
         Flag(

@@ -29,6 +29,8 @@ extension ServerConfiguration {
         package var txnOperationsMax: UInt = 128
         /// `--max-request-bytes`; a gRPC message may be 512 KiB longer, as in etcd.
         package var requestBytes: UInt = 1_572_864
+        /// `--max-inflight-bytes`; 0: chosen by the server.
+        package var inflightBytes: UInt = 0
         /// `--max-concurrent-streams` of one HTTP/2 connection.
         package var concurrentStreams = UInt32.max
         /// `--grpc-keepalive-min-time`: a client that pings more often is cut off.

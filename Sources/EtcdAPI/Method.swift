@@ -14,6 +14,7 @@ package enum Method: Int, CaseIterable, Sendable {
     case lock, unlock
     case campaign, proclaim, leader, observe, resign
     case healthCheck, healthWatch, healthList
+    case clients, prefixes
 
     /// Each column of the table is a look-up, because the compiler sees constants only.
     @inline(__always) private var row: Row {
@@ -80,6 +81,9 @@ package enum Method: Int, CaseIterable, Sendable {
         case .healthCheck: Row(.health, .unary, .anybody, .reads)
         case .healthWatch: Row(.health, .serverStream, .anybody, .reads)
         case .healthList: Row(.health, .unary, .anybody, .reads)
+
+        case .clients: Row(.usage, .unary, .root, .reads, learners: true)
+        case .prefixes: Row(.usage, .unary, .root, .reads, learners: true)
         }
     }
 }
@@ -96,6 +100,8 @@ extension Method {
         case lock = "v3lockpb.Lock"
         case election = "v3electionpb.Election"
         case health = "grpc.health.v1.Health"
+        /// etcd does not have it.
+        case usage = "swiftetcd.Usage"
     }
 
     /// The shape of a call.

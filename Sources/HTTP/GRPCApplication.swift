@@ -7,10 +7,13 @@ package protocol GRPCApplication: AnyObject {
     /// Called when the answer of a call was written to the connection, or can no longer be written. It is
     /// called only if the call has `tellsSent`, or if this took longer than `HTTPLimits.slowAnswerTime`.
     func sent(_ call: GRPCCall)
+    /// Counts what each client costs, and has the memory for their requests. Without it nobody is held back.
+    var clients: ClientLedger? { get }
 }
 
 extension GRPCApplication {
     package func sent(_ call: GRPCCall) {}
+    package var clients: ClientLedger? { nil }
 }
 
 /// Receives the events of one call. After `finish` it receives no more.

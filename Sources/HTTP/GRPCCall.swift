@@ -35,6 +35,12 @@ package final class GRPCCall: HTTP2Stream {
     /// The application sets it when it has the request of a write, which may take effect however the call
     /// ends. The server then ends the call with no status on which clients repeat it.
     package var mayTakeEffect = false
+    /// The account of its connection. It stays when the call has ended.
+    package let account: ClientAccount?
+    /// The size of its entry while that is counted by the `MemoryBudget`; otherwise 0.
+    package internal(set) var entrySize = 0
+    /// The application sets it while the entry waits for its turn.
+    package var isEntryQueued = false
     /// Set if the request is plain HTTP and not a call.
     var page: HTTP2Page?
     /// The reason of the end, set before `GRPCHandler.cancelled` is called.
@@ -59,6 +65,7 @@ package final class GRPCCall: HTTP2Stream {
     ) {
         self.session = session
         inner = nil
+        account = session.account
         began = session.now
         self.deadline = deadline
         id = session.number << 32 | UInt64(UInt32(bitPattern: streamID))
@@ -74,6 +81,7 @@ package final class GRPCCall: HTTP2Stream {
     /// A call from within the process (`GRPCInnerCalls`).
     init(_ origin: GRPCInnerOrigin, id: UInt64, route: Int, metadata: MetadataBlock) {
         inner = origin
+        account = origin.account
         began = .now()
         self.id = id
         self.route = route
@@ -103,7 +111,7 @@ package final class GRPCCall: HTTP2Stream {
     package var connectionNumber: UInt64 { id >> 32 }
 
     /// The address of the client.
-    package var peer: String { session?.peerDescription ?? inner?.peer.description ?? "" }
+    package var peer: String { session?.peerDescription ?? account?.remote ?? inner?.peer.description ?? "" }
 
     /// The address of this end of the connection, as long as the connection is open.
     package var localAddress: SocketAddress? { session?.localAddress }

@@ -29,8 +29,10 @@ final class GRPCInnerOrigin {
     let peer: SocketAddress
     /// Until the call is let go.
     var reader: (any GRPCReplyReader)?
+    let account: ClientAccount?
 
-    init(peer: SocketAddress, reader: any GRPCReplyReader) {
+    init(peer: SocketAddress, reader: any GRPCReplyReader, account: ClientAccount?) {
+        self.account = account
         self.peer = peer
         self.reader = reader
     }
@@ -62,7 +64,8 @@ package final class GRPCInnerCalls {
         for (key, value) in metadata { block.append(key, value) }
         if count == .max { (number, count) = (HTTP2ServerSession.drawNumber(), 0) }
         count += 1
-        let origin = GRPCInnerOrigin(peer: peer, reader: reader)
+        let account = application.clients?.open(remote: peer.description, commonName: nil)
+        let origin = GRPCInnerOrigin(peer: peer, reader: reader, account: account)
         let call = GRPCCall(origin, id: number << 32 | UInt64(count), route: route, metadata: block)
         application.opened(call)
         return call
@@ -72,7 +75,10 @@ package final class GRPCInnerCalls {
 /// The client's side of a call from within the process.
 extension GRPCCall {
     /// Sends one message.
-    package func deliver(_ message: borrowing RawSpan) { handler?.message(self, message) }
+    package func deliver(_ message: borrowing RawSpan) {
+        account?.usage.receivedBytes += message.byteCount
+        handler?.message(self, message)
+    }
 
     /// No message follows.
     package func endInput() { handler?.halfClosed(self) }
@@ -85,7 +91,9 @@ extension GRPCCall {
 
     /// Takes the next message. The application may send more from within.
     package func popReply() -> GRPCReply? {
+        let before = outbound.byteCount
         guard let reply = outbound.popFirst() else { return nil }
+        account?.usage.sentBytes += before - outbound.byteCount
         if isAboveLowWater, outbound.byteCount < HTTPLimits.innerLowWaterBytes {
             isAboveLowWater = false
             if isOpen { drained() }
@@ -104,5 +112,6 @@ extension GRPCCall {
         forgetReader()
         outbound.removeAll()
         abort(GRPCStatus(.cancelled, "context canceled"))
+        account?.close()
     }
 }

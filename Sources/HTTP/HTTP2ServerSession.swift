@@ -9,10 +9,15 @@ import Synchronization
     private static let drainPing: UInt8 = 0
     /// Header blocks beyond this size are not kept for comparison with the next one.
     private static let repeatedBlockBytesMax = 256
+    /// After a read or write of this size the clock is read, to charge the client for it.
+    private static let timedBytesMin = 4096
 
     let number = HTTP2ServerSession.drawNumber()
     let configuration: HTTPConfiguration
     let application: any GRPCApplication
+    /// Nil if the application does not count by client.
+    let account: ClientAccount?
+    var memory = SessionMemory()
     let headers: RequestHeaders
     /// Answers requests that are no calls. If it is nil, they are refused.
     private let pages: HTTP2Pages?
@@ -44,6 +49,7 @@ import Synchronization
         self.configuration = configuration
         self.application = application
         self.pages = pages
+        account = application.clients?.open(remote: host.peerDescription, commonName: host.peerCommonName)
         headers = RequestHeaders(configuration, keepsFields: pages != nil)
         let limits = configuration.limits
         resets = TokenBucket(burst: limits.resetsBurst, perSecond: limits.resetsPerSecond, now: host.now)
@@ -55,6 +61,7 @@ import Synchronization
                 (.headerListSizeMax, UInt32(limits.headerListBytesMax)),
             ])
         input.prefaceLeft = Self.prefaceBytes.count
+        account?.session = self
     }
 
     /// Accepts no new calls, and closes the connection after the open ones have finished. The first GOAWAY
@@ -95,6 +102,31 @@ import Synchronization
             appendGoAway(lastPeerStreamID, .enhanceYourCalm, "too_many_pings")
             host.closeWhenFlushed()
         }
+    }
+
+    // What the client costs.
+
+    override func didReceive(_ count: Int) {
+        guard let account else { return }
+        account.usage.receivedBytes += count
+        if count >= Self.timedBytesMin, let host { account.charge(until: host.readClock()) }
+        if account.queuedEntries > 0 || memory.waitingCount > 0 { pauseOrResume() }
+    }
+
+    override func didProduce(_ count: Int) {
+        guard let account else { return }
+        account.usage.sentBytes += count
+        if count >= Self.timedBytesMin, let host { account.charge(until: host.readClock()) }
+        countUnsent()
+    }
+
+    override func messageGrew(_ stream: HTTP2Stream) { claimMemory(for: stream) }
+
+    override func messageEnded(_ stream: HTTP2Stream) { releaseMemory(of: stream) }
+
+    override func connectionEnded() {
+        countUnsent()
+        account?.close()
     }
 
     // Requests.
@@ -173,6 +205,7 @@ import Synchronization
         }
         if headers.timeout == .zero { return refuse(call, 200, .deadlineExceeded, hasEnded: endsStream) }
         if unsentBytes > limits.unsentBytesMax {
+            account?.countRefusal()
             let text = "too many bytes of replies are not read by the client"
             return refuse(call, 200, GRPCStatus(.resourceExhausted, text), hasEnded: endsStream)
         }

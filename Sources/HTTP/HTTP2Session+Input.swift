@@ -39,6 +39,7 @@ extension HTTP2Session {
         } catch {
             terminate(error.code)
         }
+        didReceive(bytes.count)
         settle()
     }
 
@@ -213,7 +214,7 @@ extension HTTP2Session {
 
     /// Sends WINDOW_UPDATE for the stream when half of its window is used, unless `holdsInput` is set.
     final func openWindow(_ stream: HTTP2Stream) {
-        guard !stream.holdsInput, stream.receivedBytes >= Int(limits.windowBytes) / 2 else { return }
+        guard !stream.holdsInput, stream.receivedBytes >= streamWindowBytes / 2 else { return }
         appendWindowUpdate(stream.streamID, stream.receivedBytes)
         stream.receivedBytes = 0
     }

@@ -5,9 +5,9 @@ extension HTTP2Session {
         let before = stream.assembler.heldBytes
         unsafe cut(chunk, for: stream)
         if stream.isListed { partialBytes += stream.assembler.heldBytes - before }
-        if stream.isOpen, partialBytes > limits.partialBytesMax {
-            stream.abort(GRPCStatus(.resourceExhausted, "too many bytes in unfinished messages"))
-        }
+        guard stream.isOpen else { return }
+        if partialBytes > limits.partialBytesMax { return stream.abort(.tooManyUnfinishedBytes) }
+        if stream.assembler.heldBytes > 0 { messageGrew(stream) }
     }
 
     private func cut(_ chunk: UnsafeRawBufferPointer, for stream: HTTP2Stream) {
@@ -20,6 +20,7 @@ extension HTTP2Session {
                 unsafe deliver(UnsafeRawBufferPointer(rebasing: chunk[range]), isCompressed, to: stream)
             case .gathered(let message, let isCompressed):
                 unsafe message.withUnsafeBytes { unsafe deliver($0, isCompressed, to: stream) }
+                if stream.claim != .none { messageEnded(stream) }
             case .refused(let status): return stream.abort(status)
             }
         }

@@ -39,6 +39,7 @@ extension HTTP2Session {
         repeat { fill() } while tellDrained() && output.room >= Self.turnBytes
         let count = output.count
         output = OutputCursor()
+        didProduce(count)
         let isAlive = isAlive
         isSilent = isAlive && !hasOutput
         if count == 0, !isAlive { host?.closeWhenFlushed() }

@@ -50,6 +50,8 @@ import Net
     final var receivedBytes = 0
     /// The window that a new stream has for bytes of this side.
     final var initialSendWindow = 65_535
+    /// The window that a stream has for bytes of the other side.
+    final var streamWindowBytes: Int
     /// The number of acknowledgements that were added to `control` since it was last empty.
     final var unsentAcknowledgements = 0
     /// The highest number of a stream that the other side has begun.
@@ -66,6 +68,7 @@ import Net
     init(limits: HTTPLimits, host: any SessionHost, settings: [(HTTP2Setting, UInt32)]) {
         self.limits = limits
         self.host = host
+        streamWindowBytes = Int(limits.windowBytes)
         keepalive = Keepalive(now: host.now)
         greet(settings)
     }
@@ -136,6 +139,7 @@ import Net
         for stream in ended { end(stream, nil) }
         partialBytes = 0
         unsentBytes = 0
+        connectionEnded()
     }
 
     // Streams.
@@ -203,6 +207,7 @@ import Net
     final func dropInput(_ stream: HTTP2Stream) {
         partialBytes -= stream.assembler.heldBytes
         stream.assembler.removeAll()
+        if stream.claim != .none { messageEnded(stream) }
     }
 
     /// Drops the output that the stream has queued.
@@ -239,6 +244,19 @@ import Net
     func receivedHeaders(
         _ streamID: Int32, _ block: UnsafeRawBufferPointer, endsStream: Bool
     ) throws(HTTP2ConnectionError) {}
+
+    /// Called after `count` received bytes were processed, and after `count` bytes were produced.
+    func didReceive(_ count: Int) {}
+    func didProduce(_ count: Int) {}
+
+    /// Called when a stream has received a part of a message that is not whole yet.
+    func messageGrew(_ stream: HTTP2Stream) {}
+
+    /// Called when a message with a `MemoryClaim` is whole or dropped.
+    func messageEnded(_ stream: HTTP2Stream) {}
+
+    /// Called when the connection and all its streams have ended.
+    func connectionEnded() {}
 
     /// Called with the next bytes of the body of a plain request.
     func receivedBody(_ stream: HTTP2Stream, _ chunk: UnsafeRawBufferPointer) {}

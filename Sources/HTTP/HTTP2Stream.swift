@@ -34,10 +34,12 @@ package class HTTP2Stream {
     /// The bytes of DATA that the other side accepts now. It is negative if the other side has reduced its
     /// window.
     final var sendWindow = 0
-    /// The bytes of DATA received since the last WINDOW_UPDATE for this stream.
+    /// The bytes of DATA received since the last WINDOW_UPDATE for this stream. It is negative if the
+    /// stream was given more than a window.
     final var receivedBytes = 0
     /// While true, no WINDOW_UPDATE is sent, because the application still has enough input to process.
     final var holdsInput = false
+    final var claim = MemoryClaim.none
     final var outbound = OutboundMessages()
     final var assembler: MessageAssembler
     /// The time at which the other side last accepted bytes of a message source.

@@ -8,6 +8,7 @@ struct HTTP2StreamQueue {
     private(set) var count = 0
 
     var isEmpty: Bool { count == 0 }
+    var first: HTTP2Stream? { isEmpty ? nil : slots[start] }
 
     mutating func append(_ stream: HTTP2Stream) {
         if count == slots.count { grow() }

@@ -33,6 +33,9 @@ struct MessageAssembler {
     /// True between messages: the only place where a client may end its side.
     var isBetweenMessages: Bool { prefixCount == 0 }
 
+    /// Makes room for the whole of an unfinished message, so that it is not copied while it grows.
+    mutating func reserveWhole() { partial.reserveCapacity(length) }
+
     /// Forgets an unfinished message.
     mutating func removeAll() { partial = [] }
 
@@ -50,7 +53,7 @@ struct MessageAssembler {
         let missing = length - partial.count
         let available = chunk.count - offset
         if available < missing {
-            if partial.isEmpty { partial.reserveCapacity(min(length, max(available, 64 * 1024))) }
+            if partial.isEmpty { partial.reserveCapacity(min(length, 2 * available)) }
             unsafe partial.append(contentsOf: chunk[offset...])
             offset = chunk.count
             return .needsMore
@@ -66,7 +69,8 @@ struct MessageAssembler {
         return .gathered(message, isCompressed: isCompressed)
     }
 
-    private var length: Int { Int(prefix & 0xffff_ffff) }
+    /// The size of the unfinished message.
+    var length: Int { Int(prefix & 0xffff_ffff) }
 
     /// Codes and texts of grpc-go's rpc_util.go (recvMsg, checkRecvPayload).
     private func refusal(_ messageBytesMax: Int) -> GRPCStatus? {

@@ -196,7 +196,8 @@ package final class Connection: ReadinessHandler {
     private func read(untilEnd: Bool) {
         for _ in 0..<NetLimits.readsPerPass {
             guard closing == .open && !isReadingPaused || closing == .lingering else { return }
-            let buffer = unsafe loop.readBuffer
+            let size = loop.readsLittle ? NetLimits.littleReadBytes : NetLimits.readBytes
+            let buffer = unsafe UnsafeMutableRawBufferPointer(rebasing: loop.readBuffer[..<size])
             let count: Int?
             do throws(NetError) {
                 count = unsafe try descriptor?.read(into: buffer) ?? nil

@@ -27,6 +27,8 @@ struct Readiness: OptionSet {
     package let doorbell: Doorbell
     /// The time at which this pass began, or continued after a wait (`answerDoorbell`).
     package private(set) var now = MonotonicTime.now()
+    /// While true, a socket is read in small pieces, so that a connection can be paused before much has come.
+    package var readsLittle = false
 
     private let epoll: Descriptor
     private var registrations = Registrations()

@@ -2,6 +2,8 @@
 package enum NetLimits {
     /// The number of bytes read from a socket at a time, into a buffer that all connections of a loop share.
     package static let readBytes = 64 * 1024
+    /// The same while `EventLoop.readsLittle`.
+    static let littleReadBytes = 8 * 1024
     /// The number of reads of one connection in one pass. After them it waits for the next pass.
     static let readsPerPass = 4
     /// The size of the output written at a time, and of what a connection keeps while its socket accepts

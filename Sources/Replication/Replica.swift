@@ -205,10 +205,13 @@ package struct Replica: Sendable {
     private mutating func forgetOldEntries(_ status: Node.Status) {
         let limits = settings.limits
         let held = status.applied.rawValue - min(status.applied.rawValue, status.first.rawValue)
+        let middle = LogIndex(status.applied.rawValue - held / 2)
+        if node.logBytes > limits.heldBytesMax { return node.compact(through: middle) }
         // A learner needs the entries as much as a voter does.
-        let isLarge = node.logBytes > limits.soleBytesMax && node.configuration.members.count == 1
-        if isLarge || node.logBytes > limits.heldBytesMax {
-            return node.compact(through: LogIndex(status.applied.rawValue - held / 2))
+        if node.logBytes > limits.spareBytesMax,
+            status.role != .leader || node.progress.allSatisfy({ $0.match >= middle })
+        {
+            return node.compact(through: middle)
         }
         guard held >= limits.catchUpEntries + limits.compactionStride else { return }
         if held < limits.heldEntriesMax, node.isBringingUp(within: limits.catchUpEntries) { return }

@@ -59,8 +59,8 @@ extension Replica {
         /// The size of the log in memory. While it is larger, half of the applied entries are forgotten, also
         /// those that a follower lacks: it needs a snapshot then.
         package var heldBytesMax = 1 << 30
-        /// The same for a member without others, which keeps entries only for those that join.
-        package var soleBytesMax = 64 << 20
+        /// The same for entries that no member is known to lack, which are kept only in case one will.
+        package var spareBytesMax = 64 << 20
         /// Ticks between a failed snapshot and the next attempt.
         package var snapshotRetryTicks: UInt64
 

@@ -110,12 +110,9 @@ final class EngineLink: Engine {
         }
     }
 
-    func work(_ id: UInt64, _ work: PasswordWork) {
+    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) {
         let deadline = MonotonicTime.now() + passwordTimeout
-        // The lowest four bits of an id are the loop number, the others count. So successive requests go to
-        // different threads.
-        let worker = Int((id >> 4) % UInt64(switchboard.passwords.count))
-        if !switchboard.passwords[worker].push(.work(id: id, work, deadline: deadline)) {
+        if !switchboard.passwords.add(work, for: id, in: lane, deadline: deadline) {
             switchboard.tell(waiterOf: id, .worked(id, .refused("etcdserver: too many requests")))
         }
     }

@@ -69,6 +69,9 @@ struct LoopSetup: Sendable {
         limits.leaseCheckpoints = configuration.features.isEnabled(.leaseCheckpoint)
         limits.knowsUsersByCertificate = configuration.security.client.clientCertificateAuth
         limits.bcryptCost = Int(configuration.security.bcryptCost)
+        let loopCount = links.switchboard.loops.count
+        limits.inflightBytesMax = configuration.inflightBytes(in: .own) / loopCount
+        limits.proposalsMax /= loopCount
         var context = ServicesContext(
             member: store.membership.localID, clusterID: store.membership.clusterID,
             limits: limits, engine: links.engine, keyspace: store.keyspace, lessor: store.lessor,
@@ -164,6 +167,14 @@ struct LoopSetup: Sendable {
 }
 
 extension ServerConfiguration {
+    /// The memory for requests and answers in flight. An entry is copied several times on its way to the
+    /// disks, so the default is only a sixteenth of the memory that the process may use.
+    func inflightBytes(in group: ControlGroup) -> Int {
+        let usual = min(ServicesLimits().inflightBytesMax, (group.memoryBytes ?? .max) / 16)
+        let wanted = limits.inflightBytes == 0 ? usual : Int(clamping: limits.inflightBytes)
+        return min(max(wanted, 1 << 20), 1 << 40)
+    }
+
     /// The rules for the changes of the membership that this member is asked for.
     var membershipRules: MembershipRules {
         MembershipRules(isStrict: cluster.strictReconfigCheck, learnersMax: cluster.learnersMax)

@@ -1,3 +1,4 @@
+import Logging
 import Net
 import Raft
 import Store
@@ -50,8 +51,9 @@ package protocol Engine: AnyObject, Sendable {
     /// timeout.
     func askLeader(_ id: UInt64, _ request: LeaderQuery)
 
-    /// Runs work with a password on a worker thread; `worked(id, result)` answers.
-    func work(_ id: UInt64, _ work: PasswordWork)
+    /// Runs work with a password on a worker thread; `worked(id, result)` answers. Work of different `lanes`
+    /// takes turns (`FairQueue`).
+    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane)
 
     /// Starts handing the leadership to another voter. `status.leader` shows when it has happened.
     func transferLeadership(to target: MemberID)
@@ -89,6 +91,11 @@ package enum EngineAnswer: Sendable {
     case leaderAnswered(UInt64, LeaderAnswer)
     /// To `Engine.work`.
     case worked(UInt64, PasswordResult)
+    /// Before the answer to a request: another thread has worked so long for it.
+    case spent(UInt64, Duration)
+    /// Before the answer to a proposal: applying it was slow. The event loop adds the client to these fields
+    /// and writes the line of the log.
+    case appliedSlowly(UInt64, Logger.Metadata)
 
     // To every event loop, without a request.
 
@@ -179,6 +186,8 @@ package enum MaintenanceOperation: Equatable, Sendable {
     case defragment
     /// A consistent copy of the database.
     case snapshot
+    /// `PrefixCensus`.
+    case prefixes(below: [UInt8], depth: Int)
 }
 
 /// How a maintenance operation ended.
@@ -188,6 +197,7 @@ package enum MaintenanceResult: Sendable {
     case defragmented
     /// The copy is still being written. It will have `size` bytes, and their SHA-256 behind them.
     case snapshot(SnapshotCopy, size: UInt64)
+    case prefixes([PrefixCensus.Row])
     /// `hashKV` only: the revision is below the compacted one.
     case compacted
     /// `hashKV` only: the revision is above the current one.

@@ -15,9 +15,16 @@ extension LoopServices {
         case .copied(let id): maintenance.copied(id)
         case .leaderAnswered(let id, let answer): leaderAnswered(id, answer)
         case .worked(let id, let result): auth.worked(id, result)
+        case .spent(let id, let time): call(waitingFor: id)?.account?.charge(time)
+        case .appliedSlowly(let id, let fields):
+            context.log?.reportSlow(applying: fields, for: call(waitingFor: id))
         case .compacted(let revision): kv.compacted(through: revision)
         case .leaderChanged: leaderChanged()
         }
+    }
+
+    private func call(waitingFor id: UInt64) -> GRPCCall? {
+        requests.waiters[id]?.call?.0 ?? auth.passwords[id]?.call.0
     }
 
     /// Answers calls whose entries were applied, the last of them at this time.
@@ -29,6 +36,7 @@ extension LoopServices {
                 if case .deferred(let answer) = reply.outcome { answer.release() }
                 continue
             }
+            if let (call, _) = waiter.call { requests.queue.ended(call) }
             responder.answering.ready.nanoseconds = reply.committed
             answer(waiter, reply.outcome)
         }
@@ -103,7 +111,14 @@ extension LoopServices {
         if watches.watchers.haveWork {
             responder.refreshTerm()
             watches.advance()
+            responder.clients.chargeWatches(until: context.clock())
         }
+        requests.queue.proposeDue { _ = requests.waiters.remove($0) }
+        if !heldReads.isEmpty {
+            heldReads.release(perform)
+            responder.answering = AnswerTimes()
+        }
+        responder.clients.memory.review()
         requests.launchReads()
         return kv.endOfPass() || watches.watchers.haveWork
     }
@@ -119,6 +134,9 @@ extension LoopServices {
         }
         for read in requests.reads.removeExpired(now: now) { requests.fail(read, requests.timeoutStatus()) }
         requests.retryReads()
+        for read in heldReads.removeExpired(now: now) { requests.fail(read, .tooManyRequests) }
+        responder.clients.memory.tick()
+        loops.tick()
         auth.tick()
         expiry?.tick()
         leases.tick(loop: index)
@@ -129,8 +147,11 @@ extension LoopServices {
 
     /// Evaluates a read whose read point is reached, unless its call has ended.
     private func perform(_ read: PendingRead) {
-        if let (call, _) = read.call {
+        if let (call, method) = read.call {
             guard call.isOpen else { return }
+            if method == .range || method == .txn, let account = call.account, account.isBehindInReading {
+                return heldReads.add(read, of: account, deadline: requests.deadline)
+            }
             responder.answering.ready = max(call.passBegan, responder.lastCall.ended)
         }
         switch read {

@@ -39,6 +39,8 @@ package final class LoopServices: GRPCApplication {
     let auth: AuthService
     let concurrency: ConcurrencyService
     let health: HealthService
+    let loops: LoopWatchdog
+    let heldReads = HeldReads()
 
     private var unary: UnaryHandlers?
     private var publishDue: MonotonicTime
@@ -60,14 +62,17 @@ package final class LoopServices: GRPCApplication {
         maintenance = MaintenanceService(context, responder, requests)
         auth = AuthService(context, responder, requests, access)
         concurrency = ConcurrencyService(context, responder, requests, access, reader, watches, leases)
-        health = HealthService(responder)
+        loops = LoopWatchdog(context.metrics.pulses, loop: index)
+        health = HealthService(responder, loops)
         publishDue = requests.now + Self.publishInterval
+        kv.turns.clock = context.clock
         unary = UnaryHandlers(services: self)
     }
 
     /// Whether this event loop searches for expired leases.
     package var drivesExpiry: Bool { expiry != nil }
-    package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader) }
+    package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader, loops: loops) }
+    package var clients: ClientLedger? { responder.clients }
 
     /// Sets how the event loop is made to run another pass, for reads that can go on after `endOfPass`.
     package func onMoreWork(_ wake: @escaping () -> Void) { kv.turns.wake = wake }
@@ -83,6 +88,7 @@ package final class LoopServices: GRPCApplication {
 
     private func open(_ call: GRPCCall, _ method: Method) {
         responder.counters.started[method.rawValue] += 1
+        call.account?.countCall()
         let version = call.metadata("client-api-version")
         guard responder.counters.clients.count(version, isStream: method.isStream) else {
             return responder.finish(call, method, .invalidClientVersion)
@@ -147,6 +153,10 @@ package final class LoopServices: GRPCApplication {
     }
 
     private func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        if method == .range, let account = call.account, account.isBehindInReading {
+            let read = PendingRead.admission(call, method, bytes.copied())
+            return heldReads.add(read, of: account, deadline: requests.deadline)
+        }
         call.times.taken = max(call.passBegan, responder.lastCall.ended)
         switch method {
         case .put: kv.put(call, bytes)
@@ -172,6 +182,10 @@ package final class LoopServices: GRPCApplication {
         case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:
             concurrency.dispatch(call, method, bytes)
         case .healthCheck, .healthWatch, .healthList: health.dispatch(call, method, bytes)
+        case .clients:
+            publishCounters()
+            responder.respond(call, method, ClientsResponse(context).encoded)
+        case .prefixes: maintenance.prefixes(call, bytes)
         case .watch, .leaseKeepAlive: fatalError("\(method) has its own handler")
         case .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList,
             .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet, .roleList,
@@ -200,6 +214,12 @@ package final class LoopServices: GRPCApplication {
             proposals: requests.waiters.count, watchStreams: watches.streams.count,
             watchers: watches.watchers.hub.count, laggingWatchers: watches.watchers.hub.laggingCount,
             queuedAnswers: watches.streams.values.reduce(0) { $0 + $1.queuedMessages })
+        var watchCounts: [Int: Int] = [:]
+        for stream in watches.streams.values {
+            if let account = stream.account { watchCounts[account.number, default: 0] += stream.watchCount }
+        }
+        responder.counters.busiest = responder.clients.report(watches: watchCounts, now: requests.now)
+        responder.counters.inflightBytes = responder.clients.memory.usedBytes
         context.metrics.publish(responder.counters, loop: index)
     }
 
@@ -217,6 +237,7 @@ package final class LoopServices: GRPCApplication {
     package func shutdown() {
         isStopping = true
         requests.endAll(.serverStopped)
+        for read in heldReads.removeAll() { requests.fail(read, .serverStopped) }
         auth.endAll(.serverStopped)
         maintenance.endAll(.serverStopped)
         watches.endAll(.serverStopped)

@@ -25,6 +25,11 @@ package struct ServicesLimits: Sendable {
     package var leaseCheckpoints = false
     /// --client-cert-auth: who brings no token is the user its certificate names.
     package var knowsUsersByCertificate = false
+    /// One event loop's part of --max-inflight-bytes.
+    package var inflightBytesMax = 64 << 20
+    /// The number of clients' entries that one event loop has proposed at a time. Further ones wait their
+    /// turn.
+    package var proposalsMax = 4096
 
     package init() {}
 

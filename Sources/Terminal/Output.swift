@@ -66,6 +66,17 @@ package final class Output {
         if descriptor != nil, pending.count >= Self.bufferSize { flush(isWhole: false) }
     }
 
+    package var isTerminal: Bool { visible != nil }
+
+    /// Empties the screen of a terminal, so that what follows begins at its top.
+    package func clearScreen() {
+        flush()
+        guard let terminal = visible.take() else { return }
+        write("\u{1b}[H\u{1b}[2J")
+        flush()
+        visible = terminal
+    }
+
     /// Writes what is pending; ends the program quietly when nobody reads any more.
     package func flush() { flush(isWhole: true) }
 

@@ -11,9 +11,7 @@ enum Etcdctl {
             get, put, delete, transaction, compaction, watch, lease, member, endpoint, alarm, defragment,
             snapshot,
             moveLeader, downgrade, raiseVersion, lock, elect, auth, user, role, makeMirror, check, doctor,
-            completion,
-            complete,
-            help, version, options,
+            top, completion, complete, help, version, options,
         ])
 
     /// The program's arguments as the bytes that they are: a key is no text.

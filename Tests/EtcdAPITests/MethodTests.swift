@@ -7,7 +7,7 @@ import Testing
     typealias Method = EtcdAPI.Method
 
     private func names(_ isIn: (Method) -> Bool) -> Set<String> {
-        Set(Method.allCases.filter(isIn).map(\.name))
+        Set(Method.allCases.filter { $0.service != .usage && isIn($0) }.map(\.name))
     }
 
     @Test func `has every path once, under its name on the wire`() {
@@ -66,7 +66,7 @@ import Testing
             Method.allCases.filter { !$0.isAudited } == [
                 .range, .rangeStream, .watch, .leaseKeepAlive, .leaseTimeToLive, .leaseLeases, .memberList,
                 .status, .hash, .hashKV, .snapshot, .authStatus, .userGet, .userList, .roleGet, .roleList,
-                .leader, .observe, .healthCheck, .healthWatch, .healthList,
+                .leader, .observe, .healthCheck, .healthWatch, .healthList, .clients, .prefixes,
             ])
         #expect(!Method.snapshot.isRepeatable && Method.leaseKeepAlive.isRepeatable)
     }

@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test func `lead to every call of the protos, with its kind`() {
-        let calls = EtcdAPI.Method.allCases.filter { $0.service != .health }
+        let calls = EtcdAPI.Method.allCases.filter { $0.service != .health && $0.service != .usage }
         #expect(Set(calls.map(\.path)) == Set(Schema.methods.map(\.path)))
         for schema in Schema.methods {
             let kind: EtcdAPI.Method.Kind =

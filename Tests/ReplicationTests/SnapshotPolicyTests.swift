@@ -63,7 +63,7 @@ import Testing
 
     @Test func `fewer entries are kept where they are large`() throws {
         var limits = Replica.Limits()
-        limits.soleBytesMax = 20_000
+        limits.spareBytesMax = 20_000
         var sole = try SoleReplica.elected(limits: limits)
         for _ in 0..<100 {
             let data = [UInt8](repeating: 0, count: 1000)
@@ -76,9 +76,29 @@ import Testing
         #expect(sole.replica.status.first > LogIndex(80))
     }
 
+    @Test func `a leader keeps large entries only while another member lacks them`() throws {
+        var limits = Replica.Limits()
+        limits.spareBytesMax = 20_000
+        let third = MemberID(3)
+        var pair = try Pair(limits: limits, others: [Pair.other, third])
+        pair.lead()
+        func propose(acceptedBy members: [MemberID]) -> UInt64 {
+            for _ in 0..<100 {
+                pair.handle(.propose([ProposedEntry(tag: 1, data: [UInt8](repeating: 0, count: 1000))]))
+                for member in members {
+                    pair.hear(.appendAccepted(pair.replica.status.last), from: member, term: 1)
+                }
+            }
+            return pair.replica.status.last.rawValue - pair.replica.status.first.rawValue
+        }
+        #expect(propose(acceptedBy: [Pair.other, third]) <= 20)
+        #expect(propose(acceptedBy: [Pair.other]) >= 99)
+        #expect(propose(acceptedBy: [Pair.other, third]) <= 20)
+    }
+
     @Test func `a sole voter keeps large entries for its learner`() throws {
         var limits = Replica.Limits()
-        limits.soleBytesMax = 20_000
+        limits.spareBytesMax = 20_000
         let configuration = ConfigurationState(voters: [SoleReplica.id], learners: [MemberID(9)])
         let start = EntryID(term: Term(1), index: LogIndex(50))
         let snapshot = SnapshotMetadata(id: start, configuration: configuration)

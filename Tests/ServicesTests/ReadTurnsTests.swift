@@ -14,6 +14,7 @@ import Testing
 @Suite struct ReadTurnsTests {
     private final class Endless: ReadTask {
         let connection: UInt64
+        let account: ClientAccount? = nil
         private(set) var portions = 0
 
         init(connection: UInt64) { self.connection = connection }

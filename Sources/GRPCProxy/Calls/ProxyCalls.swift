@@ -7,8 +7,11 @@ import Wire
 
 /// The calls of all clients, each handed to what answers its kind.
 final class ProxyCalls: GRPCApplication {
-    /// What the proxy answers, by route. Of the health service that is what clients of etcd ask for.
-    private static let methods = Method.allCases.filter { $0 != .healthWatch && $0 != .healthList }
+    /// What the proxy answers, by route. Of the health service that is what clients of etcd ask for. The
+    /// usage of a member is left out, because it tells of keys outside a namespace.
+    private static let methods = Method.allCases.filter {
+        $0 != .healthWatch && $0 != .healthList && $0.service != .usage
+    }
     static let routes = GRPCRoutes(methods.map(\.path))
 
     let members: Members

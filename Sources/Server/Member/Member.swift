@@ -140,7 +140,7 @@ final class Member: Sendable {
                 metrics: telemetry.metrics)
             thread.run()
         }
-        for index in links.switchboard.passwords.indices {
+        for index in links.switchboard.passwords.bells.indices {
             try threads.start("passwords-\(index)") { [links] in
                 PasswordThread(index: index, switchboard: links.switchboard).run()
             }
@@ -183,6 +183,7 @@ final class Member: Sendable {
         var limits = Replica.Limits(
             tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
+        limits.heldBytesMax = min(limits.heldBytesMax, (ControlGroup.own.memoryBytes ?? .max) / 4)
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
         let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
@@ -227,7 +228,7 @@ final class Member: Sendable {
                 metrics: ApplyMetrics(
                     telemetry.metrics, telemetry.applied,
                     warningDuration: configuration.diagnostics.warningApplyDuration,
-                    logger: telemetry.logger),
+                    logger: telemetry.logger, switchboard: links.switchboard),
                 log: StateLog(
                     localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger)))
         let thread = ApplyThread(worker: worker, bell: links.switchboard.applyBell, flushing: demand)
@@ -280,11 +281,11 @@ final class Member: Sendable {
         links.switchboard.deliver(.stop, to: links.switchboard.maintenance)
         links.switchboard.deliver(.stop, to: links.switchboard.snapshot)
         endOfRenewal.send()
-        for passwords in links.switchboard.passwords { links.switchboard.deliver(.stop, to: passwords) }
+        links.switchboard.passwords.stop()
         for name in ["housekeeper", "replica", "maintenance", "snapshot", "renewal"] { threads.join(name) }
         links.switchboard.deliver(.stop, to: links.switchboard.peers)
         threads.join("peers")
-        for index in links.switchboard.passwords.indices { threads.join("passwords-\(index)") }
+        for index in links.switchboard.passwords.bells.indices { threads.join("passwords-\(index)") }
         links.switchboard.deliver(.stop, to: links.switchboard.apply)
         threads.join("apply")
         links.switchboard.deliver(.stop, to: links.switchboard.flush)

@@ -2,16 +2,23 @@ import EtcdAPI
 import Logging
 import Net
 import Raft
+import Services
 import Store
 import Telemetry
 
 /// Adds what the state machine has counted in plain memory to the metrics, once for each batch.
 struct ApplyMetrics {
+    /// An ordinary entry is applied within this time.
+    private static let ordinaryNanoseconds: Int64 = 20_000
+    /// A batch that takes this much longer than its entries would ordinarily is charged to a client.
+    private static let chargedNanosecondsMin: Int64 = 1_000_000
+
     private let metrics: ServerMetrics
     private let shared: AppliedCounts
     private let warningDuration: Duration
     private let warningNanoseconds: Int64
     private let logger: Logger
+    private let switchboard: Switchboard
     private var lines = LineBudget(lines: 10, per: .seconds(1))
     /// The histograms by the position of the request kind in `ApplyCounts.requests`. Each is looked up when
     /// the first request of its kind is applied.
@@ -19,7 +26,11 @@ struct ApplyMetrics {
     private var failed: [Histogram?]
 
     /// `warningDuration`: --warning-apply-duration.
-    init(_ metrics: ServerMetrics, _ shared: AppliedCounts, warningDuration: Duration, logger: Logger) {
+    init(
+        _ metrics: ServerMetrics, _ shared: AppliedCounts, warningDuration: Duration, logger: Logger,
+        switchboard: Switchboard
+    ) {
+        self.switchboard = switchboard
         self.metrics = metrics
         self.shared = shared
         self.warningDuration = warningDuration
@@ -58,6 +69,8 @@ struct ApplyMetrics {
             metrics.lease.granted.add()
             metrics.lease.ttl.observe(Double(ttl))
         }
+        let beyond = nanoseconds - Int64(entries.count) * Self.ordinaryNanoseconds
+        if beyond > Self.chargedNanosecondsMin, !replies.isEmpty { charge(entries, beyond, replies) }
         if nanoseconds > warningNanoseconds { warn(entries, .nanoseconds(nanoseconds), replies) }
         counts.removeAll()
     }
@@ -82,22 +95,32 @@ struct ApplyMetrics {
         return made
     }
 
+    /// Charges the client of the request that has most likely taken the time, if it has asked this member.
+    private func charge(_ entries: [Entry], _ nanoseconds: Int64, _ replies: [Reply]) {
+        guard let id = RequestText.heaviest(of: entries)?.id, replies.contains(where: { $0.id == id })
+        else { return }
+        switchboard.tell(waiterOf: id, .spent(id, .nanoseconds(nanoseconds)))
+    }
+
     /// Logs a slow batch. One slow request delays its whole batch, so the batch is measured; the line names
-    /// the request that has most likely taken the time.
+    /// the request that has most likely taken the time. If an event loop of this member waits for that
+    /// request, it writes the line, because it knows the client.
     private mutating func warn(_ entries: [Entry], _ time: Duration, _ replies: [Reply]) {
         metrics.proposals.slowApplies.add()
         guard let untold = lines.take(at: MonotonicTime.now().nanoseconds) else { return }
         let request = RequestText.heaviest(of: entries)
         let reply = request.flatMap { request in replies.first { $0.id == request.id } }
-        logger.warning(
-            "apply request took too long",
-            metadata: [
-                "took": .stringConvertible(time), "expected-duration": .stringConvertible(warningDuration),
-                "prefix": "", "request": "\(request?.text ?? "")",
-                "response": "\(reply?.outcome.logText ?? "")",
-                "requests-in-batch": .stringConvertible(entries.count),
-                "untold-batches": .stringConvertible(untold),
-            ])
+        let fields: Logger.Metadata = [
+            "took": .stringConvertible(time), "expected-duration": .stringConvertible(warningDuration),
+            "prefix": "", "request": "\(request?.text ?? "")", "response": "\(reply?.outcome.logText ?? "")",
+            "requests-in-batch": .stringConvertible(entries.count),
+            "untold-batches": .stringConvertible(untold),
+        ]
+        if let id = reply?.id, RequestIDs.loop(of: id) < switchboard.loops.count {
+            switchboard.tell(waiterOf: id, .appliedSlowly(id, fields))
+        } else {
+            logger.warning("apply request took too long", metadata: fields)
+        }
     }
 }
 

@@ -51,6 +51,7 @@ final class LoopThread {
 
     /// Runs until the member stops and all calls have ended.
     func run() {
+        services.clients?.loop = loop
         loop.onWake { [unowned self] in takeInbox() }
         loop.atEndOfPass { [unowned self] in endPass() }
         services.onMoreWork { [unowned self] in loop.doorbell.ring() }

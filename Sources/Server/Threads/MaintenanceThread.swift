@@ -4,7 +4,8 @@ import Net
 import Services
 import Telemetry
 
-/// The thread for calls that read the whole database: it computes hashes, and starts one backup at a time.
+/// The thread for calls that read the whole database: it computes hashes, counts keys by prefix, and starts
+/// one backup at a time.
 struct MaintenanceThread {
     private let keyspace: Keyspace
     private let directory: DataDirectory
@@ -13,6 +14,7 @@ struct MaintenanceThread {
     private var backup: Backup?
     /// The calls whose backups have not begun.
     private var waitingBackups: [UInt64] = []
+    private var census = PrefixCensus()
     private var isStopping = false
 
     /// Further backups are refused.
@@ -54,7 +56,7 @@ struct MaintenanceThread {
         backup?.join()
     }
 
-    private func perform(_ operation: MaintenanceOperation, for id: UInt64) {
+    private mutating func perform(_ operation: MaintenanceOperation, for id: UInt64) {
         let began = MonotonicTime.now()
         let result = perform(operation)
         measure(result, MonotonicTime.now() - began)
@@ -69,7 +71,7 @@ struct MaintenanceThread {
         }
     }
 
-    private func perform(_ operation: MaintenanceOperation) -> MaintenanceResult {
+    private mutating func perform(_ operation: MaintenanceOperation) -> MaintenanceResult {
         do throws(MVCCError) {
             switch operation {
             case .hash: return .hash(try keyspace.hash())
@@ -78,6 +80,8 @@ struct MaintenanceThread {
                 return .hashKV(
                     hash: answer.hash, compactRevision: answer.compactRevision,
                     hashRevision: answer.hashRevision)
+            case .prefixes(let prefix, let depth):
+                return .prefixes(try census.rows(of: keyspace.makeReader(), below: prefix, depth: depth))
             case .snapshot, .defragment:
                 fatalError(
                     "The maintenance thread was asked for \(operation), which other threads do.")

@@ -1,13 +1,6 @@
 import Net
 import Services
 
-/// What arrives at a password thread.
-enum PasswordInput: Sendable {
-    /// Not begun after `deadline`, because the call has been answered then.
-    case work(id: UInt64, PasswordWork, deadline: MonotonicTime)
-    case stop
-}
-
 /// A thread that hashes and checks passwords: bcrypt takes 60 ms of a processor for each, on purpose.
 struct PasswordThread {
     private let index: Int
@@ -20,20 +13,19 @@ struct PasswordThread {
 
     /// Runs until told to stop.
     func run() {
-        var batch: [PasswordInput] = []
-        var isStopping = false
-        while !isStopping {
-            switchboard.passwordBells[index].wait()
-            switchboard.passwords[index].drain(into: &batch)
-            for input in batch {
-                switch input {
-                case .work(let id, let work, let deadline):
-                    guard MonotonicTime.now() < deadline else { continue }
-                    switchboard.tell(waiterOf: id, .worked(id, work.perform()))
-                case .stop: isStopping = true
-                }
+        let queue = switchboard.passwords
+        while !queue.isStopped {
+            let began = MonotonicTime.now()
+            guard let (ids, work) = queue.take(at: began) else {
+                queue.bells[index].wait()
+                continue
             }
-            batch.removeAll(keepingCapacity: true)
+            let result = work.perform()
+            let share = (MonotonicTime.now() - began) / ids.count
+            for id in ids {
+                switchboard.tell(waiterOf: id, .spent(id, share))
+                switchboard.tell(waiterOf: id, .worked(id, result))
+            }
         }
     }
 }

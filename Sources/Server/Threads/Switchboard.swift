@@ -77,8 +77,6 @@ final class Switchboard: Sendable {
     let flushBell: Doorbell
     let snapshotBell: Doorbell
     let maintenanceBell: Doorbell
-    /// One for each password thread.
-    let passwordBells: [Doorbell]
     let loopBells: [Doorbell]
     let housekeeperBell: Doorbell
     let peersBell: Doorbell
@@ -89,7 +87,7 @@ final class Switchboard: Sendable {
     let flush: Mailbox<FlushInput>
     let snapshot: Mailbox<SnapshotInput>
     let maintenance: Mailbox<MaintenanceInput>
-    let passwords: [Mailbox<PasswordInput>]
+    let passwords: PasswordQueue
     let loops: [Mailbox<LoopInput>]
     let housekeeper: Mailbox<LoopInput>
     let peers: Mailbox<PeersInput>
@@ -114,7 +112,6 @@ final class Switchboard: Sendable {
         peersBell = try Doorbell()
         var workerBells: [Doorbell] = []
         for _ in 0..<passwordThreads { workerBells.append(try Doorbell()) }
-        passwordBells = workerBells
         var bells: [Doorbell] = []
         for _ in 0..<loopCount { bells.append(try Doorbell()) }
         loopBells = bells
@@ -124,7 +121,7 @@ final class Switchboard: Sendable {
         flush = Mailbox(doorbell: flushBell, capacity: Self.answersMax)
         snapshot = Mailbox(doorbell: snapshotBell, capacity: Self.answersMax)
         maintenance = Mailbox(doorbell: maintenanceBell, capacity: Self.proposalsMax)
-        passwords = workerBells.map { Mailbox(doorbell: $0, capacity: Self.proposalsMax) }
+        passwords = PasswordQueue(bells: workerBells, capacity: Self.proposalsMax)
         loops = bells.map { Mailbox(doorbell: $0, capacity: Self.answersMax) }
         housekeeper = Mailbox(doorbell: housekeeperBell, capacity: Self.answersMax)
         peers = Mailbox(doorbell: peersBell, capacity: Self.messageBatchesMax)

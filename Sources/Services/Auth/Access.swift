@@ -22,7 +22,9 @@ final class Access {
     /// `authOldRevision`.
     func identity(of call: GRPCCall) throws(StoreError) -> AuthIdentity {
         if let token = Self.token(of: call) {
-            return try context.auth.identity(token: token, at: context.leaseTime)
+            let identity = try context.auth.identity(token: token, at: context.leaseTime)
+            call.account?.identify(user: identity.user)
+            return identity
         }
         // The certificate of a gateway does not name the user for whom it calls.
         guard context.limits.knowsUsersByCertificate, call.metadata("grpcgateway-accept") == nil,

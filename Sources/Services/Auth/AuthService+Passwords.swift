@@ -11,7 +11,7 @@ struct Login: Sendable {
 }
 
 /// Work with a password. It takes long on purpose and is done by the password threads.
-package enum PasswordWork: Sendable, Equatable {
+package enum PasswordWork: Sendable, Hashable {
     /// Answered by `matched`.
     case verify(password: [UInt8], hash: [UInt8])
     /// Answered by `hashed` or `refused`.
@@ -57,6 +57,16 @@ enum PasswordWaiter {
         case .userAdd(let call, _, _): (call, .userAdd)
         case .userChangePassword(let call, _): (call, .userChangePassword)
         case .authenticate(let call, _, _): (call, .authenticate)
+        }
+    }
+
+    /// Clients take turns, and so do the user names that one client asks for: before its login a client is
+    /// known by its address only, which it may share with others.
+    var lane: Lane {
+        switch self {
+        case .userAdd(let call, let login, _), .userChangePassword(let call, let login),
+            .authenticate(let call, let login, _):
+            Lane(client: call.account?.name.hashValue ?? 0, part: login.name.hashValue)
         }
     }
 }
@@ -160,7 +170,7 @@ extension AuthService {
     private func start(_ work: PasswordWork, for waiter: PasswordWaiter) {
         let id = requests.drawID()
         passwords.insert(waiter, id: id, deadline: requests.deadline)
-        context.engine.work(id, work)
+        context.engine.work(id, work, in: waiter.lane)
     }
 
     /// Has to be called with the result of a password thread.

@@ -33,6 +33,9 @@ struct CallCounters {
     var proposalsFailed: UInt64 = 0
     /// What is open at the moment of publishing.
     var open = OpenCounts()
+    /// The busiest clients, and what is used of the loop's memory budget, at the moment of publishing.
+    var busiest: [ClientReport] = []
+    var inflightBytes = 0
 }
 
 /// Numbers that go up and down, as of the last publishing.
@@ -94,14 +97,19 @@ struct ClientVersions {
 package final class CallMetrics: Sendable {
     /// Protects the last published copy of each loop's counters.
     private let published: Mutex<[CallCounters]>
+    let pulses: LoopPulses
 
     package init(loops: Int) {
+        pulses = LoopPulses(loops: loops)
         published = Mutex([CallCounters](repeating: CallCounters(), count: loops))
     }
 
     func publish(_ counters: CallCounters, loop: Int) {
         published.withLock { $0[loop] = counters }
     }
+
+    /// The counters of each loop.
+    var loops: [CallCounters] { published.withLock { $0 } }
 
     /// grpc_server_started_total and the two message counters of one method, and how often it ended with
     /// each code 0...16 (grpc_server_handled_total).
@@ -115,7 +123,7 @@ package final class CallMetrics: Sendable {
 
     /// One row per registered method, in the order of `Method.allCases`.
     package func methods() -> [MethodCounts] {
-        let loops = published.withLock { $0 }
+        let loops = loops
         return Method.allCases.map { method in
             var counts = MethodCounts(method: method)
             for loop in loops {
@@ -181,7 +189,7 @@ package final class CallMetrics: Sendable {
 
     package func totals() -> Totals {
         var totals = Totals()
-        for loop in published.withLock({ $0 }) {
+        for loop in loops {
             totals.receivedBytes += loop.receivedBytes
             totals.sentBytes += loop.sentBytes
             for row in loop.clients.rows {

@@ -79,26 +79,40 @@ package final class CallLog: Sendable {
             .slowRequest, .warning, "request stats",
             [
                 "time spent": .stringConvertible(call.times.finished - call.began),
-                "expected-duration": .stringConvertible(thresholds.request), "remote": "\(call.peer)",
+                "expected-duration": .stringConvertible(thresholds.request),
                 "response type": "\(method.path)",
                 "code": .stringConvertible(Int(call.times.code.rawValue)),
-            ].with(stages))
+            ].with(stages).naming(call))
     }
 
     /// A read that did not go through the log took long, the wait for its read point included.
     func reportSlow(
-        read prefix: String, _ request: String, response: String, took time: Duration, _ stages: [CallStage]
+        _ call: GRPCCall, read prefix: String, _ request: String, response: String, took time: Duration,
+        _ stages: [CallStage]
     ) {
         write(
             .slowRead, .warning, "apply request took too long",
             [
                 "took": .stringConvertible(time), "expected-duration": .stringConvertible(thresholds.apply),
                 "prefix": "\(prefix)", "request": "\(request)", "response": "\(response)",
-            ].with(stages))
+            ].with(stages).naming(call))
+    }
+
+    /// An entry took long to apply. `call` is nil if none waits for it any more.
+    func reportSlow(applying fields: Logger.Metadata, for call: GRPCCall?) {
+        write(.warning, "apply request took too long", call.map(fields.naming) ?? fields)
     }
 }
 
 extension Logger.Metadata {
+    /// With the address and the name of the call's client.
+    func naming(_ call: GRPCCall) -> Logger.Metadata {
+        var fields = self
+        fields["remote"] = "\(call.peer)"
+        fields["client"] = call.account.map { "\($0.name)" }
+        return fields
+    }
+
     /// With the time of each stage, under its name.
     fileprivate func with(_ stages: [CallStage]) -> Logger.Metadata {
         var fields = self

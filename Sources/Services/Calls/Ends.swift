@@ -64,13 +64,14 @@ extension Responder {
     /// Counts and logs a call that ended with an error.
     func note(_ call: GRPCCall, _ method: Method, _ status: GRPCStatus, _ reason: EndReason) {
         counters.ends.add(.call, reason)
+        if status == .tooManyRequests { call.account?.countRefusal() }
         context.log?.write(
             reason.concernsOperator ? .failure : .end, reason.concernsOperator ? .warning : .debug,
             status.message.isEmpty ? "call ended" : "\(status.message)",
             [
-                "method": "\(method.path)", "remote": "\(call.peer)", "reason": "\(reason.rawValue)",
+                "method": "\(method.path)", "reason": "\(reason.rawValue)",
                 "took": .stringConvertible(lastCall.time),
-            ])
+            ].naming(call))
     }
 
     /// Counts and logs watches that ended; of one that was cancelled only its stream is told.
@@ -80,10 +81,7 @@ extension Responder {
         context.log?.write(
             reason.concernsOperator ? .failure : .end, reason.concernsOperator ? .warning : .debug,
             "watch ended",
-            [
-                "remote": "\(call.peer)", "reason": "\(reason.rawValue)",
-                "watches": .stringConvertible(count),
-            ])
+            ["reason": "\(reason.rawValue)", "watches": .stringConvertible(count)].naming(call))
     }
 
     /// Ends a call whose answer could not be read from the database.

@@ -13,6 +13,7 @@ final class Responder {
     let context: ServicesContext
     var responses: ResponseWriter
     var counters = CallCounters()
+    let clients: ClientLedger
     /// The open calls that the audit log will report, by their ids. It is empty without such a log.
     var audited: [UInt64: AuditedRequest] = [:]
     /// The expired leases that the audit log will report, by their ids.
@@ -22,6 +23,7 @@ final class Responder {
 
     init(_ context: ServicesContext) {
         self.context = context
+        clients = ClientLedger(memoryBytes: context.limits.inflightBytesMax, now: context.clock())
         responses = ResponseWriter(clusterID: context.clusterID, memberID: context.member.rawValue)
     }
 
@@ -96,13 +98,14 @@ final class Responder {
     ) {
         guard let log = context.log, lastCall.time > log.thresholds.apply else { return }
         log.reportSlow(
-            read: prefix, request(), response: response(), took: lastCall.time,
+            call, read: prefix, request(), response: response(), took: lastCall.time,
             CallStage.all(of: call, method, sent: nil))
     }
 
     private func count(_ call: GRPCCall, _ method: Method, _ code: GRPCCode) {
         counters.handled[method.rawValue * CallCounters.codes + Int(code.rawValue)] += 1
         let ended = context.clock()
+        call.account?.charge(until: ended)
         let time = ended - call.began
         lastCall = EndedCall(ended: ended, time: time, code: code)
         counters.durations.ended(

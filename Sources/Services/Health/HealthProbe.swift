@@ -6,9 +6,12 @@ import Store
 package struct HealthProbe {
     let requests: EngineRequests
     let reader: KeyspaceReader
+    let loops: LoopWatchdog
 
-    /// Reads from the data of this member. Returns the text of an error, or nil.
+    /// Reads from the data of this member. Returns the text of an error, or nil. It is an error if another
+    /// event loop hangs, because that loop's clients cannot read.
     package func readSerializable() -> String? {
+        if let loop = loops.hanging { return "event loop \(loop) hangs" }
         do throws(MVCCError) {
             var options = SelectionOptions()
             options.limit = 1

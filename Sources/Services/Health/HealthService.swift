@@ -3,13 +3,17 @@ import HTTP
 import SwiftProtobuf
 import Wire
 
-/// grpc.health.v1.Health: only the service "" exists, and it serves.
+/// grpc.health.v1.Health: only the service "" exists. It serves, unless Check finds that an event loop hangs.
 final class HealthService {
     private let responder: Responder
+    private let loops: LoopWatchdog
     /// The open calls of Watch, by their ids.
     private(set) var watches: [UInt64: GRPCCall] = [:]
 
-    init(_ responder: Responder) { self.responder = responder }
+    init(_ responder: Responder, _ loops: LoopWatchdog) {
+        self.responder = responder
+        self.loops = loops
+    }
 
     func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
         guard let request = try? HealthCheckRequest(serializedBytes: bytes.copied()) else {
@@ -20,7 +24,7 @@ final class HealthService {
             guard request.service.isEmpty else {
                 return responder.finish(call, method, .unknownHealthService)
             }
-            responder.respond(call, method, Self.status(.serving))
+            responder.respond(call, method, Self.status(loops.hanging == nil ? .serving : .notServing))
         case .healthWatch:
             // The stream stays open, as the protocol demands, because the status may change.
             watches[call.id] = call

@@ -43,6 +43,7 @@ final class LongReadCall: ReadTask, MessageSource {
     }
 
     var connection: UInt64 { call.connectionNumber }
+    var account: ClientAccount? { call.account }
 
     private var method: Method {
         switch request {

@@ -69,6 +69,7 @@ final class RangeStreamCall: GRPCHandler, ReadTask {
     }
 
     var connection: UInt64 { call.connectionNumber }
+    var account: ClientAccount? { call.account }
 
     func start() {
         call.handler = self

@@ -1,10 +1,13 @@
 import HTTP
+import Net
 import Store
 
 /// A read that is done in portions.
 protocol ReadTask: AnyObject {
     /// The same number for all calls of a connection.
     var connection: UInt64 { get }
+    /// Who is charged for its turns.
+    var account: ClientAccount? { get }
     /// Does one portion, and adds its units (`ReadWork`) to `work`. Returns false when it has ended, or waits
     /// for its client; it then asks for turns again by itself.
     func advance(_ work: inout Int) -> Bool
@@ -25,6 +28,7 @@ final class ReadTurns {
 
     /// Makes the event loop run another pass.
     var wake: () -> Void = {}
+    var clock: () -> MonotonicTime = { .now() }
     /// All units so far.
     private(set) var totalWork = 0
     private var tasks: [UInt64: Line<any ReadTask>] = [:]
@@ -52,6 +56,7 @@ final class ReadTurns {
                     work += 1
                     hasMore = task.advance(&work)
                 } while hasMore && work < ReadWork.portion
+                task.account?.charge(until: clock())
                 if hasMore { tasks[connection]?.append(task) }
             }
             totalWork += work

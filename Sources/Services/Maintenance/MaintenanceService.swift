@@ -1,4 +1,5 @@
 import EtcdAPI
+import FoundationEssentials
 import HTTP
 import MVCC
 import Raft
@@ -43,6 +44,13 @@ final class MaintenanceService {
         perform(.hashKV(revision: request.revision), for: call, .hashKV)
     }
 
+    func prefixes(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        guard let request = try? PrefixesRequest(serializedBytes: bytes.copied()) else {
+            return responder.finish(call, .prefixes, .malformedRequest)
+        }
+        perform(.prefixes(below: Array(request.prefix), depth: Int(request.depth)), for: call, .prefixes)
+    }
+
     /// Whether no call waits for the maintenance thread.
     var isIdle: Bool { operations.isEmpty }
 
@@ -84,6 +92,7 @@ final class MaintenanceService {
                 [weak self] in self?.starving[id] = $0
             }
             stream.start()
+        case .prefixes(let rows): responder.respond(call, method, PrefixesResponse(rows).encoded)
         case .compacted: responder.finish(call, method, GRPCStatus(.compacted))
         case .futureRevision: responder.finish(call, method, GRPCStatus(.futureRevision))
         case .failed(let text): responder.finish(call, method, GRPCStatus(.unknown, text))

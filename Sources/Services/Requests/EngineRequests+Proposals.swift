@@ -11,10 +11,11 @@ extension EngineRequests {
     /// gets the answer.
     ///
     /// Returns nil when the entry is proposed, and otherwise the reason why not. --max-request-bytes limits
-    /// the size of the entry. `isBrief` is explained at `Engine.propose`.
+    /// the size of the entry. `isBrief` is explained at `Engine.propose`. The entry of a `call` takes its
+    /// turn among those of other clients.
     func propose(
         _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan, _ waiter: Waiter,
-        isBrief: Bool = false
+        isBrief: Bool = false, of call: GRPCCall? = nil
     ) -> GRPCStatus? {
         var asker = AuthIdentity()
         if context.auth.isEnabled {
@@ -26,8 +27,12 @@ extension EngineRequests {
         data.appendInternalRaftRequest(
             kind, request, id: id, username: asker.user, authRevision: asker.revision)
         guard data.count <= context.limits.requestBytesMax else { return .requestTooLarge }
+        if let call {
+            guard queue.add(id, data, isBrief: isBrief, of: call) else { return .tooManyRequests }
+        } else {
+            context.engine.propose(id, data, isBrief: isBrief)
+        }
         waiters.insert(waiter, id: id, deadline: deadline)
-        context.engine.propose(id, data, isBrief: isBrief)
         return nil
     }
 
@@ -37,7 +42,7 @@ extension EngineRequests {
         _ waiter: Waiter, isBrief: Bool = false
     ) {
         call.times.waiting = .commit
-        if let refusal = propose(kind, request, waiter, isBrief: isBrief) {
+        if let refusal = propose(kind, request, waiter, isBrief: isBrief, of: call) {
             responder.finish(call, method, refusal)
         }
     }

@@ -16,6 +16,7 @@ final class EngineRequests {
     let access: Access
     private var ids: RequestIDs
     var waiters = Waiters<Waiter>()
+    let queue: ProposalQueue
     var reads: ReadRounds
     var leaderWaiters: [UInt64: LeaderWaiter] = [:]
     /// The time of the last tick.
@@ -29,6 +30,7 @@ final class EngineRequests {
         self.context = context
         self.responder = responder
         self.access = access
+        queue = ProposalQueue(context, memory: responder.clients.memory)
         ids = context.boot.ids(loop: loop)
         reads = ReadRounds(tick: context.limits.heartbeatInterval)
         now = context.clock()
@@ -125,7 +127,10 @@ final class EngineRequests {
             if context.audit != nil { responder.endAudit(expiryOf: lease, revision: nil) }
             context.lessor.revokeRefused(id: lease, at: context.leaseTime)
         case .unattended: break
-        default: if let (call, method) = waiter.call { responder.finish(call, method, status) }
+        default:
+            guard let (call, method) = waiter.call else { return }
+            queue.ended(call)
+            responder.finish(call, method, status)
         }
     }
 

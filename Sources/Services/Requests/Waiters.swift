@@ -26,6 +26,8 @@ struct Waiters<Waiter> {
         if earliest == nil { earliest = deadline }
     }
 
+    subscript(id: UInt64) -> Waiter? { waiting[Key(id: id)]?.waiter }
+
     /// Takes the waiter out; nil when the answer is late, unknown or of an earlier boot.
     mutating func remove(_ id: UInt64) -> Waiter? { waiting.removeValue(forKey: Key(id: id))?.waiter }
 

@@ -206,6 +206,8 @@ final class WatchStream: GRPCHandler {
     var queuedBytes: Int { call.queuedBytes }
     /// The same in answers.
     var queuedMessages: Int { call.queuedMessages }
+    var watchCount: Int { watching.count }
+    var account: ClientAccount? { call.account }
 
     // From the clock and the server.
 

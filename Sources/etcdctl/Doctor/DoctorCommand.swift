@@ -47,6 +47,10 @@ struct DoctorReport: Tabular {
                 + sizeText(UInt64(max(0, status.dbSize)))
         }
         printer.line(summary.oneLine)
+        for member in cluster.members {
+            guard let client = member.busiestClient else { continue }
+            printer.line("\(member.name) is busy with \(client.text): \(client.load) of a processor")
+        }
         for finding in findings {
             printer.line("")
             printer.line("\(finding.severity.rawValue): \(finding.member ?? "the cluster") \(finding.text)")
@@ -73,6 +77,7 @@ struct DoctorReport: Tabular {
                 json.text("version", omitEmpty: member.status?.version ?? "")
                 json.number("revision", omitEmpty: member.status?.header.revision ?? 0)
                 json.number("dbSize", omitEmpty: member.status?.dbSize ?? 0)
+                json.text("busiestClient", omitEmpty: member.busiestClient?.text ?? "")
                 json.text("error", omitEmpty: member.failure ?? "")
             }
         }

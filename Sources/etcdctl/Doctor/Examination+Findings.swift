@@ -13,6 +13,8 @@ extension Examination {
     /// Fewer entries behind is the usual delay.
     private static let entriesBehindMax: UInt64 = 5000
     private static let daysLeftMin = 30.0
+    /// A client with more watches has probably forgotten to cancel them.
+    private static let watchesMax: Int64 = 50_000
     /// Below this size free pages are no matter.
     private static let sizeMin: Int64 = 100_000_000
 
@@ -51,9 +53,23 @@ extension Examination {
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
         return findings + space(etcdctl) + disk() + files() + certificates() + elections()
+            + carelessClients(etcdctl)
     }
 
     private var journal: String { "journalctl -u etcd -n 50  # on the machine of \(name)" }
+
+    private func carelessClients(_ etcdctl: SuggestedCommand) -> [Finding] {
+        var texts: [String] = []
+        if let client = clients.max(by: { $0.perSecond.refusals < $1.perSecond.refusals }),
+            client.perSecond.refusals > 0
+        {
+            texts.append("gets more requests than it can answer, and refuses those of \(client.text)")
+        }
+        if let client = clients.max(by: { $0.watches < $1.watches }), client.watches >= Self.watchesMax {
+            texts.append("has \(client.watches) watches of \(client.text)")
+        }
+        return texts.map { .warning(name, $0, next: etcdctl("top", at: endpoint)) }
+    }
 
     private func space(_ etcdctl: SuggestedCommand) -> [Finding] {
         guard let status else { return [] }

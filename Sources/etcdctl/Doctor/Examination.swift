@@ -17,12 +17,17 @@ struct Examination: Sendable {
     /// The page `/health`, where that does not say that all is well.
     var complaint: String?
     var metrics = Metrics("")
+    /// The busiest first. Empty for a member of etcd, and for a user who is not root.
+    var clients: [ClientRow] = []
     /// How far its clock is before ours, in seconds; the page says whole ones.
     var clock: Double?
 
     /// How people call it. Anybody may have chosen the name, so it is quoted where a shell would act on it.
     var name: String { member.name.isEmpty ? String(member.id, radix: 16) : member.name.oneLine.shellWord }
     var isVoter: Bool { !member.isLearner }
+
+    /// The client that costs most, if it keeps at least a quarter of a processor busy.
+    var busiestClient: ClientRow? { clients.first.flatMap { $0.perSecond.seconds >= 0.25 ? $0 : nil } }
 }
 
 /// Everything that is known about a cluster.
@@ -86,6 +91,9 @@ struct ClusterExamination: Sendable {
         do throws(EtcdError) {
             let client = try Client(own)
             examination.status = try await client.ask(.status, StatusRequest())
+            if let usage: ClientsResponse = try? await client.ask(.clients, ClientsRequest()) {
+                examination.clients = usage.clients
+            }
             let asked = ContinuousClock.wallSeconds
             if let page = try? await client.page("/health") {
                 if page.status != 200 { examination.complaint = page.text }

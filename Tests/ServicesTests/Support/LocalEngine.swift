@@ -49,7 +49,9 @@ final class LocalEngine: Engine {
         state.withLock { $0.operations.append((id, operation)) }
     }
 
-    func work(_ id: UInt64, _ work: PasswordWork) { state.withLock { $0.passwords.append((id, work)) } }
+    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) {
+        state.withLock { $0.passwords.append((id, work)) }
+    }
 
     func transferLeadership(to target: MemberID) { state.withLock { $0.transfers.append(target) } }
 

@@ -51,7 +51,10 @@ final class TestMember: SessionHost {
         window: UInt32 = 0x7000_0000, role: LocalRole = .voter,
         _ change: (inout ServicesLimits) -> Void = { _ in }
     ) throws {
-        keyspace = try Keyspace(environment: Environment(path: scratch.database))
+        // Members are never freed, and the address space has room for only 128 maps of the usual size.
+        var options = Environment.Options()
+        options.mapSize = 1 << 30
+        keyspace = try Keyspace(environment: Environment(path: scratch.database, options: options))
         let boot = RequestIDs.Boot(member: TestMember.id, microseconds: 1)
         let store = try MemberStore(
             keyspace, StoredState(), localID: TestMember.id, clusterID: TestMember.clusterID, minimumTTL: 2,

@@ -1,0 +1,159 @@
+import EtcdAPI
+import FoundationEssentials
+import MVCC
+import SwiftProtobuf
+import Synchronization
+import Testing
+
+@testable import HTTP
+@testable import Services
+
+@Suite struct `A member that gets more than it can answer` {
+    private static let budget = 1 << 20
+    private static let window = Int(HTTPLimits().windowBytes)
+    private let member: TestMember
+    private let careless: TestConnection
+    private let modest: TestConnection
+
+    init() throws {
+        member = try TestMember { ($0.inflightBytesMax, $0.proposalsMax) = (Self.budget, 16) }
+        careless = TestConnection(to: member, from: "10.0.0.1:1")
+        modest = TestConnection(to: member, from: "10.0.0.2:1")
+    }
+
+    private var proposed: Int { member.engine.state.withLock { $0.entries.count } }
+
+    @Test func `takes large messages as its memory allows, and answers them all`() {
+        careless.put(bytes: 200_000, times: 200)
+        member.isStalled = true
+        var peak = member.serve([careless], passes: 100)
+        #expect(member.memory.waitingCount == 198 && proposed == 2)
+        member.isStalled = false
+        peak = max(peak, member.serve([careless]) { careless.statuses.count == 200 })
+        #expect(careless.answered == 200)
+        #expect(peak <= Self.budget / 2 + Self.window)
+        #expect(member.memory.usedBytes == 0 && careless.server.partialBytes == 0)
+    }
+
+    @Test func `takes a message that is larger than the whole budget`() {
+        careless.put(bytes: 1_400_000, times: 3)
+        member.serve([careless]) { careless.statuses.count == 3 }
+        #expect(careless.answered == 3)
+    }
+
+    @Test func `does not let every connection of a client bring in a window`() {
+        let many = (1...20).map { TestConnection(to: member, from: "10.0.0.1:\($0)") }
+        for connection in many { connection.put(bytes: 200_000, times: 8) }
+        let peak = member.serve(many) { many.allSatisfy { $0.statuses.count == 8 } }
+        #expect(many.allSatisfy { $0.answered == 8 })
+        #expect(peak < 6 * Self.window)
+        #expect(member.memory.usedBytes == 0)
+    }
+
+    @Test func `answers others, and small requests of the same connection, while large messages wait`() {
+        careless.put(bytes: 200_000, times: 100)
+        member.serve([careless], passes: 30)
+        let before = careless.answered
+        modest.put(bytes: 200_000)
+        modest.put(bytes: 10)
+        let small = careless.put(bytes: 5000)
+        member.serve([careless, modest]) { modest.answered == 2 && !small[0].isOpen }
+        #expect(modest.answered == 2 && careless.answered - before < 10)
+    }
+
+    @Test func `gives the memory of a client that has stopped to others, and serves it when it goes on`() {
+        careless.put(bytes: 200_000, times: 10)
+        member.serve([careless], passes: 2)
+        // It is larger than the first window.
+        modest.put(bytes: 1_400_000)
+        member.serve([modest], passes: 50)
+        #expect(modest.answered == 0)
+        member.advance(.milliseconds(300))
+        member.serve([modest], passes: 50)
+        #expect(modest.answered == 1)
+        member.serve([careless]) { careless.statuses.count == 10 }
+        #expect(careless.answered == 10 && member.memory.usedBytes == 0)
+    }
+
+    @Test func `restores the windows when nothing waits any more`() {
+        careless.put(bytes: 200_000, times: 10)
+        member.serve([careless]) { careless.statuses.count == 10 }
+        #expect(careless.server.streamWindowBytes == HTTP2ServerSession.smallWindowBytes)
+        member.advance(.seconds(1))
+        #expect(careless.server.streamWindowBytes == Self.window)
+        careless.put(bytes: 1_400_000)
+        member.serve([careless]) { careless.statuses.count == 11 }
+        #expect(careless.answered == 11)
+    }
+
+    @Test(arguments: [true, false]) func `gets all memory back from a client that leaves`(isCancelled: Bool) {
+        member.isStalled = true
+        let calls = careless.put(bytes: 200_000, times: 20) + careless.put(bytes: 10, times: 100)
+        member.serve([careless], passes: 40)
+        #expect(member.memory.usedBytes > Self.budget / 2)
+        if isCancelled { for call in calls { call.cancel() } } else { careless.server.closed() }
+        member.isStalled = false
+        member.serve([careless], passes: 40)
+        #expect(member.memory.usedBytes == 0 && member.memory.waitingCount == 0)
+        #expect(member.services.isDrained)
+    }
+
+    @Test func `stops reading a flood of small writes, and lets another client's write go first`() {
+        member.isStalled = true
+        careless.put(bytes: 10, times: 4000)
+        for _ in 0..<100 { careless.exchange(reading: 4096) }
+        #expect(careless.isPaused && proposed == 16 && member.memory.usedBytes < Self.budget)
+        modest.call(.put, PutRequest.with { $0.key = data("modest") })
+        modest.exchange()
+        let before = member.keyspace.currentRevision
+        member.isStalled = false
+        for _ in 0..<200 {
+            member.run()
+            careless.exchange(reading: 4096)
+        }
+        #expect(careless.answered == 4000)
+        #expect((try? member.get("modest").kvs.first?.modRevision) == before + 16 + 2)
+    }
+
+    @Test func `refuses only the heaviest client when holding it back is not enough`() throws {
+        member.isStalled = true
+        careless.put(bytes: 10, times: 4000)
+        careless.exchange(reading: .max)
+        modest.put(bytes: 10, times: 5)
+        modest.exchange()
+        #expect(member.memory.usedBytes < 2 * Self.budget + 100_000)
+        member.isStalled = false
+        member.serve([careless, modest], passes: 10)
+        let refused = careless.statuses.count { $0 == .tooManyRequests }
+        #expect(refused > 1000 && refused + careless.answered == 4000 && modest.answered == 5)
+        let rows = try member.call(.clients, ClientsRequest(), as: ClientsResponse.self).clients
+        #expect(rows.filter { $0.total.refusals > 0 }.map { text($0.name) } == ["10.0.0.1"])
+    }
+
+    @Test func `times out what is queued, and takes writes again afterwards`() {
+        member.isStalled = true
+        careless.put(bytes: 10, times: 900)
+        member.serve([careless], passes: 1)
+        member.advance(.seconds(8))
+        member.serve([careless], passes: 1)
+        #expect(careless.statuses.count == 900 && !careless.isPaused && member.memory.usedBytes == 0)
+        member.isStalled = false
+        modest.put(bytes: 10)
+        member.serve([modest], passes: 2)
+        #expect(modest.answered == 1)
+    }
+
+    @Test(arguments: [true, false])
+    func `makes answers only as fast as their client reads`(isSerializable: Bool) throws {
+        try member.put("k", String(repeating: "v", count: 50_000))
+        let request = RangeRequest.with { ($0.key, $0.serializable) = (data("k"), isSerializable) }
+        careless.readsAnswers = false
+        careless.call(.range, request, times: 300)
+        modest.call(.range, request, times: 5)
+        member.serve([careless, modest], passes: 3)
+        #expect(modest.answered == 5 && careless.server.unsentBytes < Self.budget + 100_000)
+        careless.readsAnswers = true
+        member.serve([careless]) { careless.statuses.count == 300 }
+        #expect(careless.answered == 300 && member.memory.usedBytes == 0)
+    }
+}
