@@ -230,6 +230,8 @@ class Watches:
         self.created = []
         self.canceled = {}
         self.seen = 0
+        self.last = {}
+        self.is_over = False
         self.changed = threading.Condition()
         self.stream = client.stream(
             "etcdserverpb.Watch", "Watch", iter(self.requests.get, None), "WatchRequest", "WatchResponse")
@@ -240,6 +242,8 @@ class Watches:
         try:
             for answer in stream:
                 with self.changed:
+                    if self.is_over:
+                        return
                     self.take(answer)
                     self.changed.notify_all()
         except Exception:  # the channel was closed: the test is over
@@ -252,6 +256,8 @@ class Watches:
             self.canceled[answer.watch_id] = answer.compact_revision
         gathered = self.events.setdefault(answer.watch_id, [])
         gathered.extend(str(event) for event in answer.events)
+        if answer.events:
+            self.last[answer.watch_id] = answer.events[-1].kv.mod_revision
         self.seen = max([self.seen] + [event.kv.mod_revision for event in answer.events])
 
     def create(self, **fields):
@@ -265,6 +271,12 @@ class Watches:
         self.requests.put(None)
         # A server goes on sending events to a client that has only closed its own side.
         self.stream.cancel()
+
+
+def sees_marker(fields):
+    key, end = fields["key"], fields.get("range_end", b"")
+    is_watched = key <= b"marker" and (end == b"\x00" or b"marker" < end) if end else key == b"marker"
+    return is_watched and 0 not in fields.get("filters", [])
 
 
 def compare_watches(clients, generator, marker):
@@ -296,9 +308,21 @@ def compare_watches(clients, generator, marker):
     for watches in gathered:
         watches.wait(lambda: watches.seen >= generator.revision)
     ours, real = gathered
-    settle = lambda: ours.events == real.events and ours.canceled == real.canceled
+    # Each watcher of the marker gets it in a response of its own. Both streams may look alike before the last one.
+    for watches in gathered:
+        ids = [watch_id for watch_id, is_refused, _ in watches.created if not is_refused]
+        accepted = [fields for fields, (_, is_refused, _) in zip(wanted, watches.created) if not is_refused]
+        owed = [watch_id for watch_id, fields in zip(ids, accepted) if sees_marker(fields)]
+        watches.wait(lambda: all(
+            watch_id in watches.canceled or watches.last.get(watch_id) == generator.revision for watch_id in owed))
+
+    def is_settled():
+        with ours.changed, real.changed:
+            ours.is_over = real.is_over = ours.events == real.events and ours.canceled == real.canceled
+            return ours.is_over
+
     with contextlib.suppress(AssertionError):  # the comparisons below tell more
-        eventually(settle, seconds=10)
+        eventually(is_settled, seconds=10)
     for watches in gathered:
         watches.end()
     assert ours.created == real.created, wanted

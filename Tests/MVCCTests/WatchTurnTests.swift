@@ -141,9 +141,8 @@ private func key(_ number: Int) -> String { "k" + String(10_000 + number).dropFi
         #expect(stage.sink.compacted == [watcher: 4] && stage.hub.count == 0)
     }
 
-    @Test(arguments: 0..<8) func `any watcher sees the history, whichever revisions are heavy`(_: Int) throws
-    {
-        let seed = UInt64.random(in: .min ... .max)
+    @Test(arguments: 0..<8 as Range<UInt64>, [false, true])
+    func `any watcher sees the history, whichever revisions are heavy`(seed: UInt64, compacts: Bool) throws {
         var random = Seeded(seed: seed)
         let stage = try Stage()
         var history: [(revision: Int64, key: Int, event: String, previous: String)] = []
@@ -176,6 +175,8 @@ private func key(_ number: Int) -> String { "k" + String(10_000 + number).dropFi
                 }
                 watchers.append((id, keys, from == 0 ? current + 1 : from, wantsPrevious))
             case 4 where watchers.count > 5: stage.hub.cancel(watchers.remove(at: random.below(5)).id)
+            case 7 where compacts && random.one(in: 4) && current > stage.keyspace.compactedRevision + 5:
+                try stage.keyspace.compact(at: max(1, current - Int64(random.below(5))))
             case 5:
                 if let watcher = watchers.randomElement(using: &random) { stage.sink.full.insert(watcher.id) }
             case 6:
@@ -195,10 +196,15 @@ private func key(_ number: Int) -> String { "k" + String(10_000 + number).dropFi
         try stage.advance(small)
         for watcher in watchers {
             let expected = history.filter { $0.revision >= watcher.from && watcher.keys.contains($0.key) }
-                .map { $0.event + (watcher.wantsPrevious ? $0.previous : "") }
-            #expect(stage.sink.events(watcher.id) == expected, "seed \(seed)")
+            let events = stage.sink.events(watcher.id)
+            let isRight = zip(events, expected).allSatisfy { event, change in
+                event == change.event + (watcher.wantsPrevious ? change.previous : "")
+                    || event == change.event && change.revision <= stage.keyspace.compactedRevision
+            }
+            let isEnded = stage.sink.compacted[watcher.id].map { $0 > watcher.from } ?? false
+            #expect(isRight && (events.count == expected.count || isEnded && events.count < expected.count))
         }
-        #expect(stage.hub.laggingCount == 0 && stage.hub.passages.isEmpty, "seed \(seed)")
-        #expect(stage.hub.floor?.revision == stage.keyspace.currentRevision + 1, "seed \(seed)")
+        #expect(stage.hub.laggingCount == 0 && stage.hub.passages.isEmpty)
+        #expect(stage.hub.floor?.revision == stage.keyspace.currentRevision + 1)
     }
 }
