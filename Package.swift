@@ -27,13 +27,14 @@ func module(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     )
 }
 
-/// Every test target has the helpers of Tests/TestSupport.
+/// Every test target has the helpers of Tests/TestSupport. Tests are not optimised even when the modules under
+/// them are: that would take far longer than running them.
 func tests(
     _ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], resources: [Resource] = []
 ) -> Target {
     .testTarget(
         name: name, dependencies: ["TestSupport"] + dependencies, exclude: exclude, resources: resources,
-        swiftSettings: common)
+        swiftSettings: common + [.unsafeFlags(["-Onone"])])
 }
 
 let package = Package(
@@ -139,7 +140,7 @@ let package = Package(
             "GRPCProxy",
             [
                 "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                logging,
+                logging, protobuf,
             ]),
         .executableTarget(
             name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],

@@ -1,4 +1,4 @@
-/// Field numbers of the messages that are written in pieces, for `[UInt8].appendField` of Wire.
+/// Field numbers of the messages that are read or written in pieces, with Wire.
 /// Every one of these messages has its ResponseHeader, where it has one, as field 1.
 
 extension KeyValue {
@@ -84,5 +84,86 @@ extension LeaderResponse {
     package enum Field {
         package static let header = 1
         package static let kv = 2
+    }
+}
+
+extension LeaseGrantRequest {
+    package enum Field {
+        package static let ttl = 1
+        package static let id = 2
+    }
+}
+
+extension LeaseGrantResponse {
+    package enum Field {
+        package static let id = 2
+        package static let ttl = 3
+    }
+}
+
+extension LeaseRevokeRequest {
+    package enum Field {
+        package static let id = 1
+    }
+}
+
+extension LeaseKeepAliveResponse {
+    package enum Field {
+        package static let id = 2
+        package static let ttl = 3
+    }
+}
+
+extension LeaseCheckpointRequest {
+    package enum Field {
+        package static let checkpoints = 1
+    }
+}
+
+extension LeaseCheckpoint {
+    package enum Field {
+        package static let id = 1
+        package static let remainingTTL = 2
+    }
+}
+
+extension LeaseTimeToLiveResponse {
+    package enum Field {
+        package static let keys = 5
+    }
+}
+
+extension CompactionRequest {
+    package enum Field {
+        package static let revision = 1
+    }
+}
+
+// Entries of etcd may have texts that are not UTF-8, which the generated messages refuse.
+
+extension MembershipClusterVersionSetRequest {
+    package enum Field {
+        package static let version = 1
+    }
+}
+
+extension MembershipClusterMemberAttrSetRequest {
+    package enum Field {
+        package static let memberID = 1
+        package static let attributes = 2
+    }
+}
+
+extension MembershipAttributes {
+    package enum Field {
+        package static let name = 1
+        package static let clientURLs = 2
+    }
+}
+
+extension MembershipDowngradeInfoSetRequest {
+    package enum Field {
+        package static let enabled = 1
+        package static let version = 2
     }
 }

@@ -3,6 +3,7 @@ import EtcdClient
 import HTTP
 import Logging
 import Net
+import SwiftProtobuf
 import TLS
 import Wire
 
@@ -94,9 +95,8 @@ final class Members {
 
     /// Reads the client URLs of a MemberListResponse; a member that has not started has none.
     private func lead(to answer: [UInt8]) {
-        guard let list = try? Wire.Fields(decoding: answer) else { return }
-        let urls = list.all(2).flatMap { member in (try? Wire.Fields(decoding: member))?.all(4) ?? [] }
-        let endpoints = urls.compactMap { try? Endpoint(String(decoding: $0, as: UTF8.self)) }
+        guard let list = try? MemberListResponse(serializedBytes: answer) else { return }
+        let endpoints = list.members.flatMap(\.clientUrls).compactMap { try? Endpoint($0) }
         // What cannot be spoken with is no endpoint: it was not thought of when the proxy was started.
         let usable = endpoints.filter { $0.security != .secure || pageSecurity != nil }
         if usable.isEmpty { return logger.warning("the members have no address that the proxy could use") }

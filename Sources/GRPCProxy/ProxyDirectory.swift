@@ -1,9 +1,11 @@
 import EtcdAPI
 import EtcdClient
+import FoundationEssentials
 import Glibc
 import HTTP
 import Logging
 import Net
+import SwiftProtobuf
 import Telemetry
 import Wire
 
@@ -51,36 +53,32 @@ final class ProxyDirectory {
 
     /// Calls `done` with a MemberListResponse.
     func list(_ done: @escaping ([UInt8]) -> Void) {
-        let own = Self.member(named: Self.hostName, at: address)
-        guard let prefix else { return done(own) }
-        var request: [UInt8] = []
-        request.appendField(1, always: prefix)
-        request.appendField(2, always: prefix.dropLast() + [UInt8(ascii: "/") + 1])
-        members.ask(.range, request, within: Self.patience) { answer in
-            guard case .success(let bytes) = answer, let range = try? Fields(decoding: bytes) else {
-                return done(own)
-            }
-            let pairs = range.all(2).compactMap { try? Fields(decoding: $0) }
-            let all = pairs.flatMap { pair in
-                Self.member(
-                    named: Self.name(in: pair.bytes(5)),
-                    at: String(decoding: pair.bytes(1).dropFirst(prefix.count), as: UTF8.self))
-            }
-            done(all.isEmpty ? own : all)
+        func answer(_ all: [EtcdAPI.Member]) {
+            let own = Self.member(named: Self.hostName, at: address)
+            done(MemberListResponse.with { $0.members = all.isEmpty ? [own] : all }.encoded)
+        }
+        guard let prefix else { return answer([]) }
+        let request = RangeRequest.with {
+            $0.key = Data(prefix)
+            $0.rangeEnd = Data(prefix.dropLast() + [UInt8(ascii: "/") + 1])
+        }
+        members.ask(.range, request.encoded, within: Self.patience) { result in
+            let pairs = (try? RangeResponse(serializedBytes: result.get()))?.kvs ?? []
+            answer(
+                pairs.map { pair in
+                    Self.member(
+                        named: Self.name(in: pair.value),
+                        at: String(decoding: pair.key.dropFirst(prefix.count), as: UTF8.self))
+                })
         }
     }
 
-    private static func member(named name: String, at address: String) -> [UInt8] {
-        var member: [UInt8] = []
-        member.appendField(2, always: Array(name.utf8))
-        member.appendField(4, always: Array(address.utf8))
-        var field: [UInt8] = []
-        field.appendField(2, always: member)
-        return field
+    private static func member(named name: String, at address: String) -> EtcdAPI.Member {
+        .with { ($0.name, $0.clientUrls) = (name, [address]) }
     }
 
     /// Of the host, which has no letter that JSON would escape.
-    private static func name(in entry: [UInt8]) -> String {
+    private static func name(in entry: Data) -> String {
         let text = String(decoding: entry, as: UTF8.self)
         guard let start = text.firstRange(of: #"\"name\":\""#) else { return "" }
         return String(text[start.upperBound...].prefix { $0 != "\\" && $0 != "\"" })
@@ -91,22 +89,19 @@ final class ProxyDirectory {
     /// Makes the proxy known, and keeps it so until `end`.
     func begin() {
         guard let prefix, !isOver else { return }
-        var request: [UInt8] = []
-        request.appendField(1, Int64(timeToLive))
-        members.ask(.leaseGrant, request, within: Self.patience) { [self] answer in
-            guard let lease = number(2, answer, "cannot get a lease"), lease != 0 else { return }
-            self.lease = lease
+        let request = LeaseGrantRequest.with { $0.ttl = Int64(timeToLive) }
+        ask(.leaseGrant, request, orElse: "cannot get a lease") { [self] (answer: LeaseGrantResponse) in
+            guard answer.id != 0 else { return }
+            lease = answer.id
             let entry = JSONWriter.object { json in
                 json.number("Op", 0)
                 json.text("Addr", address)
                 json.text("Metadata", JSONWriter.object { $0.text("name", Self.hostName) }.string)
             }
-            var put: [UInt8] = []
-            put.appendField(1, always: prefix + Array(address.utf8))
-            put.appendField(2, always: entry.bytes)
-            put.appendField(3, lease)
-            members.ask(.put, put, within: Self.patience) { [self] answer in
-                guard number(1, answer, "cannot write the entry") != nil else { return }
+            let put = PutRequest.with {
+                ($0.key, $0.value, $0.lease) = (Data(prefix + address.utf8), Data(entry.bytes), answer.id)
+            }
+            ask(.put, put, orElse: "cannot write the entry") { [self] (_: EtcdAPI.PutResponse) in
                 logger.info(
                     "registered the proxy", metadata: ["address": "\(address)", "ttl": "\(timeToLive)"])
                 renewLater()
@@ -117,25 +112,29 @@ final class ProxyDirectory {
     private func renewLater() {
         members.loop.schedule(after: .seconds(timeToLive) / 3) { [self] in
             guard let lease, !isOver else { return }
-            var request: [UInt8] = []
-            request.appendField(1, lease)
-            members.ask(.leaseKeepAlive, request, within: Self.patience) { [self] answer in
-                guard let left = number(3, answer, "cannot renew the lease") else { return }
-                if left > 0 { return renewLater() }
+            let request = LeaseKeepAliveRequest.with { $0.id = lease }
+            ask(.leaseKeepAlive, request, orElse: "cannot renew the lease") {
+                [self] (answer: LeaseKeepAliveResponse) in
+                if answer.ttl > 0 { return renewLater() }
                 logger.warning("the entry of the proxy has expired; it is written again")
                 begin()
             }
         }
     }
 
-    /// A field of an answer. Where there is none, the entry is written again after a second.
-    private func number(_ field: Int, _ answer: Result<[UInt8], GRPCStatus>, _ complaint: String) -> Int64? {
-        switch answer {
-        case .success(let bytes): return (try? Fields(decoding: bytes))?.number(field) ?? 0
-        case .failure(let status):
-            logger.warning("\(complaint)", metadata: ["address": "\(address)", "error": "\(status.message)"])
-            members.loop.schedule(after: .seconds(1)) { [self] in begin() }
-            return nil
+    /// Where there is no answer, `complaint` is logged and the entry is written again after a second.
+    private func ask<Answer: SwiftProtobuf.Message>(
+        _ method: Method, _ request: some SwiftProtobuf.Message, orElse complaint: String,
+        _ done: @escaping (Answer) -> Void
+    ) {
+        members.ask(method, request.encoded, within: Self.patience) { [self] result in
+            switch result {
+            case .success(let bytes): done((try? Answer(serializedBytes: bytes)) ?? Answer())
+            case .failure(let status):
+                logger.warning(
+                    "\(complaint)", metadata: ["address": "\(address)", "error": "\(status.message)"])
+                members.loop.schedule(after: .seconds(1)) { [self] in begin() }
+            }
         }
     }
 
@@ -143,8 +142,7 @@ final class ProxyDirectory {
     func end(_ done: @escaping () -> Void) {
         isOver = true
         guard let lease else { return done() }
-        var request: [UInt8] = []
-        request.appendField(1, lease)
-        members.ask(.leaseRevoke, request, within: .seconds(1)) { _ in done() }
+        let request = LeaseRevokeRequest.with { $0.id = lease }
+        members.ask(.leaseRevoke, request.encoded, within: .seconds(1)) { _ in done() }
     }
 }

@@ -3,7 +3,7 @@ import HTTP
 import SwiftProtobuf
 import Wire
 
-/// grpc.health.v1.Health: only the service "" exists. It serves, unless Check finds that an event loop hangs.
+/// grpc.health.v1.Health: only the service "" exists. It serves, unless an event loop hangs.
 final class HealthService {
     private let responder: Responder
     private let loops: LoopWatchdog
@@ -24,23 +24,20 @@ final class HealthService {
             guard request.service.isEmpty else {
                 return responder.finish(call, method, .unknownHealthService)
             }
-            responder.respond(call, method, Self.status(loops.hanging == nil ? .serving : .notServing))
+            responder.respond(call, method, Self.status(serving))
         case .healthWatch:
             // The stream stays open, as the protocol demands, because the status may change.
             watches[call.id] = call
             responder.send(
                 call, method, Self.status(request.service.isEmpty ? .serving : .serviceUnknown))
         case .healthList:
-            // HealthListResponse {1 statuses: map of string to HealthCheckResponse}.
-            var entry: [UInt8] = []
-            entry.appendField(1, always: [UInt8]())
-            entry.appendField(2, always: Self.status(.serving))
-            var message: [UInt8] = []
-            message.appendField(1, always: entry)
-            responder.respond(call, method, message)
+            let list = HealthListResponse.with { $0.statuses[""] = .with { $0.status = serving } }
+            responder.respond(call, method, list.encoded)
         default: fatalError("\(method) is no call of Health")
         }
     }
+
+    private var serving: HealthCheckResponse.ServingStatus { loops.hanging == nil ? .serving : .notServing }
 
     private static func status(_ value: HealthCheckResponse.ServingStatus) -> [UInt8] {
         HealthCheckResponse.with { $0.status = value }.encoded

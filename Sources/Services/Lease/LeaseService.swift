@@ -44,15 +44,16 @@ final class LeaseService {
     /// Proposes a grant; an id of 0 is replaced by a random positive one, and too short a TTL is raised.
     func proposeGrant(id: Int64, ttl: Int64, _ waiter: Waiter) -> GRPCStatus? {
         var request: [UInt8] = []
-        request.appendField(1, max(ttl, context.lessor.minimumTTL))
-        request.appendField(2, id == 0 ? Int64.random(in: 1...Int64.max, using: &ids) : id)
+        request.appendField(LeaseGrantRequest.Field.ttl, max(ttl, context.lessor.minimumTTL))
+        request.appendField(
+            LeaseGrantRequest.Field.id, id == 0 ? Int64.random(in: 1...Int64.max, using: &ids) : id)
         return requests.propose(.leaseGrant, request, waiter)
     }
 
     func respondLeaseGrant(_ call: GRPCCall, revision: Int64, id: Int64, ttl: Int64) {
         var message = responder.responses.begin(revision: revision)
-        message.appendField(2, id)
-        message.appendField(3, ttl)
+        message.appendField(LeaseGrantResponse.Field.id, id)
+        message.appendField(LeaseGrantResponse.Field.ttl, ttl)
         responder.respond(call, .leaseGrant, message)
     }
 
@@ -91,10 +92,11 @@ final class LeaseService {
     /// Answers the call. A nil `lease` means that it does not exist.
     func respondTimeToLive(_ call: GRPCCall, lease id: Int64, _ lease: Lessor.TimeToLive?) {
         var message = responder.responses.begin(revision: context.keyspace.currentRevision)
-        message.appendField(2, id)
-        message.appendField(3, lease?.remaining ?? -1)
-        message.appendField(4, lease?.granted ?? 0)
-        for key in lease?.keys ?? [] { message.appendField(5, always: key) }
+        message +=
+            LeaseTimeToLiveResponse.with {
+                ($0.id, $0.ttl, $0.grantedTtl) = (id, lease?.remaining ?? -1, lease?.granted ?? 0)
+            }.encoded
+        for key in lease?.keys ?? [] { message.appendField(LeaseTimeToLiveResponse.Field.keys, always: key) }
         responder.respond(call, .leaseTimeToLive, message)
     }
 
@@ -114,8 +116,8 @@ final class LeaseService {
 
     func answerRenewal(of lease: Int64, ttl: Int64, revision: Int64, to call: GRPCCall) {
         var message = responder.responses.begin(revision: revision)
-        message.appendField(2, lease)
-        message.appendField(3, ttl)
+        message.appendField(LeaseKeepAliveResponse.Field.id, lease)
+        message.appendField(LeaseKeepAliveResponse.Field.ttl, ttl)
         responder.send(call, .leaseKeepAlive, message)
     }
 
@@ -123,13 +125,10 @@ final class LeaseService {
         if context.auth.isEnabled, let refusal = access.refusalOfLeases(call) {
             return responder.finish(call, .leaseLeases, refusal)
         }
-        var message = responder.responses.begin(revision: context.keyspace.currentRevision)
-        for lease in context.lessor.leases() {
-            message.appendBytesTag(2)
-            message.appendVarint(UInt64(1 + varintSize(UInt64(bitPattern: lease))))
-            message.appendField(1, lease)
-        }
-        responder.respond(call, .leaseLeases, message)
+        let header = responder.responses.begin(revision: context.keyspace.currentRevision)
+        var list = LeaseLeasesResponse()
+        list.leases = context.lessor.leases().map { id in .with { $0.id = id } }
+        responder.respond(call, .leaseLeases, header + list.encoded)
     }
 
     /// Proposes a LeaseCheckpointRequest. It must not be forwarded to another leader, which may have renewed

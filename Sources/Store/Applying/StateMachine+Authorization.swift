@@ -69,7 +69,7 @@ extension StateMachine {
         _ request: EntryRequest, in bytes: borrowing RawSpan, by asker: AuthIdentity
     ) throws(StoreError) {
         guard let numbers = numbers(in: bytes, request.at) else { return }
-        let lease = Int64(bitPattern: numbers[1] ?? 0)
+        let lease = numbers[LeaseRevokeRequest.Field.id] ?? 0
         if membership.hasEtcd {
             let trustsRoot = membership.clusterVersion != ClusterVersion(major: 3, minor: 4)
             if trustsRoot && auth.hasRootRole(asker.user) || lessor.keyBounds(of: lease) == nil { return }

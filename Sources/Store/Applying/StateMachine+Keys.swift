@@ -111,7 +111,7 @@ extension StateMachine {
     func applyCompaction(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
         guard let numbers = numbers(in: bytes, at) else { return nil }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
-        let revision = Int64(bitPattern: numbers[1] ?? 0)
+        let revision = numbers[CompactionRequest.Field.revision] ?? 0
         let compacted = self.compacted
         do {
             try keyspace.compact(at: revision, completion: { compacted(revision) })
@@ -130,12 +130,14 @@ extension StateMachine {
     }
 
     /// The varint fields of a small message, by number; the last of each holds.
-    func numbers(in bytes: borrowing RawSpan, _ at: Range<Int>) -> [Int: UInt64]? {
-        var numbers: [Int: UInt64] = [:]
+    func numbers(in bytes: borrowing RawSpan, _ at: Range<Int>) -> [Int: Int64]? {
+        var numbers: [Int: Int64] = [:]
         var cursor = WireCursor(range: at)
         do {
             while let field = try cursor.next(in: bytes) {
-                if case .varint(let number) = field.value { numbers[field.number] = number }
+                if case .varint(let number) = field.value {
+                    numbers[field.number] = Int64(bitPattern: number)
+                }
             }
         } catch { return nil }
         return numbers

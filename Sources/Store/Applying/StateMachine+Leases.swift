@@ -1,4 +1,5 @@
 import Backend
+import EtcdAPI
 import MVCC
 import Wire
 
@@ -10,7 +11,8 @@ extension StateMachine {
         if alarms.isActive(.noSpace) { return .failure(.noSpace) }
         do {
             let record = try lessor.grant(
-                id: Int64(bitPattern: numbers[2] ?? 0), ttl: Int64(bitPattern: numbers[1] ?? 0), at: now)
+                id: numbers[LeaseGrantRequest.Field.id] ?? 0, ttl: numbers[LeaseGrantRequest.Field.ttl] ?? 0,
+                at: now)
             store(record)
             counts.grantedTTLs.append(record.ttl)
             return .leaseGrant(revision: keyspace.currentRevision, id: record.id, ttl: record.ttl)
@@ -23,7 +25,7 @@ extension StateMachine {
     func applyLeaseRevoke(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
         guard let numbers = numbers(in: bytes, at) else { return nil }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
-        let id = Int64(bitPattern: numbers[1] ?? 0)
+        let id = numbers[LeaseRevokeRequest.Field.id] ?? 0
         let keys: [[UInt8]]
         do { keys = try lessor.revoke(id: id) } catch { return .failure(error) }
         var write = keyspace.beginWrite()
@@ -47,12 +49,13 @@ extension StateMachine {
         var cursor = WireCursor(range: at)
         do {
             while let field = try cursor.next(in: bytes) {
-                guard field.number == 1, case .bytes(let checkpoint) = field.value,
+                guard field.number == LeaseCheckpointRequest.Field.checkpoints,
+                    case .bytes(let checkpoint) = field.value,
                     let numbers = numbers(in: bytes, checkpoint)
                 else { continue }
                 let record = lessor.checkpoint(
-                    id: Int64(bitPattern: numbers[1] ?? 0), remainingTTL: Int64(bitPattern: numbers[2] ?? 0),
-                    at: now)
+                    id: numbers[LeaseCheckpoint.Field.id] ?? 0,
+                    remainingTTL: numbers[LeaseCheckpoint.Field.remainingTTL] ?? 0, at: now)
                 if let record { store(record) }
             }
         } catch { return nil }

@@ -4,8 +4,7 @@ import SwiftProtobuf
 import Synchronization
 import Wire
 
-/// One alarm of one member. The key of bucket `alarm` is the encoded AlarmMember {1 memberID, 2 alarm};
-/// the value is empty.
+/// One alarm of one member. The key of bucket `alarm` is the encoded AlarmMember; the value is empty.
 package struct AlarmRecord: Sendable, Hashable, Comparable {
     package enum Kind: Int, Sendable, CaseIterable {
         case noSpace = 1
@@ -22,24 +21,16 @@ package struct AlarmRecord: Sendable, Hashable, Comparable {
 
     /// Nil for bytes that are no alarm this server knows.
     package init?(decoding bytes: borrowing RawSpan) {
-        var member: UInt64 = 0
-        var alarm: UInt64 = 0
-        var cursor = WireCursor()
-        do {
-            while let field = try cursor.next(in: bytes) {
-                if case .varint(let number) = field.value, field.number == 1 { member = number }
-                if case .varint(let number) = field.value, field.number == 2 { alarm = number }
-            }
-        } catch { return nil }
-        guard let kind = Int(exactly: alarm).flatMap(Kind.init(rawValue:)) else { return nil }
-        self.init(member: MemberID(member), kind: kind)
+        guard let stored = try? AlarmMember(serializedBytes: bytes.copied()),
+            let kind = Kind(rawValue: stored.alarm.rawValue)
+        else { return nil }
+        self.init(member: MemberID(stored.memberID), kind: kind)
     }
 
+    private var type: AlarmType { kind == .noSpace ? .nospace : .corrupt }
+
     package var encoded: [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.appendField(1, member.rawValue)
-        bytes.appendField(2, UInt64(kind.rawValue))
-        return bytes
+        AlarmMember.with { ($0.memberID, $0.alarm) = (member.rawValue, type) }.encoded
     }
 
     /// The AlarmRequest that raises it.
@@ -47,7 +38,7 @@ package struct AlarmRecord: Sendable, Hashable, Comparable {
         AlarmRequest.with {
             $0.action = .activate
             $0.memberID = member.rawValue
-            $0.alarm = kind == .noSpace ? .nospace : .corrupt
+            $0.alarm = type
         }.encoded
     }
 

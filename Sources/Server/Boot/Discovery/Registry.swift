@@ -1,10 +1,12 @@
 import DaemonConfiguration
 import EtcdAPI
+import FoundationEssentials
 import HTTP
 import Logging
 import MemberCore
 import Net
 import Peers
+import SwiftProtobuf
 import TLS
 import Wire
 
@@ -60,21 +62,26 @@ struct Registry {
     mutating func entries(below prefix: String) throws(BootError) -> [Entry] {
         var end = Array(prefix.utf8)
         end[end.count - 1] += 1  // prefixes end in a slash
-        let answer = try ask(.range, Array(prefix.utf8), end)
-        let entries = Fields(answer).all(2).map(Fields.init).map { pair in
-            Entry(key: pair.text(1), value: pair.text(5), revision: Int64(clamping: pair.numbers[2] ?? 0))
+        let request = RangeRequest.with { ($0.key, $0.rangeEnd) = (Data(prefix.utf8), Data(end)) }
+        let bytes = try ask(.range, request.encoded)
+        guard let answer = try? RangeResponse(serializedBytes: bytes) else {
+            throw BootError.cluster("--discovery-endpoints: the answer to a Range cannot be read")
+        }
+        let entries = answer.kvs.map { pair in
+            Entry(
+                key: String(decoding: pair.key, as: UTF8.self),
+                value: String(decoding: pair.value, as: UTF8.self), revision: pair.createRevision)
         }
         return entries.sorted { $0.revision < $1.revision }
     }
 
     mutating func put(_ key: String, _ value: String) throws(BootError) {
-        _ = try ask(.put, Array(key.utf8), Array(value.utf8))
+        let request = PutRequest.with { ($0.key, $0.value) = (Data(key.utf8), Data(value.utf8)) }
+        _ = try ask(.put, request.encoded)
     }
 
-    /// Asks one endpoint after the other until one answers. `first` and `second` are the fields 1 and 2.
-    private mutating func ask(_ method: Method, _ first: [UInt8], _ second: [UInt8]) throws(BootError)
-        -> [UInt8]
-    {
+    /// Asks one endpoint after the other until one answers.
+    private mutating func ask(_ method: Method, _ request: [UInt8]) throws(BootError) -> [UInt8] {
         var pause = Duration.seconds(1)
         while true {
             var reasons: [String] = []
@@ -83,7 +90,7 @@ struct Registry {
                 let hadToken = token != nil
                 do throws(GRPCStatus) {
                     if !hadToken, !flags.credentials.user.isEmpty { try logIn(at: url) }
-                    return try call(method, at: url, first, second)
+                    return try call(method, at: url, request)
                 } catch {
                     // A token expires, and a registry that restarts forgets it.
                     token = nil
@@ -108,21 +115,17 @@ struct Registry {
 
     private mutating func logIn(at url: String) throws(GRPCStatus) {
         do throws(GRPCStatus) {
-            token = Fields(try call(.authenticate, at: url, Array(user.name.utf8), Array(user.password.utf8)))
-                .text(2)
+            let request = AuthenticateRequest.with { ($0.name, $0.password) = user }
+            let answer = try call(.authenticate, at: url, request.encoded)
+            token = (try? AuthenticateResponse(serializedBytes: answer))?.token
         } catch {
             // That code says that authentication is not enabled.
             if error.code != .failedPrecondition { throw error }
         }
     }
 
-    private func call(_ method: Method, at url: String, _ first: [UInt8], _ second: [UInt8])
-        throws(GRPCStatus) -> [UInt8]
-    {
-        var request: [UInt8] = []
-        request.appendField(1, always: first)
-        request.appendField(2, always: second)
-        return try BlockingCall.make(
+    private func call(_ method: Method, at url: String, _ request: [UInt8]) throws(GRPCStatus) -> [UInt8] {
+        try BlockingCall.make(
             method.path, at: url, request, token: token, security: security,
             timeout: flags.dialTimeout + flags.requestTimeout)
     }
@@ -135,26 +138,4 @@ struct Registry {
         }
         return (String(credentials.user[..<colon]), String(credentials.user[colon...].dropFirst()))
     }
-}
-
-/// The fields of a message by their numbers, as far as it can be read.
-private struct Fields {
-    private(set) var numbers: [Int: UInt64] = [:]
-    private var contents: [Int: [[UInt8]]] = [:]
-
-    init(_ message: [UInt8]) {
-        var cursor = WireCursor()
-        // The span does not outlive `message`.
-        while let field = try? unsafe cursor.next(in: message.span.bytes) {
-            switch field.value {
-            case .varint(let number): numbers[field.number] = number
-            case .bytes(let range): contents[field.number, default: []].append(Array(message[range]))
-            default: break
-            }
-        }
-    }
-
-    func all(_ number: Int) -> [[UInt8]] { contents[number] ?? [] }
-
-    func text(_ number: Int) -> String { String(decoding: all(number).last ?? [], as: UTF8.self) }
 }
