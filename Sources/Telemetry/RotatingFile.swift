@@ -10,6 +10,8 @@ final class RotatingFile: Sendable {
     private struct Current {
         var descriptor: Int32
         var bytes: Int
+        /// The time in the name of the last renamed file, in milliseconds since 1970.
+        var renamed = 0
     }
 
     private static let stampLength = 23
@@ -67,16 +69,19 @@ final class RotatingFile: Sendable {
     /// Renames the file and opens a new one. If that fails, the present file stays in use.
     private func setAside(_ current: inout Current) {
         current.bytes = 0  // a new try after as many bytes again
+        // No name is used twice, for the earlier file may have been compressed or deleted meanwhile.
         var time = LogTime.now()
-        var name = stem + stamp(time) + ending
-        while unsafe access(name, F_OK) == 0 {  // several in a millisecond
-            time.milliseconds += 1
-            if time.milliseconds == 1000 { (time.seconds, time.milliseconds) = (time.seconds + 1, 0) }
+        var renamed = max(time.seconds * 1000 + time.milliseconds - 1, current.renamed)
+        var name: String
+        repeat {
+            renamed += 1
+            (time.seconds, time.milliseconds) = (renamed / 1000, renamed % 1000)
             name = stem + stamp(time) + ending
-        }
+        } while unsafe access(name, F_OK) == 0
         guard unsafe rename(path, name) == 0, let file = Self.open(path, rules.mode) else { return }
         close(current.descriptor)
         current = file
+        current.renamed = renamed
         clean()
     }
 

@@ -100,6 +100,18 @@ import Testing
         #expect(others().allSatisfy { $0.hasSuffix(".gz") == compresses })
     }
 
+    @Test func `files that are set aside within a millisecond do not replace each other`() throws {
+        let scratch = Scratch()
+        var rotation = LogRotation()
+        (rotation.bytesMax, rotation.compresses) = (1, true)
+        let file = try RotatingFile(scratch.path + "/file", rotation)
+        for _ in 0...100 {
+            _ = unsafe write(file.descriptor(forBytes: 1), "x", 1)
+            file.cleanUp()
+        }
+        #expect(scratch.names.count { $0.hasSuffix(".gz") } == 100)
+    }
+
     @Test func `an output that cannot be opened is named`() {
         #expect(throws: LogOutputError(name: "/nonexistent/log", number: ENOENT)) {
             try LogSink(["/nonexistent/log"])
