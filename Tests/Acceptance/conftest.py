@@ -21,6 +21,7 @@ LONGEST = [
 MAY_SKIP = {
     "one core has one loop",
     "the disk is too slow for the short way",
+    "the judge allows only one learner",
     "there is no pwsh",
 }
 

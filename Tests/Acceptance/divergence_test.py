@@ -83,6 +83,21 @@ def test_what_only_etcd_applies_is_found_in_an_idle_cluster(real, fault, what):
         assert to_replace(ours) == expected
 
 
+def test_a_second_learner_that_only_etcd_has_is_found():
+    if "--max-learners" not in subprocess.run([REAL, "--help"], capture_output=True, text=True, check=False).stdout:
+        pytest.skip("the judge allows only one learner")
+    with mixed(REAL, *QUICK, "--max-learners=2", "--strict-reconfig-check=false", size=2) as cluster:
+        ours, other = cluster.members
+        lead(cluster, other)
+        for port in free_ports(2):
+            added = run(other, "member", "add", f"l{port}", "--learner", f"--peer-urls=http://127.0.0.1:{port}")
+        second = added.split()[1]
+        line = json.loads(ours.logged("a member has to be replaced", seconds=60)[0])
+        assert line["name"] == "m2" and line["difference"].startswith(f"members (only there: {second})")
+        run(other, "member", "remove", second)
+        ours.logged("no member has to be replaced any more", seconds=60)
+
+
 def test_a_follower_finds_under_load_that_etcd_has_parted_from_etcd():
     with mixed(REAL, *QUICK) as cluster:
         ours, asked, third = cluster.members

@@ -27,6 +27,8 @@ extension StateMachine {
             change = ConfigurationChange(wanted.kind, wanted.member)
             outcome = .members(member: membership.member(wanted.member), all: membership.members)
         } catch {
+            // From 3.6 on the limit is a flag of each etcd.
+            if error == .tooManyLearners { doubtfulEntries.add() }
             outcome = .failure(error)
         }
         if isAwaited(decoded.request) {
@@ -67,7 +69,8 @@ extension StateMachine {
 
     func applyClusterVersion(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
         guard let request = try? Fields(decoding: bytes, at: at),
-            let outcome = setClusterVersion(text(request.bytes(1)))
+            let outcome = setClusterVersion(
+                text(request.bytes(MembershipClusterVersionSetRequest.Field.version)))
         else { return nil }
         if request.number(Announcement.markNumber) != 0 { changes += membership.setHasEtcd(false) }
         return outcome
@@ -88,15 +91,17 @@ extension StateMachine {
 
     /// `Announcement` says how the entry tells which program has written it.
     func applyMemberAttributes(_ entry: EntryRequest, in bytes: borrowing RawSpan) -> Outcome? {
+        typealias Field = MembershipClusterMemberAttrSetRequest.Field
         guard let request = try? Fields(decoding: bytes, at: entry.at),
-            let attributes = try? Fields(decoding: request.bytes(2))
+            let attributes = try? Fields(decoding: request.bytes(Field.attributes))
         else { return nil }
         if request.number(Announcement.markNumber) == 0 {
             changes += membership.setHasEtcd(RequestIDs.loop(of: entry.id) != Announcement.loop)
         }
         setAttributes(
-            of: MemberID(UInt64(bitPattern: request.number(1))), name: text(attributes.bytes(1)),
-            clientURLs: attributes.all(2).map(text))
+            of: MemberID(UInt64(bitPattern: request.number(Field.memberID))),
+            name: text(attributes.bytes(MembershipAttributes.Field.name)),
+            clientURLs: attributes.all(MembershipAttributes.Field.clientURLs).map(text))
         return .memberAttributes
     }
 
@@ -107,8 +112,10 @@ extension StateMachine {
 
     func applyDowngrade(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
         guard let request = try? Fields(decoding: bytes, at: at) else { return nil }
-        let isEnabled = request.number(1) != 0
-        let target = DowngradeTarget(enabled: isEnabled, version: isEnabled ? text(request.bytes(2)) : "")
+        typealias Field = MembershipDowngradeInfoSetRequest.Field
+        let isEnabled = request.number(Field.enabled) != 0
+        let target = DowngradeTarget(
+            enabled: isEnabled, version: isEnabled ? text(request.bytes(Field.version)) : "")
         changes += membership.setDowngrade(target)
         events.append(.downgrade(target))
         return .downgradeInfo

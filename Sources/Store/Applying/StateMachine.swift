@@ -43,7 +43,7 @@ package final class StateMachine {
     package let membership: Membership
     package let alarms: Alarms
     package let auth: AuthStore
-    private let doubtfulEntries: DoubtfulEntries
+    let doubtfulEntries: DoubtfulEntries
     private let boot: RequestIDs.Boot
     let compacted: @Sendable (Int64) -> Void
     /// The last entry applied. Entries at or below it are passed over.

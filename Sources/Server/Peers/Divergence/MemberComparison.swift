@@ -15,9 +15,10 @@ import Wire
 ///     2. have the other catch up     /downgrade/enabled, which etcd answers after a read round from 3.5 on
 ///     3. ask for its newest hash     /members/hashkv
 ///     4. ask for its auth revision   /metrics of its client port, if there have ever been users or roles
-///     5. catch up, and hash the own keys at the revision of 3
+///     5. ask for its members         /members
+///     6. catch up, and hash the own keys at the revision of 3
 ///
-/// An equal member cannot be ahead of this one after 5, nor behind 1 if 2 has worked. So neither lag nor
+/// An equal member cannot be ahead of this one after 6, nor behind 1 if 2 has worked. So neither lag nor
 /// load looks like a difference.
 final class MemberComparison {
     enum Result: Equatable {
@@ -86,16 +87,34 @@ final class MemberComparison {
                 authRevision(of: other, at: other.clientURLs[...]) { [self] auth in
                     let theirs = Revisions(
                         keys: hash.hashRevision, compaction: hash.compactRevision, auth: auth)
-                    queries.afterReadPoint { [self] isReached in
-                        guard isReached else { return done(.unknown) }
-                        let what = theirs.excess(over: own) ?? (isCurrent ? before.excess(over: theirs) : nil)
-                        if let what {
-                            return done(.different(what: what, revision: max(theirs.keys, before.keys)))
+                    let floor = isCurrent ? before : nil
+                    members(at: url) { [self] members in
+                        queries.afterReadPoint { [self] isReached in
+                            guard isReached else { return done(.unknown) }
+                            guard let what = difference(theirs, members, atLeast: floor) else {
+                                return compareKeys(with: hash, isCurrent: isCurrent, done)
+                            }
+                            done(.different(what: what, revision: max(theirs.keys, before.keys)))
                         }
-                        compareKeys(with: hash, isCurrent: isCurrent, done)
                     }
                 }
             }
+        }
+    }
+
+    /// What the other member has and this one, which has caught up, lacks; or what it lacks of `floor`.
+    private func difference(_ theirs: Revisions, _ members: [MemberID], atLeast floor: Revisions?) -> String?
+    {
+        let known = store.membership
+        let stranger = members.first { known.member($0) == nil && !known.isRemoved($0) }
+        return theirs.excess(over: own) ?? floor?.excess(over: theirs)
+            ?? stranger.map { "members (only there: \($0.hex))" }
+    }
+
+    private func members(at url: String, _ done: @escaping ([MemberID]) -> Void) {
+        peers.request("GET", url: url, path: "/members", timeout: Self.timeout) { result in
+            let members = (try? result.get().body).flatMap(ClusterMember.list(parsing:))
+            done(members?.map(\.id) ?? [])
         }
     }
 
