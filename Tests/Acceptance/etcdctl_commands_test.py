@@ -67,6 +67,7 @@ class Session:
         text = re.sub(r"\d+(\.\d+)? [kMG]?B\b", "SIZE", text)
         text = re.sub(r'"(raft_term|raftTerm|raftIndex|dbSize|dbSizeInUse|raftAppliedIndex|hash)":\d+', r'"\1":N', text)
         text = re.sub(r'("(RaftTerm|RaftIndex|RaftAppliedIndex|DBSize|DBSizeInUse|Hash|TTL)" : )\d+', r"\1N", text)
+        text = re.sub(r'"ttl":[1-9]\d*,"granted', '"ttl":N,"granted', text)
         text = re.sub(r"remaining\(T\)", "remaining(S)", text)
         text = re.sub(r"^Server version \S+\n", "", text, flags=re.M)  # of a snapshot, where the server tells it
         text = re.sub(r"AuthRevision: \d+", "AuthRevision: N", text)

@@ -19,6 +19,8 @@ from tools import run
 
 # The entries that a leader of etcd keeps behind a snapshot. Before 3.6 there is no flag for that.
 ETCD_CATCH_UP = 5000
+# Ours forgets entries when a thousand more than `--snapshot-catchup-entries` are applied.
+OUR_CATCH_UP = 100 + 1000
 # Without it, gRPC would remember that a member was down, and wait before it tries again.
 OWN_CONNECTION = ("grpc.use_local_subchannel_pool", 1)
 
@@ -154,7 +156,7 @@ class MovingCluster(SecureCluster):
         with contextlib.closing(leader.client()) as client:
             put = client.channel.unary_unary("/etcdserverpb.KV/Put")
             request = message("PutRequest")(key=b"filler").SerializeToString()
-            for _ in range((1000 if leader.is_ours else ETCD_CATCH_UP + 500) // 100):
+            for _ in range(((OUR_CATCH_UP if leader.is_ours else ETCD_CATCH_UP) + 500) // 100):
                 for answer in [put.future(request, timeout=30) for _ in range(100)]:
                     answer.result()
 

@@ -22,7 +22,7 @@ def swap_after_a_long_stop(cluster, member):
     cluster.outrun()
     member.change_program()
     member.start()
-    assert member.snapshots_received() >= 1
+    eventually(member.snapshots_received)
 
 
 @pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "judge"])
