@@ -116,6 +116,26 @@ import Testing
         }
     }
 
+    @Test func `a descending page is the end of its range at any revision`() throws {
+        let machine = try filled()
+        try machine.delete("k12500", "k12990")
+        for (limit, revision) in [(1, 0), (20, 0), (700, 9), (2508, 0), (2509, 0), (2510, 0), (Int64.max, 3)]
+        {
+            let page = query { ($0.sortOrder, $0.limit, $0.revision) = (.descend, limit, Int64(revision)) }
+            let isEqual = try read(page, machine) == machine.range(page)
+            #expect(isEqual, "\(limit) at \(revision)")
+        }
+    }
+
+    @Test func `a descending page costs what it returns`() throws {
+        let machine = try filled()
+        let page = query { ($0.sortOrder, $0.limit) = (.descend, 10) }
+        let read = try LongRead(page, in: machine.keyspace, room: SortRoom())
+        var work = 0
+        while !read.isMeasured { try read.measure(&work) }
+        #expect(read.pairCount == 10 && work < 400)
+    }
+
     @Test func `a sort with a limit holds a few times the limit`() throws {
         let machine = try filled()
         let sorted = query { ($0.sortTarget, $0.sortOrder) = (.key, .descend) }

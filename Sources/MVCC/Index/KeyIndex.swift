@@ -199,7 +199,7 @@ final class KeyIndex {
     private func list(_ walk: inout RangeWalk, until visitedMax: Int) -> Bool {
         let horizon = walk.horizon
         var cursor = unsafe walk.position.withUnsafeBytes { unsafe TreeCursor(tree, from: $0) }
-        while let (page, ahead) = cursor.nextLeaf() {
+        while let (page, ahead) = cursor.nextLeaf(passing: { walk.findsNothing(below: $0) }) {
             let bound = page.count(below: walk.end)
             let slots = ahead.lowerBound..<max(ahead.lowerBound, bound)
             let stop = walk.visit(slots, of: page) { match(page.payload($0), before: horizon) }
@@ -225,7 +225,7 @@ final class KeyIndex {
     ) -> Bool {
         let hasEnd = hasEnd && walk.end != nil
         walk.visited += 1
-        if !hasStart, !hasEnd, page.newest <= walk.revision {
+        if !hasStart, !hasEnd, page.newest <= walk.revision, page.liveCount <= walk.countLeft {
             walk.count += page.liveCount
             return true
         }
@@ -242,8 +242,14 @@ final class KeyIndex {
             return true
         }
         let horizon = walk.horizon
-        walk.count += (first..<last).count { match(page.payload($0), before: horizon) != nil }
         walk.visited += last - first
+        for slot in first..<last where match(page.payload(slot), before: horizon) != nil {
+            guard walk.countLeft > 0 else {
+                walk.move(to: slot, of: page)
+                return false
+            }
+            walk.count += 1
+        }
         if hasEnd || first == last || walk.visited < visitedMax { return true }
         walk.move(behind: page)
         return false

@@ -89,6 +89,15 @@ struct RangeWalk {
         return options.limit > 0 ? options.limit - matches.count : .max
     }
 
+    /// The number of keys that may still be counted.
+    var countLeft: Int { options.countMax - count }
+
+    /// True if the summary of a page shows that no key below it has to be listed or counted.
+    @inline(__always) func findsNothing(below page: Page) -> Bool {
+        if page.liveCount == 0, page.newest <= revision { return true }
+        return !options.wantsTotal && page.newest < max(options.modRevisionMin, options.createRevisionMin)
+    }
+
     private mutating func found(_ match: Match, _ page: Page, _ index: Int) {
         count += 1
         guard room > 0, options.admits(match) else { return }

@@ -20,23 +20,22 @@
         }
     }
 
-    /// The leaf and the slots of it that lie ahead; nil at the end. `slots` may be empty.
-    mutating func nextLeaf() -> (page: Page, slots: Range<Int>)? {
+    /// The leaf and the slots of it that lie ahead; nil at the end. `slots` may be empty. Behind this leaf,
+    /// pages for which `isPassed` is true are left out with all below them.
+    @inline(__always) mutating func nextLeaf(
+        passing isPassed: (Page) -> Bool = { _ in false }
+    ) -> (page: Page, slots: Range<Int>)? {
         guard let last = path.popLast() else { return nil }
-        let slots = last.index..<last.page.count
-        // To the leftmost leaf of the next subtree.
         while let step = path.popLast() {
             guard step.index + 1 < step.page.count else { continue }
             path.append(KeyTree.Step(page: step.page, index: step.index + 1))
-            var page = step.page.child(step.index + 1)
-            while !page.isLeaf {
-                path.append(KeyTree.Step(page: page, index: -1))
-                page = page.leftmost
-            }
-            path.append(KeyTree.Step(page: page, index: 0))
-            break
+            let page = step.page.child(step.index + 1)
+            if isPassed(page) { continue }
+            // The leftmost child has the place -1.
+            path.append(KeyTree.Step(page: page, index: page.isLeaf ? 0 : -2))
+            if page.isLeaf { break }
         }
-        return (last.page, slots)
+        return (last.page, last.index..<last.page.count)
     }
 }
 

@@ -35,7 +35,7 @@ extension Transaction {
         let select: Selecting = { (range, revision, options) throws(MVCCError) in
             try reader.select(range, revision: revision > 0 ? revision : current, options: options)
         }
-        var check = ConditionCheck(compares)
+        var check = ConditionCheck(compares[...])
         while check.verdict == nil, allowance.work > 0 {
             do { allowance.work -= try check.advance(by: allowance.work, select) } catch {
                 throw ReadError(error)

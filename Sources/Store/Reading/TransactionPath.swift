@@ -8,16 +8,17 @@ struct TransactionPath {
     private var position = 0
 
     init(of transaction: Transaction, _ select: Selecting) throws(MVCCError) {
-        try decide(transaction, select)
+        var conditions = WriteConditions(of: transaction)
+        try decide(transaction, &conditions, select)
     }
 
-    private mutating func decide(_ transaction: Transaction, _ select: Selecting) throws(MVCCError) {
-        var check = ConditionCheck(transaction.compares)
-        while check.verdict == nil { try check.advance(select) }
-        let holds = check.verdict == true
+    private mutating func decide(
+        _ transaction: Transaction, _ conditions: inout WriteConditions, _ select: Selecting
+    ) throws(MVCCError) {
+        let holds = try conditions.hold(transaction.compares, select)
         choices.append(holds)
         for case .transaction(let nested) in transaction.operations(ifHolds: holds) {
-            try decide(nested, select)
+            try decide(nested, &conditions, select)
         }
     }
 

@@ -13,6 +13,32 @@ extension RequestSchema {
     /// A nested Txn is two messages deep.
     private static let depthMax = 2 * Transaction.depthMax
 
+    /// The fields of a request that is checked within a few milliseconds.
+    private static let fewFields = 4096
+
+    /// Whether the request has so many fields that checking it takes long. It reads only as many as decide
+    /// that.
+    @inline(__always) package func hasManyFields(_ bytes: borrowing RawSpan) -> Bool {
+        // A field has at least two bytes.
+        bytes.byteCount > 2 * Self.fewFields
+            && countFields(bytes, 0..<bytes.byteCount, beyond: 0, depth: 0) > Self.fewFields
+    }
+
+    private func countFields(_ bytes: borrowing RawSpan, _ range: Range<Int>, beyond before: Int, depth: Int)
+        -> Int
+    {
+        var (cursor, count) = (WireCursor(range: range), before)
+        while count <= Self.fewFields, depth < Self.depthMax, let next = try? cursor.next(in: bytes) {
+            count += 1
+            switch (field(next.number)?.content, next.value) {
+            case (.message(let schema)?, .bytes(let at)), (.list(let schema)?, .bytes(let at)):
+                count = schema.countFields(bytes, at, beyond: count, depth: depth + 1)
+            default: break
+            }
+        }
+        return count
+    }
+
     /// Whether the request is in the plain form. It reads each tag once and allocates nothing.
     package func isPlain(_ bytes: borrowing RawSpan) throws(Fault) -> Bool {
         try isPlain(bytes, 0..<bytes.byteCount, depth: 0)

@@ -143,9 +143,9 @@ package struct Transaction: Sendable, Equatable {
 }
 
 /// One condition of a Txn. It applies to every key of a range.
-package struct Comparison: Sendable, Equatable {
+package struct Comparison: Sendable, Hashable {
     /// The value in the field `target_union` of the request.
-    package enum Operand: Sendable, Equatable {
+    package enum Operand: Sendable, Hashable {
         case none
         case version(Int64), createRevision(Int64), modRevision(Int64), lease(Int64)
         case value([UInt8])

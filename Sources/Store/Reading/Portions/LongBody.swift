@@ -92,18 +92,22 @@ package final class LongBody {
         return count
     }
 
+    /// Does one portion for a caller that collects the whole message. It is complete with `size` bytes.
+    package func appendPortion(to message: inout [UInt8], _ work: inout Int) throws(MVCCError) {
+        if canPrepare { return try prepare(&work) }
+        let start = message.count
+        message += repeatElement(0, count: readyBytes)
+        let count = try unsafe message.withUnsafeMutableBufferPointer { (all) throws(MVCCError) in
+            try unsafe fill(
+                UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(all)[start...]))
+        }
+        message.removeSubrange((start + count)...)
+    }
+
     /// Prepares and returns all of the message.
     func readAll() throws(MVCCError) -> [UInt8] {
-        var message = [UInt8](repeating: 0, count: size)
-        var (written, work) = (0, 0)
-        while written < size {
-            while canPrepare { try prepare(&work) }
-            let start = written
-            written += try unsafe message.withUnsafeMutableBufferPointer { (all) throws(MVCCError) in
-                try unsafe fill(
-                    UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(all)[start...]))
-            }
-        }
+        var (message, work) = ([UInt8](), 0)
+        while message.count < size { try appendPortion(to: &message, &work) }
         return message
     }
 }

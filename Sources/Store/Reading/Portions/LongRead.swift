@@ -43,7 +43,7 @@ package final class LongRead {
         pin = keyspace.pin(from: oldest)
         revision = pin.currentRevision
         self.room = room
-        state = .deciding(transaction, ConditionCheck(transaction.compares))
+        state = .deciding(transaction, ConditionCheck(transaction.compares[...]))
     }
 
     package func release() { pin.release() }

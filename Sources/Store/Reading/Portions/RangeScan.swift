@@ -34,6 +34,14 @@ protocol PairSource: AnyObject {
 /// Walks the range of a listing in the order of the keys, and counts them. Between portions it holds only
 /// its position.
 final class RangeScan: PairSource {
+    /// Of a descending page only the last keys are listed. Counting finds them without visiting the others.
+    private enum Stage {
+        case counting
+        case skipping(keys: Int64)
+        case listing
+    }
+
+    private var stage: Stage
     /// The keys so far, without limit and filters.
     private var count: Int64 = 0
     /// Whether the limit has left out pairs.
@@ -52,6 +60,7 @@ final class RangeScan: PairSource {
         options = listing.query.options.bounded()
         options.wantsKeys = wantsKeys
         rest = listing.query.range
+        stage = listing.query.isDescendingPage ? .counting : .listing
         left = options.limit == 0 ? 1 << 40 : options.limit - (Sorting(listing.query) == nil ? 1 : 0)
     }
 
@@ -67,6 +76,10 @@ final class RangeScan: PairSource {
 
     func next(_ work: inout Int) throws(MVCCError) -> RangeAnswer? {
         guard let range = rest else { return nil }
+        guard case .listing = stage else {
+            try passOver(range, &work)
+            return nil
+        }
         options.limit = left + 1
         let selection = try pin.select(
             range, revision: listing.query.revision, changes: listing.changes, options: options)
@@ -77,5 +90,28 @@ final class RangeScan: PairSource {
         let length = min(selection.matches.count, left)
         left -= length
         return length == 0 ? nil : RangeAnswer(portion: selection, length: length, of: listing)
+    }
+
+    private func passOver(_ range: KeyRange, _ work: inout Int) throws(MVCCError) {
+        var options = SelectionOptions().bounded()
+        options.isCountOnly = true
+        if case .skipping(let keys) = stage { options.countMax = Int(keys - count) }
+        let selection = try pin.select(
+            range, revision: listing.query.revision, changes: listing.changes, options: options)
+        work += selection.work
+        rest = selection.rest
+        count += Int64(selection.count)
+        if case .skipping(count) = stage { stage = .listing }
+        guard case .counting = stage, rest == nil else { return }
+        // One key beyond the limit tells that there are more.
+        let skipped = count - listing.query.limit - 1
+        (stage, count, rest) = (skipped > 0 ? .skipping(keys: skipped) : .listing, 0, listing.query.range)
+    }
+}
+
+extension RangeQuery {
+    /// True if the answer consists of the last keys of the range.
+    fileprivate var isDescendingPage: Bool {
+        sortTarget == .key && sortOrder == .descend && limit > 0 && !isFiltered && !countOnly
     }
 }
