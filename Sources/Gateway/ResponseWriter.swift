@@ -30,13 +30,21 @@ struct ResponseWriter {
     static func line(_ message: [UInt8], as type: Schema.Message) throws(WireError) -> [UInt8] {
         var writer = ResponseWriter()
         writer.json.bytes.reserveCapacity(message.count * 2 + 64)
-        writer.json.beginObject()
-        writer.json.key("result")
+        writer.beginLine()
         // The span ends with the call.
         unsafe try writer.append(message.span.bytes, 0..<message.count, as: type)
-        writer.json.endObject()
-        writer.json.layout("\n")
+        writer.endLine()
         return writer.json.bytes
+    }
+
+    mutating func beginLine() {
+        json.beginObject()
+        json.key("result")
+    }
+
+    mutating func endLine() {
+        json.endObject()
+        json.layout("\n")
     }
 
     mutating func append(
@@ -51,6 +59,16 @@ struct ResponseWriter {
 
     /// For an object whose fields come one by one.
     mutating func begin() { json.beginObject() }
+
+    /// The same for a field of an object. Returns nil, and writes nothing, unless that field is a message.
+    mutating func beginMessage(field number: Int, in object: inout Object) -> Object? {
+        guard let type = object.type.field(number: number), case .message(let place) = type.kind else {
+            return nil
+        }
+        if type.isRepeated { openElement(type, &object) } else { openMember(type, &object) }
+        begin()
+        return Object(Schema.messages[place])
+    }
 
     mutating func end(_ object: Object) {
         if object.list != 0 { json.endArray() }

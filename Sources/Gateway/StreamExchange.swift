@@ -10,6 +10,11 @@ import Wire
 ///
 /// What the client does not take stays in the call's queue, where the services see it.
 final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, WebClientObserver {
+    /// Larger messages are written as the client takes them.
+    private static let wholeBytesMax = 64 * 1024
+    /// gRPC's prefix is a flag and the size of the message.
+    private static let prefixBytes = 5
+
     private let gateway: Gateway
     private let question: Question
     /// Until the answer begins.
@@ -20,6 +25,8 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     /// Why the answer ends before its call does.
     private var refusal: GRPCStatus?
     private(set) var isFinished = false
+    /// The message that is being written, if it is large.
+    private var large: PiecewiseWriter?
 
     private var scanner = JSONScanner()
     /// What has come of the next value, which begins at `start`, and up to where the scanner has seen it.
@@ -121,23 +128,49 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
 
     func produce(into output: inout [UInt8], limit: Int) {
         guard let call, !isFinished else { return }
-        while refusal == nil, output.count < limit, let reply = call.popReply() { append(reply, to: &output) }
+        while output.count < limit {
+            if large?.write(into: &output, limit: limit) == true {
+                if large?.isFinished == true { large = nil }
+                continue
+            }
+            guard refusal == nil, large?.missing != 0, let reply = call.popReply() else {
+                return finish(call, &output)
+            }
+            append(reply, to: &output)
+        }
+    }
+
+    /// Ends the answer if nothing more can come.
+    private func finish(_ call: GRPCCall, _ output: inout [UInt8]) {
+        if large?.missing == 0 { refusal = .unreadableAnswer }
         guard let status = refusal ?? (call.isRead ? call.outcome : nil) else { return }
+        // Half of a message cannot be taken back.
+        if large != nil { output.append(UInt8(ascii: "\n")) }
         if status != .ok { output += status.jsonLine }
         isFinished = true
     }
 
     private func append(_ reply: GRPCReply, to output: inout [UInt8]) {
-        let message: [UInt8]
         switch reply {
-        case .bytes(let bytes): message = bytes
+        case .bytes(let message) where message.count > Self.wholeBytesMax:
+            beginLarge(message, size: message.count)
+        case .bytes(let message):
+            do throws(WireError) {
+                output += try ResponseWriter.line(message, as: question.route.response)
+            } catch { refusal = .unreadableAnswer }
         case .source(let source):
-            message = source.read(upTo: source.size)
+            append(.bytes(source.read(upTo: source.size)), to: &output)
             source.released()
+        case .part(let part) where large == nil:
+            let size = part.prefix(Self.prefixBytes).reduce(0) { $0 << 8 | Int($1) }
+            beginLarge(Array(part.dropFirst(Self.prefixBytes)), size: size)
+        case .part(let part): large?.add(part)
         }
-        do throws(WireError) {
-            output += try ResponseWriter.line(message, as: question.route.response)
-        } catch { refusal = .unreadableAnswer }
+    }
+
+    private func beginLarge(_ bytes: [UInt8], size: Int) {
+        large = PiecewiseWriter(question.route.response, size: size, isLine: true)
+        large?.add(bytes)
     }
 
     func closed() { over() }

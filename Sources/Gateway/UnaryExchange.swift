@@ -65,7 +65,7 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
         case .source(let source):
             guard let responder = responder.take() else { return source.released() }
             LargeAnswer(source, type, gateway.loop).begin(responder)
-        case nil: refuse(.unreadableAnswer)
+        case .part, nil: refuse(.unreadableAnswer)
         }
     }
 

@@ -166,18 +166,19 @@ package final class GRPCCall: HTTP2Stream {
     }
 
     /// Queues the first bytes of a message of `size` bytes. All others have to follow by `send(part:)` before
-    /// the next message. It is not for calls from within the process.
+    /// the next message.
     package func send(beginning bytes: [UInt8], ofMessage size: Int) {
         guard isOpen else { return }
         outbound.append(beginning: bytes, ofMessage: size)
-        session?.queued(self, bytes: OutboundMessages.prefixBytes + bytes.count)
+        guard let session else { return tellInner() }
+        session.queued(self, bytes: OutboundMessages.prefixBytes + bytes.count)
     }
 
     /// Queues the next bytes of the message that was begun. They are not copied until they are written.
     package func send(part bytes: [UInt8]) {
         guard isOpen else { return }
         outbound.append(part: bytes)
-        session?.queued(self, bytes: bytes.count)
+        if let session { session.queued(self, bytes: bytes.count) } else { tellInner() }
     }
 
     /// The bytes in memory that all calls of the connection have queued.

@@ -12,6 +12,8 @@ package enum GRPCReply {
     case bytes([UInt8])
     /// Made as it is read; whoever takes it calls `released` when done.
     case source(any MessageSource)
+    /// The next bytes of a message that comes in parts. The first part begins with gRPC's prefix.
+    case part([UInt8])
 }
 
 extension MessageSource {

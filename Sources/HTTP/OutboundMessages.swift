@@ -116,12 +116,13 @@ struct OutboundMessages {
         if first == nil { first = item } else { rest.append(item) }
     }
 
-    /// Removes and returns the first message. No part of it may have been copied.
+    /// Removes and returns the first message or part. Nothing of it may have been copied.
     mutating func popFirst() -> GRPCReply? {
-        invariant(
-            position == 0, "A whole message was taken from a queue of which a part was copied already.")
         guard let item = first.take() else { return nil }
-        byteCount -= item.size + Self.prefixBytes
+        let start = if case .part = item { Self.prefixBytes } else { 0 }
+        invariant(
+            position == start, "A whole message was taken from a queue of which a part was copied already.")
+        byteCount -= item.size + Self.prefixBytes - start
         switch item {
         case .bytes(let bytes):
             moveUp(behind: item)
@@ -130,7 +131,9 @@ struct OutboundMessages {
             sourceCount -= 1
             advance()
             return .source(sized.source)
-        case .part: fatalError("A call from within the process was sent a message in parts.")
+        case .part(let bytes):
+            moveUp(behind: item)
+            return .part(bytes)
         }
     }
 

@@ -9,8 +9,6 @@ struct LongResponse {
     enum Form {
         /// One message, whose parts are queued as they come.
         case streamed
-        /// One message that is queued when it is complete, for a call from within the process.
-        case whole
         /// Messages with at least one event each, and otherwise fewer than `room` bytes of them. All but the
         /// last have `fragment` set.
         case fragments(room: Int)
@@ -40,7 +38,6 @@ struct LongResponse {
         missing -= bytes.count
         switch form {
         case .streamed: return call.send(part: bytes)
-        case .whole: gathered += bytes
         case .fragments(let room):
             var start = 0
             for end in part.ends {
