@@ -14,7 +14,9 @@ extension LoopServices {
         case .performed(let id, let result): maintenance.performed(id, result)
         case .copied(let id): maintenance.copied(id)
         case .leaderAnswered(let id, let answer): leaderAnswered(id, answer)
-        case .worked(let id, let result): auth.worked(id, result)
+        case .worked(let id, let result):
+            auth.worked(id, result)
+            kv.longRequests.worked(id, result)
         case .spent(let id, let time): call(waitingFor: id)?.account?.charge(time)
         case .appliedSlowly(let id, let fields):
             context.log?.reportSlow(applying: fields, for: call(waitingFor: id))
@@ -24,7 +26,7 @@ extension LoopServices {
     }
 
     private func call(waitingFor id: UInt64) -> GRPCCall? {
-        requests.waiters[id]?.call?.0 ?? auth.passwords[id]?.call.0
+        requests.waiters[id]?.call?.0 ?? auth.passwords[id]?.call.0 ?? kv.longRequests.call(waitingFor: id)
     }
 
     /// Answers calls whose entries were applied, the last of them at this time.
@@ -120,7 +122,7 @@ extension LoopServices {
         }
         responder.clients.memory.review()
         requests.launchReads()
-        return kv.endOfPass() || watches.watchers.haveWork
+        return kv.endOfPass() || watches.watchers.haveWork || requests.reads.hasGathered
     }
 
     /// Ends calls that have timed out, repeats read rounds, and does the periodic work. Called about every
@@ -138,6 +140,7 @@ extension LoopServices {
         responder.clients.memory.tick()
         loops.tick()
         auth.tick()
+        kv.longRequests.tick()
         expiry?.tick()
         leases.tick(loop: index)
         watches.tick()
@@ -175,9 +178,7 @@ extension LoopServices {
         switch waiter {
         case .txn(let call): kv.respond(call, .txn, deferred)
         case .deleteRange(let call): kv.respond(call, .deleteRange, deferred)
-        case .step(let step):
-            // Lock and Election ask for two pairs at most.
-            do { step.replied(try deferred.whole()) } catch { step.failed(GRPCStatus(error)) }
+        case .step(let step): step.replied(.deferred(deferred))
         default: deferred.release()
         }
     }

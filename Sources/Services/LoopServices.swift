@@ -22,6 +22,8 @@ package final class LoopServices: GRPCApplication {
     }
 
     private static let publishInterval: Duration = .seconds(1)
+    /// The largest request that this thread puts into the plain form, which copies it once for each level.
+    private static let rewrittenBytesMax = 16 * 1024
 
     let context: ServicesContext
     let index: Int
@@ -61,7 +63,7 @@ package final class LoopServices: GRPCApplication {
         cluster = ClusterService(context, responder, requests)
         maintenance = MaintenanceService(context, responder, requests)
         auth = AuthService(context, responder, requests, access)
-        concurrency = ConcurrencyService(context, responder, requests, access, reader, watches, leases)
+        concurrency = ConcurrencyService(context, responder, requests, access, kv, watches, leases)
         loops = LoopWatchdog(context.metrics.pulses, loop: index)
         health = HealthService(responder, loops)
         publishDue = requests.now + Self.publishInterval
@@ -120,17 +122,29 @@ package final class LoopServices: GRPCApplication {
         call.handler = unary?.answering[method.rawValue]
         call.mayTakeEffect = method.outlastsCall
         if context.audit != nil { responder.beginAudit(call, method, bytes, access) }
-        let schema = RequestSchema(method)
+        guard let schema = RequestSchema(method) else { return accept(call, method, bytes) }
+        if schema.hasManyFields(bytes) { return checkElsewhere(call, method, bytes, schema) }
         let isPlain: Bool
-        do { isPlain = try schema?.isPlain(bytes) ?? true } catch {
+        do { isPlain = try schema.isPlain(bytes) } catch {
             return responder.finish(call, method, GRPCStatus(error))
         }
         if isPlain { return accept(call, method, bytes) }
-        guard let plain = schema?.plainForm(of: bytes) else {
+        if bytes.byteCount > Self.rewrittenBytesMax { return checkElsewhere(call, method, bytes, schema) }
+        guard let plain = schema.plainForm(of: bytes) else {
             return responder.finish(call, method, .malformedRequest)
         }
         // The span does not outlive `plain`.
         unsafe accept(call, method, plain.span.bytes)
+    }
+
+    private func checkElsewhere(
+        _ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan, _ schema: RequestSchema
+    ) {
+        let check = RequestCheck(.form(schema), of: bytes.copied())
+        kv.longRequests.add(check, for: call, method) { [unowned self] finding in
+            // The span does not outlive `plain`.
+            if case .plain(let plain) = finding { unsafe accept(call, method, plain.span.bytes) }
+        }
     }
 
     /// Takes a request whose bytes every member reads alike.
@@ -197,6 +211,7 @@ package final class LoopServices: GRPCApplication {
     /// Takes a call with one request that the client or its deadline has ended.
     func cancelled(_ call: GRPCCall, _ method: Method) {
         if method == .healthWatch { health.forget(call) }
+        kv.longRequests.forget(call)
         responder.cancelled(call, method)
     }
 
@@ -231,6 +246,7 @@ package final class LoopServices: GRPCApplication {
     /// True when no call waits for an answer of the engine.
     package var isDrained: Bool {
         requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle && kv.turns.isEmpty
+            && kv.longRequests.isEmpty
     }
 
     /// Ends every open call. The engine sends no answers after this.

@@ -81,6 +81,7 @@ def test_long_ranges_are_those_of_etcd(clients, servers):
         {"min_mod_revision": revision - 20, "limit": 2500}, {"sort_order": "DESCEND"}, {"revision": revision + 1},
         {"sort_target": "VALUE", "sort_order": "DESCEND", "limit": 10}, {"sort_target": "VALUE", "limit": 2500},
         {"sort_target": "VALUE", "sort_order": "ASCEND", "keys_only": True},
+        {"sort_order": "DESCEND", "limit": 10}, {"sort_order": "DESCEND", "limit": 10, "revision": revision - 9},
     ]:
         same(clients, "Range", RANGE(**ALL, **fields))
     for bound in (revision, revision + 1):
@@ -107,6 +108,29 @@ def test_long_answers_of_writes_are_those_of_etcd(clients):
         get(**written, sort_target="VALUE", sort_order="DESCEND", limit=3), get(**written, count_only=True)]))
     assert result[1].responses[-1].response_range.count == KEYS - 1000 + 1
     assert len(same(clients, "DeleteRange", DELETE(**written, prev_kv=True))[1].prev_kvs) == KEYS - 1000 + 1
+
+
+def test_many_comparisons_of_ranges_are_those_of_etcd(clients):
+    fill(clients, b"c")
+    chance = random.Random(38)
+
+    def condition():
+        first = chance.randrange(KEYS)
+        end = first + chance.choice([0, 2, 900])
+        return {"key": b"c%04d" % first, "range_end": b"c%04d" % end, "target": "VALUE",
+                "result": chance.choice(["LESS", "GREATER", "NOT_EQUAL"]), "value": b"%40d" % chance.randrange(KEYS)}
+
+    costly = [{"key": b"c", "range_end": b"d", "target": "VERSION", "version": 1}] * 6
+    inner = [{"request_txn": {"compare": [condition()]}} for _ in range(100)]
+    answer = same(clients, "Txn", TXN(compare=costly, success=inner))[1]
+    assert 10 < sum(each.response_txn.succeeded for each in answer.responses) < 90
+
+
+def test_txns_with_thousands_of_operations_are_those_of_etcd(clients):
+    parts = [nested([put(b"t%d/%d" % (part, number)) for number in range(50)]) for part in range(50)]
+    assert same(clients, "Txn", TXN(success=parts))[0] == "ok"
+    assert "duplicate key" in same(clients, "Txn", TXN(success=[*parts, put(b"t7/7")]))[2]
+    assert "too many operations" in same(clients, "Txn", TXN(success=[get(key=b"t")] * 5000))[2]
 
 
 def test_a_small_txn_for_4_gb_is_refused_without_building_them(clients, servers):

@@ -5,6 +5,7 @@ import HTTP
 import MVCC
 import Store
 import SwiftProtobuf
+import Synchronization
 import TestSupport
 import Testing
 
@@ -98,6 +99,46 @@ import Testing
         member.allow(stream, 1 << 20)
         #expect(turns.totalWork - before > 4000)
         #expect(try member.responses(stream, RangeResponse.self).first?.kvs.count == 6000)
+    }
+
+    @Test func `the leader of an election with many keys is searched in turns`() throws {
+        let member = try TestMember()
+        var write = member.keyspace.beginWrite()
+        for number in 0..<6000 { write.put(key: Array("name/\(10_000 + number)".utf8), value: [], lease: 0) }
+        write.commit()
+        try member.put("name/0", "late")
+        let request = LeaderRequest.with { $0.name = data("name") }
+        let leader: LeaderResponse = try member.call(.leader, request)
+        #expect(text(leader.kv.key) == "name/10000" && member.services.kv.turns.totalWork > 6000)
+        let observer = try member.post(.observe, request)
+        member.run()
+        try member.delete("name/10000")
+        let seen = try member.responses(observer, LeaderResponse.self).map { text($0.kv.key) }
+        #expect(seen == ["name/10000", "name/10001"])
+    }
+
+    @Test func `a request with very many fields is checked by another thread, one at a time`() throws {
+        let member = try TestMember()
+        func request(_ key: (Int) -> Int) -> TxnRequest {
+            let puts = (0..<2500).map { RequestOp.put(data("k\(key($0))"), Data(), lease: 0) }
+            let parts = stride(from: 0, to: 2500, by: 50).map { Array(puts[$0..<$0 + 50]) }
+            return .with { $0.success = parts.map { part in .with { $0.requestTxn.success = part } } }
+        }
+        member.holdsPasswords = true
+        let streams = try [request { $0 }, request { -$0 }, request { $0 % 2499 }].map {
+            try member.post(.txn, $0)
+        }
+        try member.put("small", "1")
+        #expect(
+            streams.allSatisfy { member.status($0) == nil }
+                && member.engine.state.withLock { $0.passwords.count } == 1)
+        member.reset(streams[1])
+        member.holdsPasswords = false
+        member.run()
+        try member.check(streams[0])
+        #expect(member.status(streams[2])?.text == "etcdserver: duplicate key given in txn request")
+        #expect(try member.get("k7").count == 1 && member.get("k-7").count == 0)
+        #expect(member.services.isDrained && member.services.clients?.memory.usedBytes == 0)
     }
 
     @Test func `a lock is taken whose name has more keys than the apply step reads`() throws {

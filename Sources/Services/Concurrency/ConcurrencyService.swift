@@ -1,7 +1,9 @@
 import EtcdAPI
+import FoundationEssentials
 import HTTP
 import MVCC
 import Store
+import SwiftProtobuf
 import Wire
 
 /// The Lock and Election services of one event loop. Each of their calls is an `InnerCall`.
@@ -10,7 +12,7 @@ final class ConcurrencyService {
     let responder: Responder
     let requests: EngineRequests
     let access: Access
-    let reader: KeyspaceReader
+    let kv: KVService
     let watches: WatchService
     let leases: LeaseService
     /// The calls that are under way, by their ids.
@@ -18,25 +20,40 @@ final class ConcurrencyService {
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
-        _ reader: KeyspaceReader, _ watches: WatchService, _ leases: LeaseService
+        _ kv: KVService, _ watches: WatchService, _ leases: LeaseService
     ) {
         self.context = context
         self.responder = responder
         self.requests = requests
         self.access = access
-        self.reader = reader
+        self.kv = kv
         self.watches = watches
         self.leases = leases
     }
 
     func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
-        guard let request = try? Fields(decoding: bytes) else {
-            return responder.finish(call, method, .malformedRequest)
+        do { try start(call, method, bytes.copied()) } catch {
+            responder.finish(call, method, .malformedRequest)
         }
+    }
+
+    private func start(_ call: GRPCCall, _ method: Method, _ bytes: [UInt8]) throws {
+        func single(_ step: SingleStepCall.Step) { SingleStepCall(self, call, method, step).start() }
         switch method {
-        case .lock, .campaign: QueueCall(self, call, method, request).start()
-        case .observe: ObserveStream(self, call, name: request.bytes(1)).start()
-        default: SingleStepCall(self, call, method, request).start()
+        case .lock:
+            let lock = try LockRequest(serializedBytes: bytes)
+            QueueCall(self, call, method, .with { ($0.name, $0.lease) = (lock.name, lock.lease) }).start()
+        case .campaign: QueueCall(self, call, method, try CampaignRequest(serializedBytes: bytes)).start()
+        case .observe: ObserveStream(self, call, name: try LeaderRequest(serializedBytes: bytes).name).start()
+        case .leader: single(.leader(name: try LeaderRequest(serializedBytes: bytes).name))
+        case .unlock: single(.unlock(key: try UnlockRequest(serializedBytes: bytes).key))
+        case .proclaim:
+            let request = try ProclaimRequest(serializedBytes: bytes)
+            single(.change(request.hasLeader ? request.leader : nil, to: request.value))
+        case .resign:
+            let request = try ResignRequest(serializedBytes: bytes)
+            single(.change(request.hasLeader ? request.leader : nil, to: nil))
+        default: fatalError("\(method) is no call of Lock or Election.")
         }
     }
 
@@ -45,25 +62,58 @@ final class ConcurrencyService {
         open.removeAll()
     }
 
-    /// The oldest or newest pair of a range, at the newest revision this member has, if `call` may read it.
+    /// Calls `found` with the first pair of a Range on the newest state, and the revision of that state. It
+    /// may do so in a later pass, if the call is still open then. `step` fails if the call may not read the
+    /// range.
     func findPair(
-        _ query: RangeQuery, for call: GRPCCall
-    ) throws(GRPCStatus) -> (revision: Int64, pair: FoundPair?) {
+        _ query: RangeQuery, for step: any QueueStep, _ call: GRPCCall,
+        found: @escaping (_ pair: KeyValue?, _ revision: Int64) -> Void
+    ) {
         if context.auth.isEnabled, let refusal = access.refusalOfReading(call, query.key, query.rangeEnd) {
-            throw refusal
+            return step.failed(refusal)
         }
+        var message: [UInt8] = []
+        let revision: Int64
         do throws(ReadError) {
-            let answer = try RangeAnswer.select(query, from: reader)
-            defer { answer.release() }
-            guard answer.length > 0 else { return (answer.revision, nil) }
-            do throws(MVCCError) {
-                return (answer.revision, FoundPair(try answer.withRecord(0) { $0.copied() }))
-            } catch { throw .failed(error) }
-        } catch {
-            if case .failed(let failure) = error, !failure.isShortage {
-                responder.noteFailedRead(failure, for: .lock)
+            var allowance = kv.takeAllowance()
+            let answer = try allowance.answer(query, from: kv.reader)
+            kv.immediateWork = allowance.work
+            guard let answer else {
+                let read = try LongRead(query, in: context.keyspace, room: context.sortRoom)
+                return complete(read, for: step, call) { (answer: RangeResponse) in
+                    found(answer.kvs.first, read.revision)
+                }
             }
-            throw .readFailed
+            defer { answer.release() }
+            revision = answer.revision
+            do throws(MVCCError) { try answer.append(to: &message) } catch { throw .failed(error) }
+        } catch {
+            return fail(step, error)
         }
+        guard let answer = try? RangeResponse(serializedBytes: message) else {
+            return step.failed(.readFailed)
+        }
+        found(answer.kvs.first, revision)
+    }
+
+    /// Lets a read take turns with those of other clients, and calls `done` with its answer.
+    func complete<Response: SwiftProtobuf.Message>(
+        _ read: LongRead, for step: any QueueStep, _ call: GRPCCall, done: @escaping (Response) -> Void
+    ) {
+        let task = InnerRead(read, for: call) { [self] result in
+            switch result.map({ try? Response(serializedBytes: $0) }) {
+            case .success(let response?): done(response)
+            case .success(nil): step.failed(.readFailed)
+            case .failure(let error): fail(step, error)
+            }
+        }
+        kv.turns.add(task)
+    }
+
+    private func fail(_ step: any QueueStep, _ error: ReadError) {
+        if case .failed(let failure) = error, !failure.isShortage {
+            responder.noteFailedRead(failure, for: .lock)
+        }
+        step.failed(.readFailed)
     }
 }

@@ -17,11 +17,6 @@ protocol QueueStep: AnyObject {
     func failed(_ status: GRPCStatus)
 }
 
-/// The key of a waiter in a queue: the name, a slash, and its lease in hexadecimal.
-func queueKey(prefix: [UInt8], lease: Int64) -> [UInt8] { prefix + Array(String(lease, radix: 16).utf8) }
-
-func queuePrefix(name: [UInt8]) -> [UInt8] { name + Array("/".utf8) }
-
 extension GRPCStatus {
     static let sessionExpired = GRPCStatus(.unknown, "mutex: session is expired")
     static let electionNoLeader = GRPCStatus(.unknown, "election: no leader")

@@ -1,8 +1,9 @@
 import EtcdAPI
+import FoundationEssentials
 import HTTP
 import MVCC
 import Store
-import Wire
+import SwiftProtobuf
 
 /// Election.Observe: the leader's value now and after each change, then the next leader's, for ever.
 ///
@@ -21,15 +22,15 @@ final class ObserveStream: InnerCall {
 
     private let service: ConcurrencyService
     private let call: GRPCCall
-    private let prefix: [UInt8]
+    private let queue: Queue
     private var state = State.finding
     /// What the watcher saw since the last wake, with the revision of its response.
     private var seen: [(revision: Int64, events: WatchEvents)] = []
 
-    init(_ service: ConcurrencyService, _ call: GRPCCall, name: [UInt8]) {
+    init(_ service: ConcurrencyService, _ call: GRPCCall, name: Data) {
         self.service = service
         self.call = call
-        prefix = queuePrefix(name: name)
+        queue = Queue(name: name)
     }
 
     func start() {
@@ -47,22 +48,19 @@ final class ObserveStream: InnerCall {
 
     func readable() {
         guard case .finding = state else { return }
-        let found: (revision: Int64, pair: FoundPair?)
-        do {
-            found = try service.findPair(electionQuery(prefix: prefix), for: call)
-        } catch { return failed(error) }
-        guard let leader = found.pair else {
-            let range = KeyRange(key: prefix, rangeEnd: TxnBuilder.prefixEnd(prefix))
-            state = .awaiting(watch(range, from: found.revision, wantsDeletes: false))
-            return
+        service.findPair(queue.oldest, for: self, call) { [self] leader, revision in
+            guard let leader else {
+                state = .awaiting(watch(queue.range, from: revision, wantsDeletes: false))
+                return
+            }
+            send(leader, revision: revision)
+            if call.isOpen { follow(leader.key, from: revision + 1) }
         }
-        send(leader, revision: found.revision)
-        follow(leader.key, from: found.revision + 1)
     }
 
-    private func follow(_ key: [UInt8], from revision: Int64) {
+    private func follow(_ key: Data, from revision: Int64) {
         stopWatching()
-        state = .following(watch(KeyRange(key: key, rangeEnd: []), from: revision, wantsDeletes: true))
+        state = .following(watch(KeyRange(key: Array(key)), from: revision, wantsDeletes: true))
     }
 
     private func watch(_ range: KeyRange, from revision: Int64, wantsDeletes: Bool) -> WatcherID {
@@ -87,40 +85,34 @@ final class ObserveStream: InnerCall {
         let batches = seen
         seen.removeAll()
         for (revision, events) in batches {
-            for event in Self.events(events) where !take(event, revision: revision) { return }
+            // The events are fields of a WatchResponse.
+            let response = try? WatchResponse(serializedBytes: events.bytes)
+            for event in response?.events ?? [] where !take(event, revision: revision) { return }
         }
     }
 
     /// False when the rest of what was seen does not matter any more.
-    private func take(_ event: Fields, revision: Int64) -> Bool {
-        guard let pair = FoundPair(event.bytes(Event.Field.kv)) else { return true }
-        let isDelete = event.number(Event.Field.type) == 1
+    private func take(_ event: Event, revision: Int64) -> Bool {
+        let (pair, isDelete) = (event.kv, event.type == .delete)
         switch state {
         case .following where isDelete:
             find()
             return false
         case .following:
             send(pair, revision: revision)
-            return true
+            return call.isOpen
         case .awaiting where !isDelete:
             send(pair, revision: pair.modRevision)
-            follow(pair.key, from: pair.modRevision + 1)
+            if call.isOpen { follow(pair.key, from: pair.modRevision + 1) }
             return false
         default: return false
         }
     }
 
-    /// The events of a response, which lie in it as fields 11.
-    private static func events(_ events: WatchEvents) -> [Fields] {
-        let all = (try? Fields(decoding: events.bytes))?.all(WatchResponse.Field.events) ?? []
-        return all.compactMap { try? Fields(decoding: $0) }
-    }
-
-    private func send(_ leader: FoundPair, revision: Int64) {
+    private func send(_ leader: KeyValue, revision: Int64) {
         guard call.queuedBytes < Self.queuedBytesMax else { return failed(GRPCStatus(.resourceExhausted)) }
-        var message = service.responder.responses.begin(revision: revision)
-        message.appendField(LeaderResponse.Field.kv, always: leader.bytes)
-        service.responder.send(call, .observe, message)
+        let header = service.responder.responses.begin(revision: revision)
+        service.responder.send(call, .observe, header + LeaderResponse.with { $0.kv = leader }.encoded)
     }
 
     var asker: GRPCCall? { call }

@@ -1,8 +1,9 @@
 import EtcdAPI
+import FoundationEssentials
 import HTTP
 import MVCC
 import Store
-import Wire
+import SwiftProtobuf
 
 /// Lock.Lock and Election.Campaign: a place in the queue of a prefix, until everybody before is gone.
 ///
@@ -31,25 +32,24 @@ final class QueueCall: InnerCall {
     private let service: ConcurrencyService
     private let call: GRPCCall
     private let method: Method
-    private let name: [UInt8]
-    private let prefix: [UInt8]
-    private let value: [UInt8]
+    private let name: Data
+    private let queue: Queue
+    private let value: Data
     private var lease: Int64
-    private var key: [UInt8] = []
+    private var key = Data()
     /// The create revision of `key`; 0 before it is in the queue.
     private var ownRevision: Int64 = 0
     /// Campaign answers with the header of its first transaction.
     private var joinRevision: Int64 = 0
     private var state = State.granting
 
-    init(_ service: ConcurrencyService, _ call: GRPCCall, _ method: Method, _ request: Fields) {
+    /// A Lock is a Campaign without a value.
+    init(_ service: ConcurrencyService, _ call: GRPCCall, _ method: Method, _ request: CampaignRequest) {
         self.service = service
         self.call = call
         self.method = method
-        name = request.bytes(1)
-        prefix = queuePrefix(name: name)
-        lease = request.number(2)
-        value = method == .campaign ? request.bytes(3) : []
+        (name, lease, value) = (request.name, request.lease, request.value)
+        queue = Queue(name: name)
     }
 
     func start() {
@@ -63,14 +63,11 @@ final class QueueCall: InnerCall {
 
     private func join() {
         state = .joining
-        key = queueKey(prefix: prefix, lease: lease)
-        let oldest = TxnBuilder.getOldest(prefix: prefix)
-        service.requests.propose(
-            .txn,
-            TxnBuilder.txn(
-                ifCreated: 0, key, then: [TxnBuilder.put(key, value, lease: lease), oldest],
-                else: [TxnBuilder.get(key), oldest]),
-            for: self)
+        key = queue.key(lease: lease)
+        let request = TxnRequest(
+            if: key, wasCreatedAt: 0, then: [.put(key, value, lease: lease), queue.getOldest],
+            else: [.get(key), queue.getOldest])
+        service.requests.propose(.txn, request.encoded, for: self)
     }
 
     // Answers.
@@ -83,38 +80,43 @@ final class QueueCall: InnerCall {
         case (.granting, .leaseGrant(_, let id, _)):
             lease = id
             join()
-        case (.joining, .txn(let revision, let response)):
-            guard let answer = TxnAnswer(revision: revision, response: response) else {
-                return failed(.readFailed)
-            }
-            joined(answer)
-        case (.proclaiming, .txn(let revision, let response)):
-            guard TxnAnswer(revision: revision, response: response)?.succeeded == true else {
-                return failed(.electionNotLeader)
-            }
-            find()
-        // Cancelled while the key was on its way into the queue.
-        case (.over, .txn(let revision, let response)):
-            if TxnAnswer(revision: revision, response: response)?.succeeded == true, ownRevision == 0 {
-                leave()
-            }
+        case (_, .txn(let revision, let response)): answered(response, revision: revision, deferred: nil)
+        case (_, .deferred(let answer)): answered(answer.outline, revision: answer.revision, deferred: answer)
         default: break
         }
     }
 
-    private func joined(_ answer: TxnAnswer) {
-        joinRevision = answer.revision
-        ownRevision = answer.succeeded ? answer.revision : answer.pair(0)?.createRevision ?? answer.revision
-        if method == .campaign, !answer.succeeded, answer.pair(0)?.value != value {
-            state = .proclaiming
-            return service.requests.propose(
-                .txn,
-                TxnBuilder.txn(
-                    ifCreated: ownRevision, key, then: [TxnBuilder.put(key, value, lease: lease)]),
-                for: self)
+    /// Takes the answer to a Txn. With `deferred` some of its pairs are not read yet.
+    private func answered(_ response: [UInt8], revision: Int64, deferred: DeferredAnswer?) {
+        guard let answer = try? TxnResponse(serializedBytes: response) else { return failed(.readFailed) }
+        switch state {
+        case .joining:
+            joinRevision = revision
+            // From now on the key is removed if the call ends.
+            if answer.succeeded { ownRevision = revision }
+            guard let deferred else { return joined(answer) }
+            let read = LongRead(deferred, room: service.context.sortRoom)
+            return service.complete(read, for: self, call) { [self] in joined($0) }
+        case .proclaiming: if answer.succeeded { find() } else { failed(.electionNotLeader) }
+        // Cancelled while the key was on its way into the queue.
+        case .over: if answer.succeeded, ownRevision == 0 { leave() }
+        case .granting, .finding, .watching: break
         }
-        let oldest = answer.pair(1)?.createRevision ?? ownRevision
-        if method == .lock, oldest == ownRevision { return succeed(revision: answer.revision) }
+        deferred?.release()
+    }
+
+    private func joined(_ answer: TxnResponse) {
+        let (own, oldest) = (
+            answer.responses[0].responseRange.kvs.first, answer.responses[1].responseRange.kvs.first
+        )
+        ownRevision = own?.createRevision ?? joinRevision
+        if method == .campaign, !answer.succeeded, own?.value != value {
+            state = .proclaiming
+            let request = TxnRequest(
+                if: key, wasCreatedAt: ownRevision, then: [.put(key, value, lease: lease)])
+            return service.requests.propose(.txn, request.encoded, for: self)
+        }
+        if method == .lock, oldest?.createRevision == ownRevision { return succeed(revision: joinRevision) }
         find()
     }
 
@@ -125,27 +127,20 @@ final class QueueCall: InnerCall {
 
     func readable() {
         guard case .finding = state else { return }
-        var query = RangeQuery(key: prefix, rangeEnd: TxnBuilder.prefixEnd(prefix))
-        query.sortOrder = .descend
-        query.sortTarget = .create
-        query.maxCreateRevision = ownRevision - 1
-        query.limit = 1
-        let found: (revision: Int64, pair: FoundPair?)
-        do { found = try service.findPair(query, for: call) } catch { return failed(error) }
-        guard let before = found.pair else { return isFirst() }
-        var options = WatchOptions(range: KeyRange(key: before.key, rangeEnd: []))
-        options.startRevision = found.revision
-        options.wantsPuts = false
-        state = .watching(service.watches.watchers.begin(options, for: .inner(self)).watcher)
+        service.findPair(queue.newest(before: ownRevision), for: self, call) { [self] before, revision in
+            guard let before else { return isFirst() }
+            var options = WatchOptions(range: KeyRange(key: Array(before.key)), startRevision: revision)
+            options.wantsPuts = false
+            state = .watching(service.watches.watchers.begin(options, for: .inner(self)).watcher)
+        }
     }
 
     /// Nobody is before us, if we are still there ourselves.
     private func isFirst() {
         if method == .campaign { return succeed(revision: joinRevision) }
-        do {
-            let own = try service.findPair(RangeQuery(key: key), for: call)
-            if own.pair == nil { failed(.sessionExpired) } else { succeed(revision: own.revision) }
-        } catch { failed(error) }
+        service.findPair(RangeQuery(key: Array(key)), for: self, call) { [self] own, revision in
+            if own == nil { failed(.sessionExpired) } else { succeed(revision: revision) }
+        }
     }
 
     func changed(revision: Int64, events: WatchEvents) { service.watches.wakeLater(self) }
@@ -160,18 +155,13 @@ final class QueueCall: InnerCall {
 
     private func succeed(revision: Int64) {
         close()
-        var message = service.responder.responses.begin(revision: revision)
         if method == .lock {
-            message.appendField(2, key)
-        } else {
-            var leader: [UInt8] = []
-            leader.appendField(1, name)
-            leader.appendField(2, key)
-            leader.appendField(3, ownRevision)
-            leader.appendField(4, lease)
-            message.appendField(2, always: leader)
+            return service.responder.respond(
+                call, method, revision: revision, LockResponse.with { $0.key = key })
         }
-        service.responder.respond(call, method, message)
+        let leader = LeaderKey.with { ($0.name, $0.key, $0.rev, $0.lease) = (name, key, ownRevision, lease) }
+        service.responder.respond(
+            call, method, revision: revision, CampaignResponse.with { $0.leader = leader })
     }
 
     // Ends.
@@ -210,8 +200,7 @@ final class QueueCall: InnerCall {
 
     /// Takes the own key out of the queue; nobody waits for it.
     private func leave() {
-        var request: [UInt8] = []
-        request.appendField(1, key)
-        _ = service.requests.propose(.deleteRange, request, .unattended)
+        _ = service.requests.propose(
+            .deleteRange, DeleteRangeRequest.with { $0.key = key }.encoded, .unattended)
     }
 }

@@ -1,56 +1,59 @@
 import EtcdAPI
+import FoundationEssentials
 import HTTP
 import MVCC
 import Store
-import Wire
+import SwiftProtobuf
 
 /// Lock.Unlock and Election.Proclaim, Resign and Leader: one proposal or one read each (a Proclaim
 /// without a lease is granted one first, as etcd's inner session does).
 final class SingleStepCall: InnerCall {
+    enum Step {
+        case leader(name: Data)
+        case unlock(key: Data)
+        /// Proclaims a value, or resigns without one. The request may lack the leader.
+        case change(LeaderKey?, to: Data?)
+    }
+
     private let service: ConcurrencyService
     private let call: GRPCCall
     private let method: Method
-    private let request: Fields
+    private let step: Step
     private var isOver = false
 
-    init(_ service: ConcurrencyService, _ call: GRPCCall, _ method: Method, _ request: Fields) {
+    init(_ service: ConcurrencyService, _ call: GRPCCall, _ method: Method, _ step: Step) {
         self.service = service
         self.call = call
         self.method = method
-        self.request = request
+        self.step = step
     }
 
     func start() {
         call.handler = self
         service.open[call.id] = self
-        switch method {
+        switch step {
         case .leader: service.requests.reads.gather(.step(self))
-        case .unlock:
+        case .unlock(let key):
             // An empty key is refused as any DeleteRange without one is.
-            let key = request.bytes(1)
             if key.isEmpty { return failed(GRPCStatus(.keyNotProvided)) }
-            var delete: [UInt8] = []
-            delete.appendField(1, key)
-            service.requests.propose(.deleteRange, delete, for: self)
-        default:
-            guard let leader = request.message(1) else { return failed(.leaderFieldMissing) }
-            if leader.bytes(2).isEmpty { return failed(GRPCStatus(.keyNotProvided)) }
-            if method == .proclaim, leader.number(4) == 0 {
+            service.requests.propose(
+                .deleteRange, DeleteRangeRequest.with { $0.key = key }.encoded, for: self)
+        case .change(let leader, let value):
+            guard let leader else { return failed(.leaderFieldMissing) }
+            if leader.key.isEmpty { return failed(GRPCStatus(.keyNotProvided)) }
+            if value != nil, leader.lease == 0 {
                 let refusal = service.leases.proposeGrant(id: 0, ttl: QueueCall.sessionTTL, .step(self))
                 if let refusal { failed(refusal) }
             } else {
-                proposeTxn(leader, lease: leader.number(4))
+                propose(value, as: leader, lease: leader.lease)
             }
         }
     }
 
-    private func proposeTxn(_ leader: Fields, lease: Int64) {
-        let key = leader.bytes(2)
-        let change =
-            method == .proclaim
-            ? TxnBuilder.put(key, request.bytes(2), lease: lease) : TxnBuilder.delete(key)
-        service.requests.propose(
-            .txn, TxnBuilder.txn(ifCreated: leader.number(3), key, then: [change]), for: self)
+    private func propose(_ value: Data?, as leader: LeaderKey, lease: Int64) {
+        let change = value.map { RequestOp.put(leader.key, $0, lease: lease) } ?? .delete(leader.key)
+        let request = TxnRequest(if: leader.key, wasCreatedAt: leader.rev, then: [change])
+        service.requests.propose(.txn, request.encoded, for: self)
     }
 
     var asker: GRPCCall? { call }
@@ -59,10 +62,10 @@ final class SingleStepCall: InnerCall {
         switch outcome {
         case .failure(let error): failed(GRPCStatus(error))
         case .leaseGrant(_, let id, _):
-            if let leader = request.message(1), !isOver { proposeTxn(leader, lease: id) }
+            if case .change(let leader?, let value) = step, !isOver { propose(value, as: leader, lease: id) }
         case .deleteRange(let revision, _, _): succeed(service.responder.responses.begin(revision: revision))
         case .txn(let revision, let response):
-            let succeeded = TxnAnswer(revision: revision, response: response)?.succeeded ?? false
+            let succeeded = (try? TxnResponse(serializedBytes: response))?.succeeded ?? false
             // A Resign of somebody who does not lead any more has nothing left to do.
             if method == .proclaim, !succeeded { return failed(.electionNotLeader) }
             succeed(service.responder.responses.begin(revision: revision))
@@ -71,14 +74,12 @@ final class SingleStepCall: InnerCall {
     }
 
     func readable() {
-        guard !isOver else { return }
-        let query = electionQuery(prefix: queuePrefix(name: request.bytes(1)))
-        let found: (revision: Int64, pair: FoundPair?)
-        do { found = try service.findPair(query, for: call) } catch { return failed(error) }
-        guard let leader = found.pair else { return failed(.electionNoLeader) }
-        var message = service.responder.responses.begin(revision: found.revision)
-        message.appendField(LeaderResponse.Field.kv, always: leader.bytes)
-        succeed(message)
+        guard !isOver, case .leader(let name) = step else { return }
+        service.findPair(Queue(name: name).oldest, for: self, call) { [self] leader, revision in
+            guard let leader else { return failed(.electionNoLeader) }
+            let header = service.responder.responses.begin(revision: revision)
+            succeed(header + LeaderResponse.with { $0.kv = leader }.encoded)
+        }
     }
 
     private func succeed(_ message: [UInt8]) {
@@ -109,13 +110,4 @@ final class SingleStepCall: InnerCall {
         isOver = true
         service.open[call.id] = nil
     }
-}
-
-/// The pair of a prefix that was created first: the leader.
-func electionQuery(prefix: [UInt8]) -> RangeQuery {
-    var query = RangeQuery(key: prefix, rangeEnd: TxnBuilder.prefixEnd(prefix))
-    query.sortOrder = .ascend
-    query.sortTarget = .create
-    query.limit = 1
-    return query
 }

@@ -82,7 +82,7 @@ extension KVService {
         return nil
     }
 
-    private func takeAllowance() -> ReadAllowance {
+    func takeAllowance() -> ReadAllowance {
         ReadAllowance(work: max(immediateWork, Self.immediateWorkMin))
     }
 

@@ -15,6 +15,7 @@ final class KVService {
     /// Large answers of which a part was sent in this pass.
     var pulled: [RangeMessage] = []
     let turns = ReadTurns()
+    let longRequests: LongRequests
     /// The units that reads may still take in this pass without waiting for turns.
     var immediateWork = KVService.immediateWorkMax
 
@@ -27,6 +28,7 @@ final class KVService {
         self.requests = requests
         self.access = access
         self.reader = reader
+        longRequests = LongRequests(requests)
     }
 
     func put(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -63,23 +65,29 @@ final class KVService {
     }
 
     func txn(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard let transaction = try? Transaction(decoding: bytes) else {
+        let operationsMax = context.limits.txnOperationsMax
+        if RequestSchema.transaction.hasManyFields(bytes) {
+            let request = bytes.copied()
+            let check = RequestCheck(.transaction(operationsMax: operationsMax), of: request)
+            return longRequests.add(check, for: call, .txn) { [unowned self] finding in
+                // The span does not outlive `request`.
+                if case .transaction(let checked) = finding { unsafe txn(call, request.span.bytes, checked) }
+            }
+        }
+        guard let checked = CheckedTransaction(bytes, operationsMax: operationsMax) else {
             return responder.finish(call, .txn, .malformedRequest)
         }
-        guard requests.fitsQuota(cost: transaction.quotaCost) else {
-            return requests.refuseForSpace(call, .txn)
-        }
-        do {
-            try transaction.validate(operationsMax: context.limits.txnOperationsMax, in: bytes)
-        } catch {
-            return responder.finish(call, .txn, GRPCStatus(error))
-        }
-        if !transaction.isReadOnly {
-            requests.proposeOrRefuse(call, .txn, .txn, bytes, .txn(call), isBrief: transaction.isBrief)
-        } else if transaction.isSerializable {
-            evaluate(call, transaction)
-        } else {
-            requests.reads.gather(.txn(call, transaction))
+        txn(call, bytes, checked)
+    }
+
+    private func txn(_ call: GRPCCall, _ bytes: borrowing RawSpan, _ checked: CheckedTransaction) {
+        guard requests.fitsQuota(cost: checked.quotaCost) else { return requests.refuseForSpace(call, .txn) }
+        switch checked.verdict {
+        case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
+        case .writes(let isBrief):
+            requests.proposeOrRefuse(call, .txn, .txn, bytes, .txn(call), isBrief: isBrief)
+        case .reads(let transaction) where transaction.isSerializable: evaluate(call, transaction)
+        case .reads(let transaction): requests.reads.gather(.txn(call, transaction))
         }
     }
 
@@ -130,6 +138,7 @@ final class KVService {
     func endAll(_ status: GRPCStatus) {
         for call in compactions.removeAll() { responder.finish(call, .compact, status) }
         turns.endAll(status)
+        longRequests.endAll(status)
     }
 }
 

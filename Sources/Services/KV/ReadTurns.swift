@@ -15,11 +15,6 @@ protocol ReadTask: AnyObject {
     func end(_ status: GRPCStatus)
 }
 
-extension GRPCCall {
-    /// The upper half of an id is the number of the connection.
-    var connectionNumber: UInt64 { id >> 32 }
-}
-
 /// Shares the time of an event loop between long reads. Connections take turns, and so do the reads of one
 /// connection, so a client does not get more by asking for more at once.
 final class ReadTurns {
