@@ -10,6 +10,7 @@ import Wire
 /// The members of the cluster, as the proxy asks them: over one connection, to one of them at a time.
 final class Members {
     let loop: EventLoop
+    let cancellations: Cancellations
     private let connector: Connector
     private let channel: Channel
     private let pageSecurity: TLSContext?
@@ -28,6 +29,7 @@ final class Members {
     ) throws(ProxyFailure) {
         self.loop = loop
         self.logger = logger
+        cancellations = Cancellations(loop)
         connector = Connector(loop: loop, budget: budget)
         let isSecure = options.speaksTLSToMembers(endpoints)
         pageSecurity = isSecure ? try options.upstreamSecurity(protocols: ["http/1.1"]) : nil

@@ -8,12 +8,14 @@ import signal
 import socket
 import ssl
 import time
+import types
 import urllib.request
 
 import pytest
 
 from certificates import LOCAL, SecureServer, make
-from frames import DATA, END_HEADERS, HEADERS, SETTINGS, WINDOW_UPDATE, Connection, frame, request_headers
+from frames import DATA, END_HEADERS, HEADERS, SETTINGS, WINDOW_UPDATE, Connection, call, frame, request_headers
+from long_reads_test import peak_memory
 from proxy_test import Proxy
 from rpc import Client, message
 from servers import OURS, Server, eventually
@@ -95,6 +97,39 @@ def test_thousands_of_watchers_of_one_key_each_get_every_event_and_end_with_thei
             missing -= len(answer.events)
         assert seen == [revisions] * count
     eventually(lambda: "\netcd_debugging_mvcc_watcher_total 0\n" in server.get("/metrics")[1])
+
+
+def test_calls_that_are_given_up_at_the_proxy_do_not_end_those_of_others(server):
+    def observers():
+        return int(server.get("/metrics")[1].split("\netcd_debugging_mvcc_watcher_total ")[1].split()[0])
+
+    observe = message("LeaderRequest")(name=b"given up").SerializeToString()
+    with Proxy(server.endpoint) as proxy, contextlib.closing(Client(f"127.0.0.1:{proxy.port}")) as patient:
+        lock = message("LockRequest")(name=b"patience")
+        held = patient.unary("v3lockpb.Lock", "Lock", lock, "LockResponse").key
+        waiting = patient.channel.unary_unary("/v3lockpb.Lock/Lock").future(lock.SerializeToString(), timeout=120)
+        careless = Connection(types.SimpleNamespace(client_port=proxy.port, channel_credentials=None))
+        careless.send(b"".join(call(2 * n + 1, b"/v3electionpb.Election/Observe", observe) for n in range(2200)))
+        eventually(lambda: observers() == 2201)
+        careless.close()
+        eventually(lambda: observers() <= 1)
+        patient.unary("v3lockpb.Lock", "Unlock", message("UnlockRequest")(key=held), "UnlockResponse")
+        assert message("LockResponse").FromString(waiting.result()).key.startswith(b"patience/")
+
+
+def test_the_proxy_holds_large_requests_back_while_its_member_takes_none(server):
+    put = message("PutRequest")(key=b"held", value=b"v" * 1_000_000).SerializeToString()
+    with Proxy(server.endpoint) as proxy, contextlib.closing(Client(f"127.0.0.1:{proxy.port}")) as client:
+        ask = client.channel.unary_unary("/etcdserverpb.KV/Put")
+        ask(put, timeout=60)
+        before = peak_memory(proxy)
+        server.process.send_signal(signal.SIGSTOP)
+        answers = [ask.future(put, timeout=120) for _ in range(150)]
+        time.sleep(2)
+        server.process.send_signal(signal.SIGCONT)
+        for answer in answers:
+            answer.result()
+        assert peak_memory(proxy) < before + (100 << 20)
 
 
 def test_keep_alives_whose_answers_are_not_read_end_their_stream(server):

@@ -28,5 +28,10 @@ struct ReadCacheTests {
             cache.keep(large, to: .init(caller: .proxy, request: [UInt8(number)]), revision: 1, at: start)
         }
         #expect(cache.count <= 16)
+        for number in 0..<20 {
+            cache.keep(
+                [], to: .init(caller: .proxy, request: large + [UInt8(number)]), revision: 1, at: start)
+        }
+        #expect(cache.count <= 16)
     }
 }

@@ -13,8 +13,15 @@ final class ProxyCalls: GRPCApplication {
         $0 != .healthWatch && $0 != .healthList && $0.service != .usage
     }
     static let routes = GRPCRoutes(methods.map(\.path))
+    /// Half of it is for the large requests that are being received, or wait for the member (`MemoryBudget`).
+    private static let memoryBytes = 64 << 20
+    /// Smaller requests are not held back, as by a member.
+    private static let smallBytesMax = 16 * 1024
 
     let members: Members
+    let clients: ClientLedger?
+    /// The calls whose requests count against the memory budget.
+    private var holding: Set<UInt64> = []
     let namespace: Namespace?
     let metrics: ProxyMetrics
     /// Of what is sent to a member (--max-send-bytes).
@@ -38,6 +45,28 @@ final class ProxyCalls: GRPCApplication {
         namespace = options.namespace.isEmpty ? nil : Namespace(Array(options.namespace.utf8))
         requestBytesMax = options.sendBytesMax
         ordersReads = options.ordersSerializableReads
+        let ledger = ClientLedger(memoryBytes: Self.memoryBytes, now: members.loop.now)
+        clients = ledger
+        ledger.loop = members.loop
+        members.loop.atEndOfPass { ledger.memory.review() }
+        tick()
+    }
+
+    private func tick() {
+        clients?.memory.tick()
+        members.loop.schedule(after: .milliseconds(100)) { [weak self] in self?.tick() }
+    }
+
+    /// Counts a request against the memory budget until its call ends.
+    func hold(_ size: Int, for call: GRPCCall) {
+        guard size > Self.smallBytesMax else { return }
+        holding.insert(call.id)
+        clients?.memory.addEntry(of: call, size: size)
+    }
+
+    private func forget(_ call: GRPCCall) {
+        streams[call.id] = nil
+        if holding.remove(call.id) != nil { clients?.memory.removeEntry(of: call) }
     }
 
     func opened(_ call: GRPCCall) {
@@ -80,7 +109,7 @@ final class ProxyCalls: GRPCApplication {
 
     func finish(_ call: GRPCCall, _ method: Method, _ status: GRPCStatus) {
         guard call.isOpen else { return }
-        streams[call.id] = nil
+        forget(call)
         // Who has lost a permission must not be answered from memory.
         if method.service == .auth, method != .authenticate, status.code == .ok { cache = ReadCache() }
         metrics.ended(method, status.code)
@@ -89,7 +118,7 @@ final class ProxyCalls: GRPCApplication {
 
     /// A client has given its call up, or its time is over.
     func cancelled(_ call: GRPCCall, _ method: Method) {
-        streams[call.id] = nil
+        forget(call)
         metrics.ended(method, .cancelled)
     }
 

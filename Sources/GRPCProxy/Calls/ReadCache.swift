@@ -41,13 +41,14 @@ struct ReadCache {
         _ answer: [UInt8], to question: Question, revision: Int64, at now: MonotonicTime
     ) {
         if answer.count > Self.bytesMax / 16 { return }
-        if entries.count >= Self.countMax || bytes + answer.count > Self.bytesMax {
+        let size = question.request.count + answer.count
+        if entries.count >= Self.countMax || bytes + size > Self.bytesMax {
             entries.removeAll(keepingCapacity: true)
             bytes = 0
         }
         let old = entries.updateValue(
             Entry(answer: answer, revision: revision, end: now + Self.lifetime), forKey: question)
-        bytes += answer.count - (old?.answer.count ?? 0)
+        bytes += old.map { answer.count - $0.answer.count } ?? size
     }
 }
 

@@ -48,6 +48,8 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
         do throws(WireError) {
             let request = try calls.namespace?.entering(method.shapes.request, bytes) ?? bytes.copied()
             self.request = request
+            // Other calls may wait for as long as a lock is held.
+            if method.service == .kv { calls.hold(request.count, for: call) }
             if method == .range, try answerFromCache(request) { return }
             if method == .memberList, let directory = calls.directory {
                 return directory.list { [self] answer in finish(with: answer) }
@@ -64,7 +66,7 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
 
     func cancelled(_ call: GRPCCall) {
         calls.cancelled(call, method)
-        asked?.cancel()
+        if let asked { calls.members.cancellations.cancel(request: asked) }
     }
 
     func drained(_ call: GRPCCall) { asked?.resumeInput() }

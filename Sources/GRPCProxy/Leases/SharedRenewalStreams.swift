@@ -29,7 +29,7 @@ final class SharedRenewalStreams {
     fileprivate func rest(_ stream: SharedRenewals) {
         guard stream.caller != .proxy, streams.count > Self.idleMax else { return }
         forget(stream)
-        stream.call?.cancel()
+        if let call = stream.call { members.cancellations.cancel(stream: call) }
     }
 
     private static let idleMax = 64

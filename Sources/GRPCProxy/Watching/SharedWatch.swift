@@ -80,9 +80,7 @@ final class SharedWatch: GRPCResponseHandler {
 
     private func close() {
         watches.forget(self)
-        let call = call
-        self.call = nil
-        call?.cancel()
+        if let call = call.take() { watches.members.cancellations.cancel(stream: call) }
     }
 
     private func begin(_ follower: Follower, at revision: Int64) {
