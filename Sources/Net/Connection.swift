@@ -52,7 +52,11 @@ package final class Connection: ReadinessHandler {
     private var machine: (any ByteMachine)?
     private var descriptor: Descriptor?
     private var needsFlush = false
+    /// True if its last output was large, so that the next one has to wait when the time for such is used up.
+    private(set) var speaksMuch = false
     private var isReadingPaused = false
+    /// True while it waits in the loop's line of connections with more input.
+    private var isInLine = false
     private var closing = Closing.open
     private var isInCallback = false
     private var isCloseDeferred = false
@@ -149,7 +153,7 @@ package final class Connection: ReadinessHandler {
     package func resumeReading() {
         guard isReadingPaused else { return }
         isReadingPaused = false
-        loop.readInNextPass(self)
+        getInLine()
     }
 
     /// Closes the connection after all output of the machine is written. Nothing is read from now on.
@@ -184,19 +188,31 @@ package final class Connection: ReadinessHandler {
 
     func ready(_ events: Readiness) {
         if events.contains(.hangup) { hasHungUp = true }
-        if events.contains(.readable) || events.contains(.hangup) { read(untilEnd: events.contains(.hangup)) }
+        if !isInLine, !events.isDisjoint(with: [.readable, .hangup]) {
+            read(whenBehind: NetLimits.firstReadBytes)
+        }
         if events.contains(.writable), isBlocked { requestFlush() }
     }
 
-    func resumeAfterBudget() { read(untilEnd: true) }
+    private func getInLine() {
+        if !isInLine { loop.readInNextPass(self) }
+        isInLine = true
+    }
+
+    /// Has to be called when it is the first of the line.
+    func takeTurn() {
+        isInLine = false
+        read(whenBehind: NetLimits.littleReadBytes)
+    }
 
     /// Reads and processes input. A read that does not fill the buffer means that the socket is empty, so no
     /// further read is needed. After a hang-up the end of the stream must be read, because it is reported
-    /// only once.
-    private func read(untilEnd: Bool) {
+    /// only once. A loop that is behind reads once, and at most `piece` bytes.
+    private func read(whenBehind piece: Int) {
         for _ in 0..<NetLimits.readsPerPass {
             guard closing == .open && !isReadingPaused || closing == .lingering else { return }
-            let size = loop.readsLittle ? NetLimits.littleReadBytes : NetLimits.readBytes
+            let usual = loop.readsLittle ? NetLimits.littleReadBytes : NetLimits.readBytes
+            let size = loop.isBehind ? piece : usual
             let buffer = unsafe UnsafeMutableRawBufferPointer(rebasing: loop.readBuffer[..<size])
             let count: Int?
             do throws(NetError) {
@@ -210,9 +226,11 @@ package final class Connection: ReadinessHandler {
             if closing == .open {
                 callMachine { unsafe $0.received(UnsafeRawBufferPointer(rebasing: buffer[..<count])) }
             }
-            if count < buffer.count, !untilEnd { return }
+            if count >= NetLimits.firstReadBytes { loop.didReadMuch() }
+            if count < buffer.count, !hasHungUp { return }
+            if loop.isBehind { break }
         }
-        loop.readInNextPass(self)
+        getInLine()
     }
 
     private func endInput() {
@@ -242,6 +260,7 @@ package final class Connection: ReadinessHandler {
             unsafe count = $0.produce(into: room)
             isSilent = $0.isSilent
         }
+        speaksMuch = count >= NetLimits.largeOutputBytes
         if closing == .closed { return (0, true) }
         if count == 0, closing == .whenFlushed { unsafe finish(sayingInto: room) }
         return (count, count == 0 || isSilent && closing == .open)
@@ -302,6 +321,6 @@ package final class Connection: ReadinessHandler {
         _ = platform_shutdown_write(number)
         closing = .lingering
         lingering = loop.schedule(after: NetLimits.linger) { [weak self] in self?.close() }
-        loop.readInNextPass(self)
+        getInLine()
     }
 }

@@ -29,6 +29,10 @@ struct Readiness: OptionSet {
     package private(set) var now = MonotonicTime.now()
     /// While true, a socket is read in small pieces, so that a connection can be paused before much has come.
     package var readsLittle = false
+    /// The time for the present step of the pass.
+    var share = TimeShare()
+    /// True from when reading has used up its time until a pass gets through the whole line in time.
+    private(set) var isBehind = false
 
     private let epoll: Descriptor
     private var registrations = Registrations()
@@ -36,13 +40,16 @@ struct Readiness: OptionSet {
     private var wakeHooks: [() -> Void] = []
     private var passHooks: [() -> Void] = []
     private var unflushed: [Connection] = []
-    /// The connections that are being flushed. Empty outside of a flush, like the next three.
+    /// The connections that are being flushed. Empty outside of a flush, like the next four.
     private var speaking: [Connection] = []
     /// The output of each of them; it lies in the write buffer in this order.
     private var gathered: [Gathered] = []
     private var gatheredBytes = 0
     /// The connections that have more output.
     private var unfinished: [Connection] = []
+    /// The connections whose large output has to wait for the next pass.
+    private var postponed: [Connection] = []
+    /// The line of connections that may have more input.
     private var unread: [Connection] = []
     private var isStopping = false
     /// The time given to `beginPass(by:)`.
@@ -125,6 +132,7 @@ struct Readiness: OptionSet {
         now = MonotonicTime.now()
         loneConnection.beginPass(at: now)
         wasRung = doorbell.endSleep()
+        share.begin(at: now)
         dispatch(count)
         resumeReading()
         if wasRung { callWakeHooks() }
@@ -193,26 +201,47 @@ struct Readiness: OptionSet {
     private func callWakeHooks() { for place in wakeHooks.indices { wakeHooks[place]() } }
 
     private func resumeReading() {
-        if unread.isEmpty { return }
-        let waiting = unread
-        unread.removeAll(keepingCapacity: true)
-        for connection in waiting { connection.resumeAfterBudget() }
+        if unread.isEmpty { return isBehind = false }
+        share.begin(at: .now())
+        let waiting = unread.count
+        var served = 0
+        while served < waiting, !share.isUsedUp {
+            let connection = unread[served]
+            connection.takeTurn()
+            served += 1
+        }
+        unread.removeFirst(served)
+        isBehind = share.isUsedUp
     }
 
     private func flush() {
         if unflushed.isEmpty { return }
         swap(&speaking, &unflushed)  // later requests wait for the next pass
-        for round in 0..<NetLimits.writesPerPass where !speaking.isEmpty {
+        share.begin(at: now)
+        var hasBegunLarge = false
+        for round in 0..<NetLimits.writesPerPass where !speaking.isEmpty && !share.isUsedUp {
             for place in speaking.indices {
                 unsafe Unmanaged.passUnretained(speaking[place])._withUnsafeGuaranteedRef { connection in
-                    // This is called only in the first round, because each connection is in the list once.
-                    if round == 0 { connection.beginFlush() }
+                    if round == 0 {
+                        if share.isUsedUp, connection.speaksMuch { return postponed.append(connection) }
+                        // This is called only in the first round, because each connection is in the list once.
+                        connection.beginFlush()
+                    }
                     gather(connection, at: place)
+                    guard connection.speaksMuch else { return }
+                    // The time begins here, so that small output costs no reading of the clock.
+                    if !hasBegunLarge { share.begin(at: .now()) }
+                    hasBegunLarge = true
+                    share.check()
                 }
             }
             writeGathered()
             speaking.removeAll(keepingCapacity: true)
             swap(&speaking, &unfinished)
+        }
+        if !postponed.isEmpty {
+            unflushed.insert(contentsOf: postponed, at: 0)
+            postponed.removeAll(keepingCapacity: true)
         }
         if speaking.isEmpty { return }
         for connection in speaking { connection.requestFlush() }
@@ -249,6 +278,11 @@ struct Readiness: OptionSet {
     func flushAtEndOfPass(_ connection: Connection) { unflushed.append(connection) }
 
     func readInNextPass(_ connection: Connection) { unread.append(connection) }
+
+    func didReadMuch() {
+        share.check()
+        if share.isUsedUp { isBehind = true }
+    }
 
     func register(connection: any ReadinessHandler, _ descriptor: Int32) throws(NetError) -> Registration {
         let registration = registrations.add(connection)

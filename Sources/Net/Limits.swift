@@ -2,8 +2,15 @@
 package enum NetLimits {
     /// The number of bytes read from a socket at a time, into a buffer that all connections of a loop share.
     package static let readBytes = 64 * 1024
-    /// The same while `EventLoop.readsLittle`.
+    /// The same while `EventLoop.readsLittle`, and for a turn in the line while the loop is behind.
     static let littleReadBytes = 8 * 1024
+    /// What a loop that is behind reads of a connection at once. One that has more gets into the line.
+    static let firstReadBytes = 1024
+    /// The time of a pass for reading new input, for the line of connections with more input, and for large
+    /// output. Connections that have not had their turn by then are the first in the next pass.
+    static let stepTime: Duration = .milliseconds(5)
+    /// From this size on the output of a connection is large.
+    static let largeOutputBytes = 64 * 1024
     /// The number of reads of one connection in one pass. After them it waits for the next pass.
     static let readsPerPass = 4
     /// The size of the output written at a time, and of what a connection keeps while its socket accepts

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Net
@@ -7,6 +8,7 @@ private final class Speaker: ByteMachine {
     let connection: Connection
     var unsaid: [UInt8] = []
     var whenAsked: () -> Void = {}
+    var receivedBytes = 0
 
     init(_ connection: Connection) { self.connection = connection }
 
@@ -15,7 +17,7 @@ private final class Speaker: ByteMachine {
         connection.requestFlush()
     }
 
-    func received(_ bytes: UnsafeRawBufferPointer) {}
+    func received(_ bytes: UnsafeRawBufferPointer) { receivedBytes += bytes.count }
     func inputEnded() { connection.close() }
 
     func produce(into buffer: UnsafeMutableRawBufferPointer) -> Int {
@@ -57,7 +59,7 @@ private final class Audience {
     let socket: ListeningSocket
     let budget = ConnectionBudget(limit: 100)
     private(set) var speakers: [Speaker] = []
-    private var clients: [Client] = []
+    private(set) var clients: [Client] = []
     private var heard: [[UInt8]] = []
     private var listener: Listener?
 
@@ -98,6 +100,50 @@ private final class Audience {
     func close() {
         for speaker in speakers { speaker.connection.close() }
         listener?.close()
+    }
+}
+
+@Suite struct `A pass whose time is used up` {
+    @Test func `reads a small request at once, and lets those who send much take turns`() throws {
+        let audience = try Audience(9)
+        defer { audience.close() }
+        audience.loop.share.length = .zero
+        let (heavy, modest) = (audience.speakers.dropLast(), audience.speakers[8])
+        var sent = try audience.clients.dropLast().map { try $0.send(Array(repeating: 1, count: 60_000)) }
+        audience.loop.run { heavy.allSatisfy { $0.receivedBytes > 0 } }
+        for _ in 0..<16 {
+            let before = heavy.map(\.receivedBytes)
+            // More input must not give a second place in the line.
+            sent[1] += try audience.clients[1].send([1])
+            audience.pass()
+            let growth = zip(heavy, before).reduce(0) { $0 + $1.0.receivedBytes - $1.1 }
+            #expect(growth <= NetLimits.littleReadBytes + NetLimits.firstReadBytes)
+        }
+        #expect(heavy.allSatisfy { $0.receivedBytes > 2 * NetLimits.littleReadBytes })
+        #expect(try audience.clients[8].send([1, 2, 3]) == 3)
+        audience.loop.run { modest.receivedBytes == 3 }
+        #expect(heavy.map(\.receivedBytes) != sent)
+        audience.loop.run { heavy.map(\.receivedBytes) == sent }
+    }
+
+    @Test func `writes small output at once, and large output in turns`() throws {
+        let audience = try Audience(5)
+        defer { audience.close() }
+        audience.loop.share.length = .zero
+        var asked: [Int] = []
+        for (number, speaker) in audience.speakers.enumerated() {
+            speaker.whenAsked = { asked.append(number) }
+            if number < 4 { speaker.say(Array(repeating: 1, count: 70_000)) }
+        }
+        audience.pass()
+        #expect(asked == [0, 1, 2, 3])
+        asked = []
+        for speaker in audience.speakers.dropLast() { speaker.say(Array(repeating: 1, count: 70_000)) }
+        audience.speakers[4].say([1])
+        audience.pass()
+        #expect(asked.contains(4) && asked.count <= 2)
+        let sizes = [140_000, 140_000, 140_000, 140_000, 1]
+        #expect(try audience.hear(sizes).map(\.count) == sizes)
     }
 }
 
