@@ -106,33 +106,52 @@ package struct KeyspaceWrite: ~Copyable {
             deletion.count += selection.count
             for (index, match) in selection.matches.enumerated() {
                 if request.wantsRecords { deletion.records.append(try selection.record(index)) }
-                let key = selection.key(index)
-                delete(key: key)
-                if match.hasLease { deletion.leasedKeys.append(key) }
-                if request.wantsKeys { deletion.keys.append(key) }
+                if match.hasLease { deletion.leasedKeys.append(selection.key(index)) }
+                if request.wantsKeys { deletion.keys.append(selection.key(index)) }
             }
+            delete(count: selection.matches.count) { selection.withKey($0, $1) }
         }
         return deletion
     }
 
     /// Deletes one key; answers whether it lived.
     @discardableResult
-    package mutating func delete(key: [UInt8]) -> Bool {
-        let revision = Revision(main: beginRevision + 1, sub: changeCount)
-        let size = RecordFields.tombstoneSize(keySize: key.count)
-        let isDeleted = unsafe key.withUnsafeBytes { bytes in
+    package mutating func delete(key: [UInt8]) -> Bool { delete(keys: [key]) == 1 }
+
+    /// Deletes keys, fastest in their order. Returns how many of them lived.
+    package mutating func delete(keys: [[UInt8]]) -> Int {
+        // Bytes have no padding.
+        delete(count: keys.count) { place, body in
+            let key = keys[place]
+            unsafe body(key.span.bytes)
+        }
+    }
+
+    @discardableResult
+    private mutating func delete(count: Int, withKey: (Int, (borrowing RawSpan) -> Void) -> Void) -> Int {
+        let (keyspace, before) = (self.keyspace, changeCount)
+        var (revision, written) = (Revision(main: beginRevision + 1, sub: before), 0)
+        for first in stride(from: 0, to: count, by: Limits.deletedKeysMax) {
             keyspace.lock.write {
-                guard unsafe keyspace.index.delete(bytes, at: revision) else { return false }
-                let place = unsafe keyspace.tail.append(revision, isTombstone: true, size: size)
-                unsafe RecordFields.writeTombstone(key: key.span.bytes, to: place)
-                return true
+                for place in first..<min(count, first + Limits.deletedKeysMax) {
+                    withKey(place) { key in
+                        let at = revision
+                        let lived = unsafe key.withUnsafeBytes {
+                            unsafe keyspace.index.delete($0, at: at, followsAnother: place > first)
+                        }
+                        guard lived else { return }
+                        let size = RecordFields.tombstoneSize(keySize: key.byteCount)
+                        let record = unsafe keyspace.tail.append(at, isTombstone: true, size: size)
+                        unsafe RecordFields.writeTombstone(key: key, to: record)
+                        revision = Revision(main: at.main, sub: at.sub + 1)
+                        written += size
+                    }
+                }
             }
         }
-        if isDeleted {
-            changeCount += 1
-            bytes += size
-        }
-        return isDeleted
+        changeCount = revision.sub
+        bytes += written
+        return Int(changeCount - before)
     }
 
     /// Selects as `KeyspaceReader.select` does, but sees this write's own changes: revision <= 0 is

@@ -27,6 +27,8 @@ enum Limits {
     static let pinnedTime: Int64 = 300_000_000_000
     /// Keys that a deletion selects at a time, and the bytes of their records.
     static let deletionPortion = (keys: 4096, bytes: 4 << 20)
+    /// Keys that it deletes under one hold of the write lock: some 50 us.
+    static let deletedKeysMax = 128
     /// Threads that read a database when it is opened: more would wait for its file.
     static let loadThreadsMax = 4
     /// Records of a part that is sorted at a time. With their keys they take some 2 MiB, which stay in the

@@ -12,9 +12,10 @@ import Synchronization
     struct Entry {
         var main: Int64
         var sub: UInt32
+        /// A record is little longer than its request, whose length has 32 bits.
+        var offset: UInt32
+        var size: UInt32
         var isTombstone: Bool
-        var offset: Int
-        var size: Int
         var revision: Revision { Revision(main: main, sub: Int64(sub)) }
     }
 
@@ -62,8 +63,8 @@ import Synchronization
         }
         unsafe (entries + index).initialize(
             to: Entry(
-                main: revision.main, sub: UInt32(revision.sub), isTombstone: isTombstone, offset: used,
-                size: size))
+                main: revision.main, sub: UInt32(revision.sub), offset: UInt32(used), size: UInt32(size),
+                isTombstone: isTombstone))
         let place = unsafe bytes + used
         used += size
         published.store(index + 1, ordering: .releasing)
@@ -78,7 +79,7 @@ import Synchronization
     /// The record's bytes, valid as long as the chunk is referenced.
     func record(_ index: Int) -> UnsafeRawBufferPointer {
         let entry = entry(index)
-        return unsafe UnsafeRawBufferPointer(start: bytes + entry.offset, count: entry.size)
+        return unsafe UnsafeRawBufferPointer(start: bytes + Int(entry.offset), count: Int(entry.size))
     }
 
     /// The place of the first record not below `revision`.

@@ -31,6 +31,25 @@ import Testing
         #expect(try keyspace.makeReader().select(range, options: options).count == 28_497)
     }
 
+    @Test func `a deletion of many keys passes over those that do not live, in any order`() throws {
+        let keyspace = try filled(3000)
+        var write = keyspace.beginWrite()
+        // The last one ends like the key before it.
+        let others = [Self.key(2999), Self.key(5), bytes("k"), Self.key(2000), bytes("kez/102001")]
+        let deleted = write.delete(keys: (0..<1500).map(Self.key) + others)
+        write.commit()
+        keyspace.checkInvariants()
+        #expect(deleted == 1502 && keyspace.memory.liveKeys == 1498)
+    }
+
+    @Test func `the tombstones of a large deletion are due one revision after what they replace`() throws {
+        let keyspace = try filled(9000)
+        _ = try keyspace.delete(KeyRange(key: [0], rangeEnd: [0]))
+        keyspace.put("k", "v")
+        let due = [2, 3, 4].map { keyspace.index.takeSuperseded(through: $0).joined().count }
+        #expect(due == [0, 9000, 9000] && keyspace.index.superseded.count == 0)
+    }
+
     @Test func `counts are right at every revision while pages split, merge and are loaded again`() throws {
         var live: [Int64: Set<Int>] = [1: []]
         var random = Seeded(seed: 38)

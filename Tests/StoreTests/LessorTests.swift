@@ -23,6 +23,17 @@ import Testing
         #expect(Lessor.minimumTTL(electionTicks: 10, heartbeatMilliseconds: 100) == 2)
     }
 
+    @Test func `a revocation gives the keys in order, whatever they share`() throws {
+        let lessor = Lessor(minimumTTL: 2)
+        _ = try lessor.grant(id: 1, ttl: 5, at: .zero)
+        let keys = [
+            "p/", "p/\0", "p/\0\0", "p/12345678", "p/12345678\0", "p/12345678a", "p/12345679", "p/2", "p/é",
+        ]
+        for key in keys.reversed() { attach(lessor, key, 1) }
+        #expect(try lessor.revoke(id: 1) == keys.map { bytes($0) })
+        #expect(!lessor.hasAttachedKeys)
+    }
+
     @Test func `a lease expires after its TTL on a primary, and is handed out once`() throws {
         let lessor = Lessor(minimumTTL: 2)
         lessor.promote(extending: .seconds(1), at: .zero)

@@ -47,7 +47,7 @@ final class KeyIndex {
                 link = payload.link
             } else {
                 link = histories.add(
-                    Histories.History(create: change.create, version: change.version, older: [old]))
+                    Histories.History(create: change.create, version: change.version, older: .one(old)))
             }
         }
         if change.isTombstone { superseded.add(tombstone: change) }
@@ -73,7 +73,8 @@ final class KeyIndex {
         } else {
             payload.link =
                 link
-                ?? histories.add(Histories.History(create: change.create, version: change.version, older: []))
+                ?? histories.add(
+                    Histories.History(create: change.create, version: change.version, older: .many([])))
             payload.subFlags = change.subFlags | Payload.extended
         }
     }
@@ -107,11 +108,13 @@ final class KeyIndex {
     }
 
     /// Adds the deletion of a key. Returns false, and does nothing, when the key does not exist.
-    func delete(_ key: UnsafeRawBufferPointer, at revision: Revision) -> Bool {
+    /// `followsAnother` says that the last use of the index was a deletion, too.
+    func delete(_ key: UnsafeRawBufferPointer, at revision: Revision, followsAnother: Bool = false) -> Bool {
         invariant(
             revision.sub >= 0 && revision.sub <= Int64(Payload.subMask),
             "The sub revision \(revision.sub) does not fit into the 29 bits that the index has for it.")
-        guard let payload = unsafe tree.findToChange(key), !payload.isTombstone else { return false }
+        let near = followsAnother ? unsafe tree.findInLastLeaf(key) : nil
+        guard let payload = unsafe near ?? tree.findToChange(key), !payload.isTombstone else { return false }
         set(payload, isNew: false, to: Change(tombstoneAt: revision, keySize: key.count))
         return true
     }
@@ -126,7 +129,7 @@ final class KeyIndex {
             older.isEmpty
             ? nil
             : histories.add(
-                Histories.History(create: newest.create, version: newest.version, older: older))
+                Histories.History(create: newest.create, version: newest.version, older: OlderChanges(older)))
         store(newest, link: link, in: payload)
     }
 
@@ -148,7 +151,7 @@ final class KeyIndex {
     }
 
     /// How many of the changes, which are in order, are early enough.
-    private static func count(of changes: [Change], where isEarly: (Change) -> Bool) -> Int {
+    private static func count(of changes: OlderChanges, where isEarly: (Change) -> Bool) -> Int {
         var (low, high) = (0, changes.count)
         while low < high {
             let middle = (low + high) / 2

@@ -52,6 +52,16 @@ extension KeyTree {
         unsafe descend(key) ? path.last.map { $0.page.payload($0.index) } : nil
     }
 
+    /// As `findToChange`, but only in the leaf that it has reached last. No page may have been split or merged
+    /// since.
+    func findInLastLeaf(_ key: UnsafeRawBufferPointer) -> Payload? {
+        guard let leaf = path.last?.page, key.count >= leaf.prefixSize,
+            unsafe compareBytes(UnsafeRawBufferPointer(rebasing: key[..<leaf.prefixSize]), leaf.prefix) == 0
+        else { return nil }
+        let (index, isFound) = unsafe leaf.search(UnsafeRawBufferPointer(rebasing: key[leaf.prefixSize...]))
+        return isFound ? leaf.payload(index) : nil
+    }
+
     /// Tells the pages above the key that `findOrInsert` or `findToChange` found last of its new change.
     @inline(__always) func noteChange(at revision: Int64, addingLive added: Int) {
         for step in path {

@@ -89,13 +89,48 @@ extension Change {
     }
 }
 
+/// The older changes of one key, oldest first. A single one, as the deletion of a key leaves it, needs no
+/// allocation.
+enum OlderChanges: RandomAccessCollection {
+    case one(Change)
+    case many([Change])
+
+    init(_ changes: [Change]) { self = changes.count == 1 ? .one(changes[0]) : .many(changes) }
+
+    var startIndex: Int { 0 }
+
+    var endIndex: Int { if case .many(let changes) = self { changes.count } else { 1 } }
+
+    subscript(place: Int) -> Change {
+        switch self {
+        case .one(let change): change
+        case .many(let changes): changes[place]
+        }
+    }
+
+    /// Changes them in an array that nothing else refers to, so that it is not copied.
+    mutating func edit(_ body: (inout [Change]) -> Void) {
+        var changes = take()
+        body(&changes)
+        self = OlderChanges(changes)
+    }
+
+    @inline(never) private mutating func take() -> [Change] {
+        defer { self = .many([]) }
+        switch self {
+        case .one(let change): return [change]
+        case .many(let changes): return changes
+        }
+    }
+}
+
 /// The older live revisions of the keys that have some, in slots.
 struct Histories {
     struct History {
         var create: Int64
         var version: Int64
-        /// Oldest first; all below the key's current change.
-        var older: [Change]
+        /// All are below the key's current change.
+        var older: OlderChanges
     }
 
     /// The slots are in segments, so that no more than one is copied when they grow.
@@ -107,10 +142,10 @@ struct Histories {
 
     private static let segmentSlots = 1024
 
-    /// Bytes held: slots, and for each array its header and what the allocator rounds up.
+    /// Bytes held, about: the slots, and the changes beyond the one that a slot has room for.
     var footprint: Int {
         segments.count * Histories.segmentSlots * MemoryLayout<History>.stride
-            + slotsInUse * 48 + count * MemoryLayout<Change>.stride
+            + max(0, count - slotsInUse) * MemoryLayout<Change>.stride
     }
 
     mutating func add(_ history: History) -> UInt32 {
@@ -135,21 +170,21 @@ struct Histories {
 
     mutating func push(_ change: Change, create: Int64, version: Int64, to slot: UInt32) {
         count += 1
-        self[slot].older.append(change)
+        self[slot].older.edit { $0.append(change) }
         self[slot].create = create
         self[slot].version = version
     }
 
     mutating func dropFirst(_ dropped: Int, of slot: UInt32) {
         count -= dropped
-        self[slot].older.removeFirst(dropped)
+        self[slot].older.edit { $0.removeFirst(dropped) }
     }
 
     /// Frees a slot, which nothing may refer to any more.
     mutating func remove(_ slot: UInt32) {
         count -= self[slot].older.count
         slotsInUse -= 1
-        self[slot].older = []
+        self[slot].older = .many([])
         idle.append(slot)
     }
 }

@@ -35,10 +35,12 @@ struct SupersededRecords {
     private var chunks: [Chunk] = []
     /// Tombstones of the newest revision: the first compaction that deletes them is one above it.
     private var fresh: [Item] = []
+    /// The earlier ones of that revision, if they have filled chunks.
+    private var freshChunks: [Chunk] = []
     private(set) var count = 0
 
     var footprint: Int {
-        chunks.reduce(fresh.capacity) { $0 + $1.items.capacity } * MemoryLayout<Item>.stride
+        (chunks + freshChunks).reduce(fresh.capacity) { $0 + $1.items.capacity } * MemoryLayout<Item>.stride
     }
 
     /// A record and the first revision at which a compaction deletes it.
@@ -81,6 +83,11 @@ struct SupersededRecords {
     mutating func add(tombstone change: Change) {
         settle(before: change.main)
         let subFlags = change.subFlags & (Payload.subMask | Payload.tombstone)
+        if fresh.count == Self.chunkItems {
+            freshChunks.append(Chunk(base: change.main + 1, items: fresh))
+            fresh = []
+            fresh.reserveCapacity(Self.chunkItems)
+        }
         fresh.append(Item(main: change.main, subFlags: subFlags, due: 0))
         count += 1
     }
@@ -102,6 +109,10 @@ struct SupersededRecords {
     /// Puts the tombstones of a revision below `main` into their place.
     private mutating func settle(before main: Int64) {
         guard let first = fresh.first, first.main < main else { return }
+        if !freshChunks.isEmpty {
+            chunks += freshChunks
+            freshChunks = []
+        }
         for item in fresh { append(item, due: item.main + 1) }
         fresh.removeAll()
     }

@@ -29,14 +29,11 @@ extension StateMachine {
         let keys: [[UInt8]]
         do { keys = try lessor.revoke(id: id) } catch { return .failure(error) }
         var write = keyspace.beginWrite()
-        for key in keys {
-            // Every put and every deletion of a key tells the lessor (`attach`, `detach`).
-            let lived = write.delete(key: key)
-            storedInvariant(
-                lived,
-                "One of the \(keys.count) keys of lease \(id), of \(key.count) bytes, is not in the "
-                    + "keyspace.")
-        }
+        // Every put and every deletion of a key tells the lessor (`attach`, `detach`).
+        let lived = write.delete(keys: keys)
+        storedInvariant(
+            lived == keys.count, "Only \(lived) of the \(keys.count) keys of lease \(id) are in the keyspace."
+        )
         counts.deletes += keys.count
         counts.leasesRevoked += 1
         write.commit()

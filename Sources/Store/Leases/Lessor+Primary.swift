@@ -93,7 +93,7 @@ extension Lessor {
 
     /// Keys attached to a lease, in no order; for permission checks.
     package func keys(of id: Int64) -> [[UInt8]] {
-        Array(attached.withLock { $0.leases[id]?.keys } ?? [])
+        attached.withLock { $0.leases[id]?.keys }?.map(\.bytes) ?? []
     }
 
     /// Two keys between which, inclusively, all keys of a lease lie. Nil if it has none.

@@ -86,13 +86,13 @@ package final class Lessor: Sendable {
     package func revoke(id: Int64) throws(StoreError) -> [[UInt8]] {
         guard state.withLock({ $0.remove(id) }) else { throw .leaseNotFound }
         let lease = attached.withLock { $0.leases.removeValue(forKey: id) }
-        let keys = lease?.keys.sorted(by: LeaseKeys.precedes) ?? []
+        let keys = Array(lease?.keys ?? [])
         for start in stride(from: 0, to: keys.count, by: Lessor.detachedKeysMax) {
             attached.withLock { attached in
                 for key in keys[start...].prefix(Lessor.detachedKeysMax) { attached.leaseOfKey[key] = nil }
             }
         }
-        return keys
+        return lease?.sorted ?? []
     }
 
     package func exists(id: Int64) -> Bool { state.withLock { $0.leases[id] != nil } }
