@@ -24,22 +24,22 @@ def login(client: Client, name: str) -> str:
 
 
 class Victim:
-    """Makes 50 small Gets and Puts a second, watches its key, renews leases, logs in and probes.
+    """Makes 50 small Gets and Puts a second, watches its key, renews leases and probes.
 
-    `longest` is the longest wait for a Get, a Put or the event of a Put, in seconds.
+    `longest` is the longest wait for a Get, a renewal, or a Put with its event, in seconds, and which it was.
     """
 
-    def __init__(self, endpoint: str) -> None:
+    def __init__(self, endpoint: str, token: str) -> None:
         self.endpoint = endpoint
         self.client = Client(endpoint)
-        self.options: dict[str, Any] = {"metadata": [("token", login(self.client, "victim"))], "timeout": PATIENCE}
-        self.longest = 0.0
-        self.failures = 0
-        self.leases_lost = 0
+        self.options: dict[str, Any] = {"metadata": [("token", token)] if token else [], "timeout": PATIENCE}
+        self.longest = (0.0, "")
+        self.faults: list[str] = []
         self.is_over = threading.Event()
 
     @contextlib.contextmanager
-    def running(self) -> Iterator[None]:
+    def running(self, *chores: Callable[[], object]) -> Iterator[None]:
+        """`chores` are done once a second, too."""
         grant = message("LeaseGrantRequest")(TTL=LEASE_SECONDS)
         leases = [self.client.lease("LeaseGrant", grant, **self.options).ID for _ in range(LEASES)]
         create = message("WatchRequest")(create_request={"key": b"victim"})
@@ -50,7 +50,7 @@ class Victim:
             threading.Thread(target=self.repeat, args=work)
             for work in (
                 (0.04, self.get), (0.04, lambda: self.put(events)), (1, lambda: self.renew(leases)),
-                (1, self.probe), (2, lambda: login(self.client, "victim")))]
+                *((1, each) for each in (self.probe, *chores)))]
         for each in threads:
             each.start()
         try:
@@ -62,7 +62,8 @@ class Victim:
             events.cancel()
         for lease in leases:
             request = message("LeaseTimeToLiveRequest")(ID=lease)
-            self.leases_lost += self.client.lease("LeaseTimeToLive", request, **self.options).TTL < 0
+            if self.client.lease("LeaseTimeToLive", request, **self.options).TTL < 0:
+                self.faults.append("a lease was lost")
 
     def stream(self, method: str, answer: str) -> Any:
         return self.client.channel.stream_stream(
@@ -72,30 +73,42 @@ class Victim:
         while not self.is_over.wait(pause):
             try:
                 work()
-            except (grpc.RpcError, OSError, StopIteration):
-                self.failures += 1
+            except grpc.RpcError as error:
+                self.faults.append(error.details())
+            except (OSError, StopIteration) as error:
+                self.faults.append(repr(error))
 
     @contextlib.contextmanager
-    def waiting(self) -> Iterator[None]:
+    def waiting(self, what: str) -> Iterator[None]:
         began = time.monotonic()
         try:
             yield
         finally:
-            self.longest = max(self.longest, time.monotonic() - began)
+            self.longest = max(self.longest, (time.monotonic() - began, what))
+
+    def ask(self, method: str) -> Any:
+        """Asks again, as etcd's own client does, when permissions have changed during the call."""
+        while True:
+            try:
+                return self.client.kv(method, message(f"{method}Request")(key=b"victim"), **self.options)
+            except grpc.RpcError as error:
+                if "revision of auth store is old" not in error.details():
+                    raise
 
     def get(self) -> None:
-        with self.waiting():
-            self.client.kv("Range", message("RangeRequest")(key=b"victim"), **self.options)
+        with self.waiting("Get"):
+            self.ask("Range")
 
     def put(self, events: Iterator[Any]) -> None:
-        with self.waiting():
-            revision = self.client.kv("Put", message("PutRequest")(key=b"victim"), **self.options).header.revision
+        with self.waiting("Put"):
+            revision = self.ask("Put").header.revision
             while next(events).events[-1].kv.mod_revision < revision:
                 pass
 
     def renew(self, leases: list[int]) -> None:
         requests = (message("LeaseKeepAliveRequest")(ID=each) for each in leases)
-        list(self.stream("Lease/LeaseKeepAlive", "LeaseKeepAliveResponse")(requests, **self.options))
+        with self.waiting("renewal"):
+            list(self.stream("Lease/LeaseKeepAlive", "LeaseKeepAliveResponse")(requests, **self.options))
 
     def probe(self) -> None:
         urllib.request.urlopen(f"http://{self.endpoint}/health", timeout=1).close()
