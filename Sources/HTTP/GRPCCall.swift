@@ -39,6 +39,8 @@ package final class GRPCCall: HTTP2Stream {
     package let account: ClientAccount?
     /// The size of its entry while that is counted by the `MemoryBudget`; otherwise 0.
     package internal(set) var entrySize = 0
+    /// What the application counts for the entry while it is proposed.
+    package var entryLoad = 0
     /// The application sets it while the entry waits for its turn.
     package var isEntryQueued = false
     /// Set if the request is plain HTTP and not a call.

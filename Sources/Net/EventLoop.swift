@@ -224,7 +224,7 @@ struct Readiness: OptionSet {
                 unsafe Unmanaged.passUnretained(speaking[place])._withUnsafeGuaranteedRef { connection in
                     if round == 0 {
                         if share.isUsedUp, connection.speaksMuch { return postponed.append(connection) }
-                        // This is called only in the first round, because each connection is in the list once.
+                        // Only the first round calls this, because each connection is in the list once.
                         connection.beginFlush()
                     }
                     gather(connection, at: place)

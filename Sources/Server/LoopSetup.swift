@@ -72,6 +72,7 @@ struct LoopSetup: Sendable {
         let loopCount = links.switchboard.loops.count
         limits.inflightBytesMax = configuration.inflightBytes(in: .own) / loopCount
         limits.proposalsMax /= loopCount
+        limits.pacedBytesPerSecond /= loopCount
         var context = ServicesContext(
             member: store.membership.localID, clusterID: store.membership.clusterID,
             limits: limits, engine: links.engine, keyspace: store.keyspace, lessor: store.lessor,

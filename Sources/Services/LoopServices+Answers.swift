@@ -116,6 +116,7 @@ extension LoopServices {
             responder.clients.chargeWatches(until: context.clock())
         }
         requests.queue.proposeDue { _ = requests.waiters.remove($0) }
+        if let due = requests.queue.nextDue { responder.clients.loop?.beginPass(by: due) }
         if !heldReads.isEmpty {
             heldReads.release(perform)
             responder.answering = AnswerTimes()

@@ -231,7 +231,11 @@ package final class LoopServices: GRPCApplication {
             queuedAnswers: watches.streams.values.reduce(0) { $0 + $1.queuedMessages })
         var watchCounts: [Int: Int] = [:]
         for stream in watches.streams.values {
-            if let account = stream.account { watchCounts[account.number, default: 0] += stream.watchCount }
+            guard let account = stream.account else { continue }
+            watchCounts[account.number, default: 0] += stream.watchCount
+            if watches.watchers.hub.isCatchingUp(client: stream.call.connectionNumber) {
+                account.countCatchingUp()
+            }
         }
         responder.counters.busiest = responder.clients.report(watches: watchCounts, now: requests.now)
         responder.counters.inflightBytes = responder.clients.memory.usedBytes

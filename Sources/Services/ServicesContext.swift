@@ -30,6 +30,10 @@ package struct ServicesLimits: Sendable {
     /// The number of clients' entries that one event loop has proposed at a time. Further ones wait their
     /// turn.
     package var proposalsMax = 4096
+    /// While so many bytes wait for the database, one event loop proposes large entries at
+    /// `pacedBytesPerSecond` or less.
+    package var pacedFromBytes = 16 << 20
+    package var pacedBytesPerSecond = 64 << 20
 
     package init() {}
 

@@ -215,13 +215,22 @@ import Testing
         #expect(stage.hub.progressRevision([now, old]) == 2)
     }
 
+    @Test func `one step gets past all the writes that may be under way at once`() throws {
+        let stage = try Stage()
+        let watcher = stage.watch("k", "l")
+        for _ in 0..<4096 { stage.keyspace.put("other", "1") }
+        stage.keyspace.put("k", "1")
+        #expect(try !stage.hub.advance(into: stage.sink))
+        #expect(stage.sink.events(watcher).count == 1)
+    }
+
     @Test func `work is done in bounded steps`() throws {
         let stage = try Stage()
         let follower = stage.watch("k", "l")
         for value in 1...50 { stage.keyspace.put("k\(value)", "1") }
         let reader = stage.watch("k", "l", from: 2)
         var budget = WatchHub.Budget()
-        budget.revisions = 7
+        (budget.revisions, budget.syncedRevisions) = (7, 7)
         var steps = 1
         while try stage.hub.advance(budget, into: stage.sink) { steps += 1 }
         #expect(steps >= 8)
@@ -289,6 +298,7 @@ import Testing
             default:
                 var budget = WatchHub.Budget()
                 budget.revisions = Int64(random.below(20)) + 1
+                budget.syncedRevisions = budget.revisions
                 _ = try stage.hub.advance(budget, into: stage.sink)
                 if random.one(in: 10) { _ = try drainOnce(stage) }
             }

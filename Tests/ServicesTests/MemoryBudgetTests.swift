@@ -16,7 +16,11 @@ import Testing
     private let modest: TestConnection
 
     init() throws {
-        member = try TestMember { ($0.inflightBytesMax, $0.proposalsMax) = (Self.budget, 16) }
+        member = try TestMember {
+            ($0.inflightBytesMax, $0.proposalsMax) = (Self.budget, 16)
+            // Nothing is ever flushed here.
+            $0.pacedFromBytes = 1 << 40
+        }
         careless = TestConnection(to: member, from: "10.0.0.1:1")
         modest = TestConnection(to: member, from: "10.0.0.2:1")
     }
@@ -27,7 +31,7 @@ import Testing
         careless.put(bytes: 200_000, times: 200)
         member.isStalled = true
         var peak = member.serve([careless], passes: 100)
-        #expect(member.memory.waitingCount == 198 && proposed == 2)
+        #expect(member.memory.waitingCount == 198 && proposed == 1)
         member.isStalled = false
         peak = max(peak, member.serve([careless]) { careless.statuses.count == 200 })
         #expect(careless.answered == 200)
@@ -113,6 +117,44 @@ import Testing
         }
         #expect(careless.answered == 4000)
         #expect((try? member.get("modest").kvs.first?.modRevision) == before + 16 + 2)
+    }
+
+    @Test(arguments: [true, false])
+    func `proposes few writes of many changes at a time, and a Put at once`(isTxn: Bool) throws {
+        let puts = TxnRequest.with { request in
+            request.success = (0..<64).map { number in .with { $0.requestPut.key = data("\(number)") } }
+        }
+        try member.call(.txn, puts, as: TxnResponse.self)
+        let before = proposed
+        member.isStalled = true
+        if isTxn {
+            careless.call(.txn, puts, times: 10)
+        } else {
+            careless.call(
+                .deleteRange, DeleteRangeRequest.with { ($0.key, $0.rangeEnd) = (data("0"), data("a")) },
+                times: 10)
+        }
+        member.serve([careless], passes: 3)
+        #expect(proposed == before + 2)
+        modest.put(bytes: 10)
+        modest.exchange()
+        #expect(proposed == before + 3)
+        member.isStalled = false
+        member.serve([careless, modest]) { careless.statuses.count == 10 }
+        #expect(careless.answered == 10 && modest.answered == 1)
+    }
+
+    @Test func `slows large writes down while the database lags behind, and no small ones`() throws {
+        let member = try TestMember { ($0.pacedFromBytes, $0.pacedBytesPerSecond) = (0, 16 * 210_000) }
+        let connections = ["10.0.0.1:1", "10.0.0.2:1"].map { TestConnection(to: member, from: $0) }
+        connections[0].put(bytes: 10_000, times: 50)
+        member.serve(connections, passes: 20)
+        connections[1].put(bytes: 10, times: 50)
+        member.serve(connections, passes: 3)
+        #expect(connections.map(\.answered) == [1, 50])
+        member.advance(.seconds(1))
+        member.serve(connections, passes: 3)
+        #expect((19...24).contains(connections[0].answered))
     }
 
     @Test func `refuses only the heaviest client when holding it back is not enough`() throws {

@@ -77,6 +77,31 @@ import Testing
         #expect(report.map(\.remote) == ["b:1", "a:1", "c:1"] && report[0].total.nanoseconds > 990_000_000)
     }
 
+    @Test func `charges a watcher that has left for its events, and not those who stay`() {
+        let now = MonotonicTime(nanoseconds: 0)
+        let ledger = ClientLedger(memoryBytes: 1 << 20, now: now)
+        let accounts = ["a:1", "b:1"].map { ledger.open(remote: $0, commonName: nil) }
+        ledger.chargeWatches(until: now + .seconds(1))
+        accounts[1].countCall()
+        accounts[1].usage.sentBytes = 1 << 20
+        accounts[1].close()
+        accounts[1].countEnded(watches: 1)
+        let report = ledger.report(watches: [accounts[0].number: 1], now: now)
+        #expect(report.map(\.remote) == ["b:1", "a:1"] && report[0].total.nanoseconds > 990_000_000)
+    }
+
+    @Test func `lists a client with leaked watches before one that takes a little time`() throws {
+        let member = try TestMember()
+        let connections = ["10.0.0.1:1", "10.0.0.2:1"].map { TestConnection(to: member, from: $0) }
+        connections[1].call(.watch, WatchRequest.with { $0.createRequest.key = data("w") }, times: 1000)
+        member.serve(connections, passes: 10)
+        member.setWorkTime(.microseconds(10))
+        connections[0].put(bytes: 10)
+        member.serve(connections, passes: 2)
+        let rows = try member.call(.clients, ClientsRequest(), as: ClientsResponse.self).clients
+        #expect(text(rows[0].name) == "10.0.0.2")
+    }
+
     private func prefixes(_ member: TestMember, below prefix: String = "", depth: Int) throws -> [String] {
         var census = PrefixCensus()
         return try census.rows(of: member.keyspace.makeReader(), below: Array(prefix.utf8), depth: depth)

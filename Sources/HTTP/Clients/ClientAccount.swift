@@ -21,6 +21,9 @@ package final class ClientAccount {
     var session: HTTP2ServerSession?
     /// Its part of the time of the last seconds, by which the busiest connection of a client is found.
     var recentNanoseconds: Int64 = 0
+    /// What decides its part in the time for watches since the last report, besides `usage` and open watches.
+    /// The unit is a byte that was sent.
+    var watchWeight = 0
     private var isOpen = true
 
     init(_ ledger: ClientLedger, number: Int, remote: String, record: ClientRecord) {
@@ -54,6 +57,16 @@ package final class ClientAccount {
 
     package func countRefusal() { usage.refusals += 1 }
 
+    /// Keeps its part in the time for watches until the next report, which may come after its end.
+    package func countEnded(watches: Int) {
+        if watches == 0 { return }
+        watchWeight += watches * ClientLedger.watchBytes
+        ledger.formerWatchers[number] = self
+    }
+
+    /// Notes that its watches read old or large revisions, which takes time before anything is sent.
+    package func countCatchingUp() { watchWeight += 1 << 20 }
+
     /// Counts the work of the event loop up to `end`, as far as nobody else was charged for it.
     package func charge(until end: MonotonicTime) { usage.nanoseconds += ledger.lap(until: end) }
 
@@ -66,6 +79,7 @@ package final class ClientAccount {
     /// Moves the counts to the record.
     func settle() {
         recentNanoseconds += usage.nanoseconds
+        watchWeight += usage.sentBytes
         record.add(usage, remote: remote, weight: recentNanoseconds)
         usage = ClientUsage()
     }

@@ -24,6 +24,8 @@ package final class ClientLedger {
     /// The number of clients without a connection that are remembered, and the number of clients in a report.
     /// The busiest ones are kept.
     package static let clientsMax = 256
+    /// A watch that gets no event costs about as much as an event of this size.
+    static let watchBytes = 64
     /// "Recent" is the present period and the one before.
     private static let period: Duration = .seconds(5)
 
@@ -42,6 +44,8 @@ package final class ClientLedger {
     private var recentBegan: MonotonicTime
     /// The time for delivering events, which is shared out among the connections with watches.
     private var watchNanoseconds: Int64 = 0
+    /// The accounts whose watches have ended since the last report, by number.
+    var formerWatchers: [Int: ClientAccount] = [:]
 
     package init(memoryBytes: Int, now: MonotonicTime) {
         memory = MemoryBudget(bytes: memoryBytes)
@@ -91,6 +95,7 @@ package final class ClientLedger {
         var open: [Int: (watches: Int, bytes: Int)] = [:]
         for account in accounts.values {
             account.settle()
+            account.watchWeight = 0
             open[account.clientNumber, default: (0, 0)].watches += watches[account.number] ?? 0
             open[account.clientNumber, default: (0, 0)].bytes += account.heldBytes
         }
@@ -105,14 +110,18 @@ package final class ClientLedger {
         }
     }
 
-    /// An event costs about as much as its bytes, and a watch that gets none about as much as a small event.
+    /// An event costs about as much as its bytes.
     private func shareWatchTime(_ watches: [Int: Int]) {
-        let weights = watches.compactMap { number, count in
-            accounts[number].map { ($0, Double($0.usage.sentBytes + 64 * count)) }
+        var watchers = formerWatchers
+        formerWatchers = [:]
+        for number in watches.keys { watchers[number] = accounts[number] ?? watchers[number] }
+        let weights = watchers.values.map { account in
+            let open = watches[account.number, default: 0] * Self.watchBytes
+            return (account, Double(account.usage.sentBytes + account.watchWeight + open))
         }
         let sum = weights.reduce(1) { $0 + $1.1 }
         for (account, weight) in weights {
-            account.usage.nanoseconds += Int64(Double(watchNanoseconds) * weight / sum)
+            account.charge(.nanoseconds(Int64(Double(watchNanoseconds) * weight / sum)))
         }
         watchNanoseconds = 0
     }

@@ -52,8 +52,8 @@ extension KeyTree {
         unsafe descend(key) ? path.last.map { $0.page.payload($0.index) } : nil
     }
 
-    /// As `findToChange`, but only in the leaf that it has reached last. No page may have been split or merged
-    /// since.
+    /// As `findToChange`, but only in the leaf that it has reached last. No page may have been split or
+    /// merged since.
     func findInLastLeaf(_ key: UnsafeRawBufferPointer) -> Payload? {
         guard let leaf = path.last?.page, key.count >= leaf.prefixSize,
             unsafe compareBytes(UnsafeRawBufferPointer(rebasing: key[..<leaf.prefixSize]), leaf.prefix) == 0

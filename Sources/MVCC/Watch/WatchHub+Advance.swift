@@ -25,7 +25,7 @@ extension WatchHub {
         }
         if shedding != nil { return try shed(above: floor, budget) }
         var scan = Scan(
-            .synced, from: nextRevision, through: min(current, nextRevision + budget.revisions - 1),
+            .synced, from: nextRevision, through: min(current, nextRevision + budget.syncedRevisions - 1),
             floor: floor, budget)
         scan.watchersMax = max(Self.crowdMin, Self.backlogEventsMax / Int(current - nextRevision + 1))
         switch try perform(scan, index) {

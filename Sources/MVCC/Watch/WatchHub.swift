@@ -21,7 +21,10 @@ import Invariants
 package final class WatchHub {
     /// Limits of one call of `advance`, for each of its two steps.
     package struct Budget: Sendable {
+        /// For lagging watchers.
         package var revisions: Int64 = 1000
+        /// More than the writes of one pass, or all events would fall behind a client that writes much.
+        package var syncedRevisions: Int64 = 16_000
         /// The work (`Cost`) after which no further revision is begun: some 2 ms.
         package var bytes = 4 << 20
         /// The work beyond which a revision is heavy.
@@ -45,6 +48,9 @@ package final class WatchHub {
     static let pendingBytesMax = 64 << 10
     /// The size from which a sink queues the hub's own bytes instead of a copy for each watcher.
     package static let sharedBytesMin = 16 << 10
+
+    /// Whether watchers of this `WatchOptions.client` wait for turns.
+    package func isCatchingUp(client: UInt64) -> Bool { turns.contains(client: client) }
 
     let reader: KeyspaceReader
     var watchers: [Watcher?] = []

@@ -24,6 +24,8 @@ struct WatchTurns {
 
     var isEmpty: Bool { heap.isEmpty }
 
+    func contains(client: UInt64) -> Bool { counts[client] != nil }
+
     mutating func add(_ watcher: WatcherID, client: UInt64) {
         let count = counts[client, default: 0] + 1
         counts[client] = count

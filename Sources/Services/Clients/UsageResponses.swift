@@ -13,14 +13,22 @@ extension ClientsResponse {
         let reports = loops.flatMap(\.busiest).sorted { $0.recent.nanoseconds < $1.recent.nanoseconds }
         var rows: [ClientName: ClientRow] = [:]
         for report in reports { rows[report.name, default: ClientRow()].add(report) }
-        let sorted = rows.values.sorted {
-            ($0.perSecond.seconds, $0.total.seconds) > ($1.perSecond.seconds, $1.total.seconds)
-        }
+        let sorted = rows.values.sorted { ($0.weight, $0.total.seconds) > ($1.weight, $1.total.seconds) }
         clients = Array(sorted.prefix(ClientLedger.clientsMax))
     }
 }
 
 extension ClientRow {
+    /// The memory of a watch, about.
+    private static let watchBytes: Int64 = 400
+    /// So much memory weighs as much as one processor.
+    private static let processorBytes = Double(64 << 20)
+
+    /// Leaked watches and unread answers take no time, so memory counts too.
+    fileprivate var weight: Double {
+        perSecond.seconds + Double(inflightBytes + watches * Self.watchBytes) / Self.processorBytes
+    }
+
     /// The address is that of the last report.
     fileprivate mutating func add(_ report: ClientReport) {
         kind = report.name.kind.rawValue

@@ -51,7 +51,19 @@ final class KVService {
             return responder.finish(call, .deleteRange, .malformedRequest)
         }
         do { try command.validate() } catch { return responder.finish(call, .deleteRange, GRPCStatus(error)) }
-        requests.proposeOrRefuse(call, .deleteRange, .deleteRange, bytes, .deleteRange(call))
+        requests.proposeOrRefuse(
+            call, .deleteRange, .deleteRange, bytes, .deleteRange(call), changes: keyCount(of: command))
+    }
+
+    /// The number of keys that it would delete now. The index knows that without a walk.
+    private func keyCount(of command: DeleteRangeCommand) -> Int {
+        if command.rangeEnd.isEmpty { return 1 }
+        var options = SelectionOptions()
+        (options.isCountOnly, options.wantsRecords, options.keysMax) = (true, false, ReadWork.portion)
+        let range = KeyRange(key: command.key, rangeEnd: command.rangeEnd)
+        guard let selection = try? reader.select(range, options: options) else { return 1 }
+        defer { selection.release() }
+        return selection.count
     }
 
     func respondDeleteRange(_ call: GRPCCall, revision: Int64, deleted: Int64, previous: [[UInt8]]) {
@@ -84,8 +96,8 @@ final class KVService {
         guard requests.fitsQuota(cost: checked.quotaCost) else { return requests.refuseForSpace(call, .txn) }
         switch checked.verdict {
         case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
-        case .writes(let isBrief):
-            requests.proposeOrRefuse(call, .txn, .txn, bytes, .txn(call), isBrief: isBrief)
+        case .writes(let isBrief, let changes):
+            requests.proposeOrRefuse(call, .txn, .txn, bytes, .txn(call), isBrief: isBrief, changes: changes)
         case .reads(let transaction) where transaction.isSerializable: evaluate(call, transaction)
         case .reads(let transaction): requests.reads.gather(.txn(call, transaction))
         }

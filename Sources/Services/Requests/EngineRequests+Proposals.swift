@@ -12,10 +12,10 @@ extension EngineRequests {
     ///
     /// Returns nil when the entry is proposed, and otherwise the reason why not. --max-request-bytes limits
     /// the size of the entry. `isBrief` is explained at `Engine.propose`. The entry of a `call` takes its
-    /// turn among those of other clients.
+    /// turn among those of other clients, by the number of its `changes`.
     func propose(
         _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan, _ waiter: Waiter,
-        isBrief: Bool = false, of call: GRPCCall? = nil
+        isBrief: Bool = false, changes: Int = 1, of call: GRPCCall? = nil
     ) -> GRPCStatus? {
         var asker = AuthIdentity()
         if context.auth.isEnabled {
@@ -28,7 +28,9 @@ extension EngineRequests {
             kind, request, id: id, username: asker.user, authRevision: asker.revision)
         guard data.count <= context.limits.requestBytesMax else { return .requestTooLarge }
         if let call {
-            guard queue.add(id, data, isBrief: isBrief, of: call) else { return .tooManyRequests }
+            guard queue.add(id, data, isBrief: isBrief, changes: changes, of: call) else {
+                return .tooManyRequests
+            }
         } else {
             context.engine.propose(id, data, isBrief: isBrief)
         }
@@ -39,10 +41,10 @@ extension EngineRequests {
     /// As `propose`, but a refusal is sent to the client.
     func proposeOrRefuse(
         _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan,
-        _ waiter: Waiter, isBrief: Bool = false
+        _ waiter: Waiter, isBrief: Bool = false, changes: Int = 1
     ) {
         call.times.waiting = .commit
-        if let refusal = propose(kind, request, waiter, isBrief: isBrief, of: call) {
+        if let refusal = propose(kind, request, waiter, isBrief: isBrief, changes: changes, of: call) {
             responder.finish(call, method, refusal)
         }
     }

@@ -51,7 +51,7 @@ package struct CheckedTransaction: Sendable, Equatable {
     enum Verdict: Equatable {
         case refused(StoreError)
         case reads(Transaction)
-        case writes(isBrief: Bool)
+        case writes(isBrief: Bool, changes: Int)
     }
 
     let quotaCost: Int
@@ -65,6 +65,12 @@ package struct CheckedTransaction: Sendable, Equatable {
             verdict = .refused(error)
             return
         }
-        verdict = transaction.isReadOnly ? .reads(transaction) : .writes(isBrief: transaction.isBrief)
+        if transaction.isReadOnly {
+            verdict = .reads(transaction)
+        } else if transaction.isBrief {
+            verdict = .writes(isBrief: true, changes: 1)
+        } else {
+            verdict = .writes(isBrief: false, changes: transaction.steps)
+        }
     }
 }

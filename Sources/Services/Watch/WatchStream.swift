@@ -278,6 +278,7 @@ final class WatchStream: GRPCHandler {
 
     private func forgetWatchers(_ reason: EndReason) {
         service.responder.noteWatches(watching.count, of: call, reason)
+        account?.countEnded(watches: watching.count)
         if let sending = sending.take() { service.watchers.end(sending.watcher) }
         if !watching.isEmpty { ending = watching.values.makeIterator() }
         (watching, notifying) = ([:], nil)

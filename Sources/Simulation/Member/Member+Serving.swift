@@ -181,6 +181,7 @@ extension Member {
         running.isShowPlanned = false
         var budget = WatchHub.Budget()
         if chance.happens(300) { budget.revisions = Int64(1 + chance.below(5)) }
+        budget.syncedRevisions = budget.revisions
         do {
             let hasMore = try running.hub.advance(budget, into: running.screen)
             for watcher in running.screen.takeResumable(&chance) { running.hub.resume(watcher) }

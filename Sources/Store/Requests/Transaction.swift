@@ -122,6 +122,16 @@ package struct Transaction: Sendable, Equatable {
             && failure.allSatisfy(isBrief)
     }
 
+    /// The most comparisons and operations that applying it may take, those of nested transactions included.
+    package var steps: Int {
+        func steps(_ operations: [Operation]) -> Int {
+            operations.reduce(0) { total, operation in
+                if case .transaction(let nested) = operation { total + 1 + nested.steps } else { total + 1 }
+            }
+        }
+        return compares.count + max(steps(success), steps(failure))
+    }
+
     /// The number of comparisons and operations up to which `isBrief` is true. An update of the Kubernetes
     /// apiserver has three.
     private static let briefMax = 8

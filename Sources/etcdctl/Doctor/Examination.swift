@@ -27,7 +27,9 @@ struct Examination: Sendable {
     var isVoter: Bool { !member.isLearner }
 
     /// The client that costs most, if it keeps at least a quarter of a processor busy.
-    var busiestClient: ClientRow? { clients.first.flatMap { $0.perSecond.seconds >= 0.25 ? $0 : nil } }
+    var busiestClient: ClientRow? {
+        clients.filter { $0.perSecond.seconds >= 0.25 }.max { $0.perSecond.seconds < $1.perSecond.seconds }
+    }
 }
 
 /// Everything that is known about a cluster.
