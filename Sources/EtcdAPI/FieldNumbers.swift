@@ -133,6 +133,18 @@ extension LeaseTimeToLiveResponse {
     }
 }
 
+extension LeaseLeasesResponse {
+    package enum Field {
+        package static let leases = 2
+    }
+}
+
+extension LeaseStatus {
+    package enum Field {
+        package static let id = 1
+    }
+}
+
 extension CompactionRequest {
     package enum Field {
         package static let revision = 1

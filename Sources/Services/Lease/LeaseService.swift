@@ -125,10 +125,13 @@ final class LeaseService {
         if context.auth.isEnabled, let refusal = access.refusalOfLeases(call) {
             return responder.finish(call, .leaseLeases, refusal)
         }
-        let header = responder.responses.begin(revision: context.keyspace.currentRevision)
-        var list = LeaseLeasesResponse()
-        list.leases = context.lessor.leases().map { id in .with { $0.id = id } }
-        responder.respond(call, .leaseLeases, header + list.encoded)
+        var message = responder.responses.begin(revision: context.keyspace.currentRevision)
+        for lease in context.lessor.leases() {
+            message.appendBytesTag(LeaseLeasesResponse.Field.leases)
+            message.appendVarint(UInt64(1 + varintSize(UInt64(bitPattern: lease))))
+            message.appendField(LeaseStatus.Field.id, lease)
+        }
+        responder.respond(call, .leaseLeases, message)
     }
 
     /// Proposes a LeaseCheckpointRequest. It must not be forwarded to another leader, which may have renewed
