@@ -27,7 +27,7 @@ MAY_SKIP = {
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "timed: fails on a busy machine, and so runs alone after the others")
-    config.addinivalue_line("markers", "release: has a long build of its own, and so runs only before a release")
+    config.addinivalue_line("markers", "release: needs a long build or large downloads, so it runs before a release")
 
 
 def pytest_collection_modifyitems(items):
