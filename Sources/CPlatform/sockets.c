@@ -10,6 +10,7 @@
 #include <nss.h>
 #include <pthread.h>
 #include <string.h>
+#include <strings.h>
 #include <stdio.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -131,7 +132,11 @@ static int resolve(const char *host, const char *port, struct addrinfo hints, st
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, ask_hosts_file_and_dns);
     hints.ai_flags |= AI_NUMERICSERV;
-    return getaddrinfo(host, port, &hints, found);
+    int code = getaddrinfo(host, port, &hints, found);
+    // The default URLs name localhost, and a minimal system has no /etc/hosts. Source: RFC 6761, 6.3.
+    if (code != 0 && host && (!strcasecmp(host, "localhost") || !strcasecmp(host, "localhost.")))
+        return getaddrinfo("127.0.0.1", port, &hints, found);
+    return code;
 }
 
 int platform_listen_tcp(const char *host, uint16_t port, int reuse_port, int backlog,

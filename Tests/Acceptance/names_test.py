@@ -249,3 +249,14 @@ def test_a_signal_ends_every_wait_of_a_start(tmp_path, stack):
             server.logged("starting local member")
         assert server.stop(number, seconds=5) == -number, server.flags
         assert "received signal" in server.log_text()
+
+
+@in_own_network
+def test_localhost_is_known_without_a_line_for_it(tmp_path):
+    """debootstrap makes no /etc/hosts, and the default URLs name localhost."""
+    (tmp_path / "empty").touch()
+    without = ["unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /etc/hosts; exec "$@"', tmp_path / "empty"]
+    with Server(OURS, "--listen-metrics-urls=http://localhost:2381") as server:
+        server.start(prefix=without)
+        subprocess.run([*without, PROGRAMS / "etcdctl", f"--endpoints=localhost:{server.client_port}", "get", "a"],
+                       check=True, timeout=60)
