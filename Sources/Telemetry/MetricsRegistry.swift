@@ -29,6 +29,15 @@ package final class MetricsRegistry: Sendable {
             case .sampled(let kind, _): kind
             }
         }
+
+        var labels: [String] {
+            switch self {
+            case .counters(let family): family.names
+            case .gauges(let family): family.names
+            case .histograms(let family): family.names
+            case .counter, .gauge, .computed, .histogram, .sampled: []
+            }
+        }
     }
 
     private struct Table {

@@ -13,6 +13,13 @@ extension MetricsRegistry {
         for family in all { MetricsText.append(family, to: &out) }
         return out
     }
+
+    /// The answer of `/metrics?describe`: every family, also those without a value yet. A line has the name,
+    /// the kind, the labels and the help text, separated by tabs.
+    package func descriptions() -> String {
+        all.map { "\($0.name)\t\($0.source.kind)\t\($0.source.labels.joined(separator: ","))\t\($0.help)\n" }
+            .joined()
+    }
 }
 
 enum MetricsText {

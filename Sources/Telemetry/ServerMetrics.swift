@@ -72,10 +72,13 @@ package struct MemberMetrics: Sendable {
         leaderChanges = r.counter(
             "etcd_server_leader_changes_seen_total", "Changes of the leader this member saw.")
         id = r.gauges("etcd_server_id", "The id of this member, in hexadecimal.", "server_id")
-        version = r.gauges("etcd_server_version", "The version of this server.", "server_version")
+        version = r.gauges(
+            "etcd_server_version", "The version of etcd that clients are told.", "server_version")
         version.with(Version.etcd).set(1)
         r.gauges("etcd_server_go_version", "What the server was built with.", "server_go_version")
             .with(Version.runtime).set(1)
+        r.gauges("etcd_server_release", "The release of swift-etcd that this member runs.", "release")
+            .with(Version.release).set(1)
         clusterVersion = r.gauges(
             "etcd_cluster_version", "The version of the cluster: 1 for the current one.", "cluster_version")
         isVersionHeld = r.gauge(

@@ -1,5 +1,7 @@
-/// The versions this server reports. Clients and peers compare them, so they are etcd's.
+/// The versions this server reports. Those that clients and peers compare are etcd's.
 package enum Version {
+    /// The release of swift-etcd itself. The packages take their version from `--version`, and so from here.
+    package static let release = "1.0.0"
     /// The release of etcd whose behaviour and protocol this program has. A running member tells the version
     /// of its cluster instead (`Membership.toldVersion`).
     package static let etcd = "3.7.1"
@@ -16,13 +18,15 @@ package enum Version {
         package static let platform = "linux/unknown"
     #endif
 
-    /// What `--version` prints: etcd's four lines, each ended by a line feed.
+    /// What `--version` prints: etcd's four lines and the release, each ended by a line feed. Scripts search
+    /// the text for "etcd Version", so the last line avoids that word.
     package static func text(commit: String) -> String {
         """
         etcd Version: \(etcd)
         Git SHA: \(commit)
         Go Version: \(runtime)
         Go OS/Arch: \(platform)
+        Release: swift-etcd \(release)
 
         """
     }

@@ -86,3 +86,21 @@ def test_a_package_that_depends_on_ours_by_git_puts_gets_and_watches():
         assert (done.returncode, done.stderr) == (0, "")
         assert done.stdout == "hello\nregistered\ndelete services/web\ncleaning under a lock\n"
         assert server.etcdctl("get", "greeting")[1] == "greeting\nhello\n"
+
+
+@pytest.mark.release
+def test_swiftpm_finds_the_library_by_the_version_on_its_page(tmp_path):
+    """SwiftPM takes a package by version only if it has no unsafe flags, and names its own dependencies by version."""
+    repository, _ = published()
+    version = re.search(r'from: "(.*?)"', (REPOSITORY / "docs/client-library.md").read_text())[1]
+    subprocess.run(["git", "tag", f"v{version}"], cwd=repository, check=True)
+    (tmp_path / "Sources/greeter").mkdir(parents=True)
+    (tmp_path / "Sources/greeter/main.swift").write_text("import EtcdClient\n")
+    (tmp_path / "Package.swift").write_text(
+        MANIFEST.replace("revision:", "from:").format(repository=repository, revision=version, identity="swift-etcd"))
+    (tmp_path / ".swiftpm/configuration").mkdir(parents=True)
+    (tmp_path / ".swiftpm/configuration/mirrors.json").write_text(json.dumps(local_copies()))
+    # The same tag is another commit in each run, which SwiftPM would remember and refuse.
+    forgetful = ["--security-path", tmp_path / "security", "--disable-dependency-cache"]
+    shown = subprocess.check_output(["swift", "package", *forgetful, "show-dependencies"], cwd=tmp_path, text=True)
+    assert f"swift-etcd@{version}>" in shown

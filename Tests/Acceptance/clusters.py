@@ -176,11 +176,11 @@ class Cluster:
         assert len(set(answers)) == 1, f"the members' key spaces differ: {answers}"
 
 
-def in_own_network(test):
+def in_own_network(test, more=()):
     """Runs a test by a pytest of its own, whose network is the hub of a `NamespaceCluster`.
 
     A thread keeps the network in which it began. Were this process to change its own for a while, gRPC's threads
-    would take the calls of later tests to addresses that nobody has there.
+    would take the calls of later tests to addresses that nobody has there. `more` are further arguments of unshare.
     """
     mark = "IN_OWN_NETWORK"
 
@@ -191,7 +191,7 @@ def in_own_network(test):
             return test(**fixtures)
         name = os.environ["PYTEST_CURRENT_TEST"].rsplit(" ", 1)[0]
         done = subprocess.run(
-            ["unshare", "--net", sys.executable, "-m", "pytest", "-p", "no:cacheprovider", name],
+            ["unshare", "--net", *more, sys.executable, "-m", "pytest", "-p", "no:cacheprovider", name],
             cwd=REPOSITORY, env={**os.environ, mark: "1"}, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
 

@@ -82,7 +82,8 @@ package final class WebEndpoints: WebApplication {
         }
         switch (request.path, listener) {
         case ("/health", _): health.answer(request, respond)
-        case ("/metrics", _): respond(scrape())
+        case ("/metrics", _):
+            respond(WebQuery(request.query).has("describe") ? .text(registry.descriptions()) : scrape())
         case ("/version", .client): respond(request.method == "GET" ? .json(source.versions) : .onlyGet)
         case ("/debug/vars", .client): respond(variables())
         case (let path, .client) where path.hasPrefix("/debug/pprof"):

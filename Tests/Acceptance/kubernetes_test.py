@@ -1,0 +1,175 @@
+"""A real apiserver and controller-manager on three members with mutual TLS and authentication."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import json
+import ssl
+import threading
+import urllib.error
+import urllib.request
+
+import pytest
+
+from certificates import LOCAL, make
+from moving import MovingCluster
+from servers import OURS, REAL, REPOSITORY, eventually, free_ports
+from shipped import KUBERNETES, running, shell
+
+pytestmark = pytest.mark.release
+
+MAPS = "/api/v1/namespaces/default/configmaps"
+FLAGS = ["--experimental-watch-progress-notify-interval=5s", "--snapshot-count=10000"]
+
+
+class ControlPlane:
+    """The two programs, and their administrator."""
+
+    def __init__(self, cluster, folder):
+        self.cluster, self.folder = cluster, folder
+        (self.port,) = free_ports(1)
+        self.server = make(folder, "apiserver", cluster.authority, LOCAL)
+        self.administrator = make(folder, "admin", cluster.authority, subject="/CN=admin/O=system:masters")
+        self.tls = ssl.create_default_context(cafile=cluster.trusted)
+        self.tls.load_cert_chain(*self.administrator)
+        self.kubeconfig = folder / "kubeconfig"
+        self.processes = []
+        self.sizes = itertools.count(2)
+
+    @contextlib.contextmanager
+    def started(self):
+        cluster, (certificate, key) = self.cluster, self.server
+        self.kubectl(f"config set-cluster test --server https://127.0.0.1:{self.port} "
+                     f"--certificate-authority {cluster.trusted}")
+        self.kubectl("config set-credentials admin --client-certificate {} --client-key {}".format(*self.administrator))
+        self.kubectl("config set-context test --cluster test --user admin")
+        self.kubectl("config use-context test")
+        apiserver = [
+            KUBERNETES / "kube-apiserver", f"--etcd-servers={cluster.endpoints}", f"--etcd-cafile={cluster.trusted}",
+            f"--etcd-certfile={cluster.pair[0]}", f"--etcd-keyfile={cluster.pair[1]}", "--etcd-compaction-interval=10s",
+            "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
+            f"--secure-port={self.port}", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
+            f"--client-ca-file={cluster.trusted}", "--authorization-mode=RBAC", "--service-account-issuer=test",
+            f"--service-account-key-file={certificate}", f"--service-account-signing-key-file={key}",
+            "--service-cluster-ip-range=10.96.0.0/16"]
+        manager = [KUBERNETES / "kube-controller-manager", f"--kubeconfig={self.kubeconfig}", "--secure-port=0",
+                   f"--flex-volume-plugin-dir={self.folder}/plugins"]
+        with running(apiserver, self.folder / "apiserver.log") as first:
+            eventually(lambda: self.attempt("GET", "/readyz"), 300)
+            with running(manager, self.folder / "controller-manager.log") as second:
+                self.processes = [first, second]
+                yield self
+            first.kill()
+
+    def kubectl(self, arguments):
+        return shell(f"{KUBERNETES}/kubectl --kubeconfig {self.kubeconfig} --cache-dir {self.folder} {arguments}")
+
+    def open(self, method, path, body=None):
+        request = urllib.request.Request(
+            f"https://127.0.0.1:{self.port}{path}", body and json.dumps(body).encode(),
+            {"Content-Type": "application/json"}, method=method)
+        return urllib.request.urlopen(request, context=self.tls, timeout=120)
+
+    def attempt(self, *request):
+        """The body of the answer, or None after a failure."""
+        with contextlib.suppress(urllib.error.URLError, ConnectionError), self.open(*request) as answer:
+            return answer.read()
+
+    def items(self, path):
+        return json.loads(eventually(lambda: self.attempt("GET", path), 120))["items"]
+
+    def assert_works(self):
+        """The controllers give a Deployment another number of pods, and neither program has ended."""
+        size = next(self.sizes)
+        if size == 2:
+            self.kubectl("create deployment web --image web")
+        self.kubectl(f"scale deployment web --replicas {size}")
+        eventually(lambda: len(self.items("/api/v1/pods?labelSelector=app=web")) == size, 300)
+        assert [each.poll() for each in self.processes] == [None, None]
+
+
+def follow(plane):
+    """The names of the test's ConfigMaps in the order in which an informer learns of them, up to `last`.
+
+    The apiserver ends its watches if it reaches a member during an election, as with etcd. An informer then lists anew.
+    """
+    names = []
+    while "last" not in names:
+        listed = json.loads(eventually(lambda: plane.attempt("GET", f"{MAPS}?labelSelector=test"), 120))
+        found = sorted((int(each["metadata"]["resourceVersion"]), each["metadata"]["name"]) for each in listed["items"])
+        assert [name for _, name in found[:len(names)]] == names
+        names = [name for _, name in found]
+        path = f"{MAPS}?labelSelector=test&watch=true&resourceVersion={listed['metadata']['resourceVersion']}"
+        with contextlib.suppress(urllib.error.HTTPError), plane.open("GET", path) as stream:
+            while "last" not in names and (event := json.loads(stream.readline() or "{}")).get("type") == "ADDED":
+                names.append(event["object"]["metadata"]["name"])
+    return names
+
+
+@contextlib.contextmanager
+def written_and_watched(plane):
+    """ConfigMaps are made beside the block. An informer must see all that were acknowledged, once and in order."""
+    acknowledged, is_over = [], threading.Event()
+
+    def create(name):
+        if plane.attempt("POST", MAPS, {"metadata": {"name": name, "labels": {"test": "yes"}}}):
+            acknowledged.append(name)
+
+    def write():
+        for number in itertools.count():
+            create(f"map-{number}")
+            if is_over.wait(0.05):
+                return create("last")
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        informer, writer = pool.submit(follow, plane), pool.submit(write)
+        try:
+            yield
+        finally:
+            is_over.set()
+        writer.result()
+        assert len(acknowledged) > 10
+        assert [name for name in informer.result() if name in acknowledged] == acknowledged
+    assert {each["metadata"]["name"] for each in plane.items(MAPS)} >= set(acknowledged)
+
+
+def survive_a_killed_leader(cluster, plane):
+    leader = cluster.leader()
+    leader.kill()
+    cluster.leader()
+    eventually(lambda: plane.attempt("GET", "/readyz/etcd"), 120)
+    plane.assert_works()
+    leader.start()
+    plane.assert_works()
+
+
+def wait_for_a_compaction(cluster):
+    """The apiserver compacts by itself; the members then hold the same."""
+    before = cluster.hashes()[0][1]
+    eventually(lambda: len(hashes := set(cluster.hashes())) == 1 and hashes.pop()[1] > before, 120)
+
+
+def test_a_new_cluster_serves_through_a_killed_leader_and_takes_the_stateful_set(tmp_path):
+    with MovingCluster(tmp_path, OURS, *FLAGS) as cluster, ControlPlane(cluster, tmp_path).started() as plane:
+        with written_and_watched(plane):
+            plane.assert_works()
+            survive_a_killed_leader(cluster, plane)
+        wait_for_a_compaction(cluster)
+        plane.kubectl("create namespace store")
+        plane.kubectl("label namespace store pod-security.kubernetes.io/enforce=restricted")
+        plane.kubectl(f"apply --namespace store --validate=strict --filename {REPOSITORY}/conf/statefulset.yaml")
+        eventually(lambda: [each["spec"]["hostname"] for each in plane.items("/api/v1/namespaces/store/pods")] == [
+            "etcd-0", "etcd-1", "etcd-2"], 120)
+        plane.kubectl("delete namespace store --timeout 5m")
+
+
+def test_a_cluster_moves_over_from_etcd_under_kubernetes(tmp_path):
+    with MovingCluster(tmp_path, REAL, *FLAGS) as cluster, ControlPlane(cluster, tmp_path).started() as plane:
+        with written_and_watched(plane):
+            plane.assert_works()
+            for member in (*cluster.followers(), cluster.leader()):
+                member.swap()
+                plane.assert_works()
+            assert all(each.is_ours for each in cluster.members)
+            survive_a_killed_leader(cluster, plane)
+        wait_for_a_compaction(cluster)

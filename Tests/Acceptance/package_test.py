@@ -1,0 +1,94 @@
+"""The package and the tar archive on a clean Debian, booted with its systemd, by the commands of the manual alone."""
+
+import contextlib
+import pathlib
+import shutil
+
+import pytest
+
+from servers import eventually
+from shipped import PACKAGE, examples, running, shell, shipped, succeeds
+
+pytestmark = pytest.mark.release
+
+# The last package without a version of its own had such a one.
+EARLIER = "3.7.1+git20261226.120000.5706f5d"
+
+
+@pytest.fixture(scope="module")
+def debian(tmp_path_factory):
+    """The release of this machine, from its mirror. The shells and man are for what the package has for them."""
+    root = tmp_path_factory.mktemp("debian")
+    shell(f"""
+        . /etc/os-release
+        mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
+        debootstrap --variant=minbase --include=systemd,bash-completion,fish,zsh,mandoc \\
+          "$VERSION_CODENAME" {root} "$mirror"
+        echo 'APT::Get::Assume-Yes "true";' >{root}/etc/apt/apt.conf.d/yes""")
+    yield root
+    shutil.rmtree(root)
+
+
+@contextlib.contextmanager
+def booted(root, folder):
+    """Boots a copy without a network. Gives a function that runs commands in /root, which has the release's files."""
+    copy = folder / "root"
+    shell(f"cp --archive {root} {copy} && cp {PACKAGE}/swift-etcd* {PACKAGE}/SHA256SUMS {copy}/root")
+    boot = ["systemd-nspawn", "--boot", "--private-network", "--register=no", "--keep-unit", "--directory", copy]
+    with running(boot, folder / "console.log") as nspawn:
+        children = pathlib.Path(f"/proc/{nspawn.pid}/task/{nspawn.pid}/children")
+
+        def inside():
+            return ["nsenter", "--all", "--target", (children.read_text().split() or ["0"])[-1],
+                    "env", "--ignore-environment", "--chdir=/root", "HOME=/root",
+                    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"]
+
+        eventually(lambda: succeeds("test -e SHA256SUMS && systemctl is-active multi-user.target", *inside()), 300)
+        yield lambda commands: shell(commands, *inside())
+    shutil.rmtree(copy)
+
+
+def assert_serves_and_helps(run):
+    run("etcdctl put greeting hello && systemctl restart etcd")
+    assert run("etcdctl get greeting") == "greeting\nhello\n"
+    assert run("systemctl is-enabled etcd; stat -c %U /var/lib/etcd/default.etcd") == "enabled\netcd\n"
+    for program, flag in (("etcd", "--quota-backend-bytes"), ("etcdctl", "--prefix"), ("etcdutl", "--bump-revision")):
+        assert flag in run(f"mman -T ascii {program} | sed 's/.\\x08//g'")
+    for line, word in (("etcd --quota", "-backend-bytes"), ("etcdctl memb", "member"), ("etcdutl rev", "revert")):
+        program, start = line.split()
+        assert word in run(f"fish -c 'complete -C \"{line}\"'")
+        assert word in run(f"""set +eu; . /usr/share/bash-completion/bash_completion; __load_completion {program}
+            COMP_WORDS=({line}) COMP_CWORD=1 COMP_LINE='{line}' COMP_POINT={len(line)}
+            read -ra spec < <(complete -p {program}); eval "spec=(${{spec[*]}})"
+            if [ "${{spec[-3]}}" = -F ]; then "${{spec[-2]}}" {program} {start} {program}; echo "${{COMPREPLY[@]}}"
+            else compgen -W "${{spec[-2]}}" -- {start}; fi""")
+        assert word in run(f"""zsh -f <<'END'
+            zmodload zsh/zpty; zpty z zsh -f
+            zpty -w z 'autoload compinit; compinit -D; echo re""ady'; zpty -r z seen '*ready*'
+            zpty -w z $'{line}\\t\\C-aecho \\C-e; echo ov""er'; zpty -r z seen '*over*'; print -r -- $seen\nEND""")
+
+
+def test_the_package_serves(debian, tmp_path):
+    with booted(debian, tmp_path) as run:
+        assert run(examples("install", "The files")[0]).count(": OK\n") == 3
+        run(examples("install", "One member")[0])
+        assert_serves_and_helps(run)
+        assert run("mandoc -T lint -W warning /usr/share/man/man1/etcd*") == ""
+
+
+def test_the_tar_archive_serves(debian, tmp_path):
+    with booted(debian, tmp_path) as run:
+        run("".join(examples("install", "From the tar archive")))
+        assert_serves_and_helps(run)
+
+
+def test_the_package_upgrades_one_that_had_the_version_of_etcd(debian, tmp_path):
+    shell(f"""dpkg-deb --raw-extract {shipped("*.deb")} earlier
+        sed -i 's/^Version: .*/Version: {EARLIER}/' earlier/DEBIAN/control
+        dpkg-deb -Znone --build earlier earlier.deb""", cwd=tmp_path)
+    with booted(debian, tmp_path) as run:
+        shutil.move(tmp_path / "earlier.deb", tmp_path / "root/root")
+        run("apt-get install ./earlier.deb && echo ETCD_MAX_WALS=7 >>/etc/etcd/etcd.conf")
+        run("systemctl enable --now etcd && etcdctl put a b && systemctl stop etcd")
+        assert "1 upgraded" in run("apt-get install ./swift-etcd_*.deb")
+        assert run("systemctl start etcd && etcdctl get a && tail -1 /etc/etcd/etcd.conf") == "a\nb\nETCD_MAX_WALS=7\n"
