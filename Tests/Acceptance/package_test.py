@@ -54,7 +54,7 @@ def assert_serves_and_helps(run):
     assert run("systemctl is-enabled etcd; stat -c %U /var/lib/etcd/default.etcd") == "enabled\netcd\n"
     for program, flag in (("etcd", "--quota-backend-bytes"), ("etcdctl", "--prefix"), ("etcdutl", "--bump-revision")):
         assert flag in run(f"mman -T ascii {program} | sed 's/.\\x08//g'")
-    for line, word in (("etcd --quota", "-backend-bytes"), ("etcdctl memb", "member"), ("etcdutl rev", "revert")):
+    for line, word in (("etcd --quota", "-backend-bytes"), ("etcdctl memb", "member"), ("etcdutl def", "defrag")):
         program, start = line.split()
         assert word in run(f"fish -c 'complete -C \"{line}\"'")
         assert word in run(f"""set +eu; . /usr/share/bash-completion/bash_completion; __load_completion {program}
@@ -73,7 +73,7 @@ def test_the_package_serves(debian, tmp_path):
         assert run(examples("install", "The files")[0]).count(": OK\n") == 3
         run(examples("install", "One member")[0])
         assert_serves_and_helps(run)
-        assert run("mandoc -T lint -W warning /usr/share/man/man1/etcd*") == ""
+        assert run("for page in /usr/share/man/man1/etcd*; do mandoc -T lint -W warning $page; done") == ""
 
 
 def test_the_tar_archive_serves(debian, tmp_path):
