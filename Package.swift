@@ -128,12 +128,21 @@ let package = Package(
                 "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
                 logging,
             ]),
+        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
+        .target(
+            name: "Console",
+            dependencies: [
+                "Doctor", "EtcdClient", "DaemonConfiguration", "Services", "Store", "HTTP", "Net", "Wire",
+            ],
+            exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
+        // Puts the files of the console into the program.
+        .plugin(name: "PagesPlugin", capability: .buildTool(), path: "Sources/PagesPlugin"),
         module(
             "Server",
             [
                 "MemberCore",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration",
+                "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
             ]),
         module(
@@ -186,7 +195,7 @@ let package = Package(
             name: "etcdctl",
             dependencies: [
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                protobuf,
+                "Doctor", protobuf,
             ],
             swiftSettings: strict),
         .executableTarget(
@@ -267,7 +276,7 @@ let package = Package(
         tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Telemetry", "Wire"]),
         tests("ForwardingTests", ["Forwarding", "Net"]),
         tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
-        tests("TerminalTests", ["Terminal", arguments]),
+        tests("TerminalTests", ["Terminal", "Wire", arguments]),
         tests("EtcdClientTests", ["EtcdClient", "EtcdAPI", "HTTP", "Net", "TLS", protobuf]),
         tests(
             "LoadGenerationTests",

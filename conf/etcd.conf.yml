@@ -35,7 +35,9 @@ auto-compaction-mode: periodic
 auto-compaction-retention: "0"
 
 # Access.
-cors: "*"
+# Without `cors` pages of all origins may send requests, or with `enable-ui` only the console.
+enable-ui: false
+cors:
 host-whitelist: "*"
 
 # Logs and metrics.

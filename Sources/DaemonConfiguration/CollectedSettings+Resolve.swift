@@ -6,6 +6,9 @@ extension CollectedSettings {
     ) throws(ConfigurationFailure) -> ServerConfiguration {
         adoptRetired(&notices)
         adjustForGiven()
+        if case let web = settings.configuration.web, web.consoleEnabled, web.allowedOrigins.contains("*") {
+            notices.append(.warning("--cors=* lets every page in a browser of the console send requests"))
+        }
         try settings.check(notices: &notices)
         try checkAdvertised()
         settings.configuration.compaction.automatic = try settings.automaticCompaction()
@@ -63,7 +66,10 @@ extension CollectedSettings {
             settings.configuration.cluster.advertiseClientURLs = []
         }
         if settings.configuration.logs.outputs.isEmpty { settings.configuration.logs.outputs = ["default"] }
-        if settings.configuration.web.allowedOrigins.isEmpty {
+        if settings.configuration.web.consoleEnabled {
+            // The console brings browsers to the client port, and with them every page that they have open.
+            if !given.contains("cors") { settings.configuration.web.allowedOrigins = [] }
+        } else if settings.configuration.web.allowedOrigins.isEmpty {
             settings.configuration.web.allowedOrigins = ["*"]
         }
         if settings.configuration.web.allowedHosts.isEmpty { settings.configuration.web.allowedHosts = ["*"] }

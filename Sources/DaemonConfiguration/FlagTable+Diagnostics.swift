@@ -11,6 +11,9 @@ extension FlagTable {
             "enable-grpc-gateway", .boolean(\.configuration.web.gatewayEnabled),
             "Serve the JSON gateway on the client URLs."),
         Flag(
+            "enable-ui", .boolean(\.configuration.web.consoleEnabled),
+            "Serve the console for browsers at /ui/ on the client URLs."),
+        Flag(
             "warning-apply-duration", .duration(\.configuration.diagnostics.warningApplyDuration),
             "Applies that take longer are logged.", experimental: true),
         Flag(

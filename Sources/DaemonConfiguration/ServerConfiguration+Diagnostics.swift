@@ -27,12 +27,14 @@ extension ServerConfiguration {
 
     /// Who may speak plain HTTP to the client port, and what it shows.
     package struct Web: Sendable, Equatable {
-        /// `--cors`: allowed origins; contains `*` for all.
+        /// `--cors`: allowed origins; contains `*` for all. With the console it is empty unless it is given.
         package var allowedOrigins = ["*"]
         /// `--host-whitelist`: allowed host names; contains `*` for all.
         package var allowedHosts = ["*"]
         /// `--enable-grpc-gateway`.
         package var gatewayEnabled = true
+        /// `--enable-ui`.
+        package var consoleEnabled = false
         /// `--enable-pprof`.
         package var profilingEnabled = false
         /// `--metrics=extensive`: adds the gRPC handling histograms.

@@ -24,6 +24,9 @@ extension Settings {
             let text = configuration.diagnostics.compactHashCheckTime.goText
             throw .invalid("--compact-hash-check-time must be >0 (set to \(text))")
         }
+        if configuration.web.consoleEnabled && !configuration.web.gatewayEnabled {
+            throw .invalid("--enable-ui needs the JSON gateway: remove --enable-grpc-gateway=false")
+        }
         try checkTLS()
         try checkTracing()
     }

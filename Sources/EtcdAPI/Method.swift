@@ -82,8 +82,8 @@ package enum Method: Int, CaseIterable, Sendable {
         case .healthWatch: Row(.health, .serverStream, .anybody, .reads)
         case .healthList: Row(.health, .unary, .anybody, .reads)
 
-        case .clients: Row(.usage, .unary, .root, .reads, learners: true)
-        case .prefixes: Row(.usage, .unary, .root, .reads, learners: true)
+        case .clients: Row(.usage, .unary, .root, .reads, "usage/clients", learners: true)
+        case .prefixes: Row(.usage, .unary, .root, .reads, "usage/prefixes", learners: true)
         }
     }
 }
@@ -194,7 +194,7 @@ extension Method {
     package var outlastsCall: Bool { row.effect == .changes && !waitsForOthers }
 
     /// The paths of the JSON gateway, below `/v3/`. Source: the google.api.http options of etcd's rpc.proto,
-    /// v3lock.proto and v3election.proto.
+    /// v3lock.proto and v3election.proto; those below `usage/` are this server's own.
     package var webPaths: [String] { [row.webPath, row.olderWebPath].compactMap(\.self) }
 
     /// The name on the wire: that of the case with its first letter raised.

@@ -118,6 +118,7 @@ struct RequestReader {
             guard json[position] == UInt8(ascii: "\"") else { throw invalidValue(field) }
             let text = try readText()
             appendWithLength(field, isPresent: isPresent) { $0.append(text) }
+        case .double: throw invalidValue(field)
         case .int32, .int64, .uint32, .uint64, .bool, .enumeration:
             guard let number = try readNumber(field) else { return }
             if isPresent || number != 0 { output.appendField(field.number, always: number) }

@@ -82,9 +82,9 @@ struct ResponseWriter {
         let number: UInt64
         let range: Range<Int>
         switch field.value {
-        case .varint(let value): (number, range) = (value, 0..<0)
+        case .varint(let value), .fixed64(let value): (number, range) = (value, 0..<0)
         case .bytes(let value): (number, range) = (0, value)
-        case .fixed32, .fixed64: return  // no message of ours has one
+        case .fixed32: return  // no message of ours has one
         }
         if type.isRepeated {
             openElement(type, &object)
@@ -101,6 +101,7 @@ struct ResponseWriter {
         case .uint64: json.number(nil, number, inQuotes: true)
         case .int32: json.number(nil, Int32(truncatingIfNeeded: number))
         case .uint32: json.number(nil, number)
+        case .double: json.raw(nil, "\(Double(bitPattern: number))")
         case .enumeration(let place): appendName(Int32(truncatingIfNeeded: number), place)
         }
     }

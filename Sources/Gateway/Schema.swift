@@ -50,6 +50,8 @@ enum Schema {
     final class Field: Sendable {
         enum Kind: Sendable, Equatable {
             case int32, int64, uint32, uint64, bool, string, bytes
+            /// Only answers have it, and it is finite there.
+            case double
             /// A place in `enumerations`.
             case enumeration(Int)
             /// A place in `messages`.

@@ -1,3 +1,4 @@
+import Console
 import DaemonConfiguration
 import EtcdAPI
 import Gateway
@@ -116,8 +117,8 @@ struct LoopSetup: Sendable {
                 hosts: configuration.web.allowedHosts, origins: configuration.web.allowedOrigins)
             let gateway = makeGateway(loop, services, http)
             let profiles = configuration.web.profilingEnabled ? ProfilePages(loop) : nil
-            let pages = endpoints(.client(access), health, gateway, profiles)
-            func server(_ grpc: LoopServices?, _ web: WebEndpoints?) -> HTTPServer {
+            let pages = withConsole(endpoints(.client(access), health, gateway, profiles), loop)
+            func server(_ grpc: LoopServices?, _ web: (any WebApplication)?) -> HTTPServer {
                 let server = HTTPServer(
                     loop: loop, configuration: http, grpc: grpc, web: web, budget: budget)
                 server.whenEnded = connectionEnded
@@ -154,6 +155,12 @@ struct LoopSetup: Sendable {
             calls: GRPCInnerCalls(configuration: http, application: services),
             configuration: http, loop: loop,
             usesCertificates: { [auth = store.auth] in knowsCertificates && auth.isEnabled })
+    }
+
+    /// --enable-ui
+    private func withConsole(_ pages: WebEndpoints, _ loop: EventLoop) -> any WebApplication {
+        guard configuration.web.consoleEnabled else { return pages }
+        return ConsoleEndpoints(before: pages, configuration, auth: store.auth, loop: loop)
     }
 
     private func endpoints(

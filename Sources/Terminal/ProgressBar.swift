@@ -1,5 +1,6 @@
 import CPlatform
 import Glibc
+import Wire
 
 /// Shows on standard error how far a long piece of work is: bytes or a number of things, rate, time left.
 ///

@@ -7,13 +7,13 @@ import Testing
 @Suite struct `Paths of the gateway` {
     private let routes = GatewayRoutes(GRPCRoutes(Schema.methods.map(\.path)))
 
-    @Test func `are those of etcd`() {
-        #expect(routes.paths.count == 51)
+    @Test func `are those of etcd, and two for the usage`() {
+        #expect(routes.paths.count == 51 + 2)
         #expect(routes.find("/v3/kv/lease/revoke")?.method.path == "/etcdserverpb.Lease/LeaseRevoke")
     }
 
     @Test func `lead to every call of the protos, with its kind`() {
-        let calls = EtcdAPI.Method.allCases.filter { $0.service != .health && $0.service != .usage }
+        let calls = EtcdAPI.Method.allCases.filter { $0.service != .health }
         #expect(Set(calls.map(\.path)) == Set(Schema.methods.map(\.path)))
         for schema in Schema.methods {
             let kind: EtcdAPI.Method.Kind =

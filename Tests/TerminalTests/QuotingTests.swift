@@ -1,5 +1,6 @@
 import Terminal
 import Testing
+import Wire
 
 @Suite struct QuotingTests {
     private func protoQuoted(_ bytes: [UInt8]) -> String {

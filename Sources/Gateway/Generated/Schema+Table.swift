@@ -51,6 +51,8 @@ extension Schema {
         Method("/etcdserverpb.Cluster/MemberList", 89, 90, .unary),
         Method("/etcdserverpb.Cluster/MemberPromote", 91, 92, .unary),
         Method("/etcdserverpb.Watch/Watch", 93, 94, .bidirectional),
+        Method("/swiftetcd.Usage/Clients", 95, 96, .unary),
+        Method("/swiftetcd.Usage/Prefixes", 97, 98, .unary),
     ]
 
     static let messages: [Message] = [
@@ -60,35 +62,35 @@ extension Schema {
             Field(3, "value", .bytes),
         ]),
         Message("v3electionpb.CampaignResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "leader", .message(96)),
+            Field(1, "header", .message(99)),
+            Field(2, "leader", .message(100)),
         ]),
         Message("v3electionpb.ProclaimRequest", [
-            Field(1, "leader", .message(96)),
+            Field(1, "leader", .message(100)),
             Field(2, "value", .bytes),
         ]),
         Message("v3electionpb.ProclaimResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("v3electionpb.LeaderRequest", [
             Field(1, "name", .bytes),
         ]),
         Message("v3electionpb.LeaderResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "kv", .message(97)),
+            Field(1, "header", .message(99)),
+            Field(2, "kv", .message(101)),
         ]),
         Message("v3electionpb.ResignRequest", [
-            Field(1, "leader", .message(96)),
+            Field(1, "leader", .message(100)),
         ]),
         Message("v3electionpb.ResignResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.LeaseGrantRequest", [
             Field(1, "TTL", .int64),
             Field(2, "ID", .int64),
         ]),
         Message("etcdserverpb.LeaseGrantResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "ID", .int64),
             Field(3, "TTL", .int64),
             Field(4, "error", .string),
@@ -97,13 +99,13 @@ extension Schema {
             Field(1, "ID", .int64),
         ]),
         Message("etcdserverpb.LeaseRevokeResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.LeaseKeepAliveRequest", [
             Field(1, "ID", .int64),
         ]),
         Message("etcdserverpb.LeaseKeepAliveResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "ID", .int64),
             Field(3, "TTL", .int64),
         ]),
@@ -112,7 +114,7 @@ extension Schema {
             Field(2, "keys", .bool),
         ]),
         Message("etcdserverpb.LeaseTimeToLiveResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "ID", .int64),
             Field(3, "TTL", .int64),
             Field(4, "grantedTTL", .int64),
@@ -121,37 +123,37 @@ extension Schema {
         Message("etcdserverpb.LeaseLeasesRequest", [
         ]),
         Message("etcdserverpb.LeaseLeasesResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "leases", .message(98), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "leases", .message(102), isRepeated: true),
         ]),
         Message("v3lockpb.LockRequest", [
             Field(1, "name", .bytes),
             Field(2, "lease", .int64),
         ]),
         Message("v3lockpb.LockResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "key", .bytes),
         ]),
         Message("v3lockpb.UnlockRequest", [
             Field(1, "key", .bytes),
         ]),
         Message("v3lockpb.UnlockResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthEnableRequest", [
         ]),
         Message("etcdserverpb.AuthEnableResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthDisableRequest", [
         ]),
         Message("etcdserverpb.AuthDisableResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthStatusRequest", [
         ]),
         Message("etcdserverpb.AuthStatusResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "enabled", .bool),
             Field(3, "authRevision", .uint64),
         ]),
@@ -160,36 +162,36 @@ extension Schema {
             Field(2, "password", .string),
         ]),
         Message("etcdserverpb.AuthenticateResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "token", .string),
         ]),
         Message("etcdserverpb.AuthUserAddRequest", [
             Field(1, "name", .string),
             Field(2, "password", .string),
-            Field(3, "options", .message(99)),
+            Field(3, "options", .message(103)),
             Field(4, "hashedPassword", .string),
         ]),
         Message("etcdserverpb.AuthUserAddResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthUserGetRequest", [
             Field(1, "name", .string),
         ]),
         Message("etcdserverpb.AuthUserGetResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "roles", .string, isRepeated: true),
         ]),
         Message("etcdserverpb.AuthUserListRequest", [
         ]),
         Message("etcdserverpb.AuthUserListResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "users", .string, isRepeated: true),
         ]),
         Message("etcdserverpb.AuthUserDeleteRequest", [
             Field(1, "name", .string),
         ]),
         Message("etcdserverpb.AuthUserDeleteResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthUserChangePasswordRequest", [
             Field(1, "name", .string),
@@ -197,53 +199,53 @@ extension Schema {
             Field(3, "hashedPassword", .string),
         ]),
         Message("etcdserverpb.AuthUserChangePasswordResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthUserGrantRoleRequest", [
             Field(1, "user", .string),
             Field(2, "role", .string),
         ]),
         Message("etcdserverpb.AuthUserGrantRoleResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthUserRevokeRoleRequest", [
             Field(1, "name", .string),
             Field(2, "role", .string),
         ]),
         Message("etcdserverpb.AuthUserRevokeRoleResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthRoleAddRequest", [
             Field(1, "name", .string),
         ]),
         Message("etcdserverpb.AuthRoleAddResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthRoleGetRequest", [
             Field(1, "role", .string),
         ]),
         Message("etcdserverpb.AuthRoleGetResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "perm", .message(100), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "perm", .message(104), isRepeated: true),
         ]),
         Message("etcdserverpb.AuthRoleListRequest", [
         ]),
         Message("etcdserverpb.AuthRoleListResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "roles", .string, isRepeated: true),
         ]),
         Message("etcdserverpb.AuthRoleDeleteRequest", [
             Field(1, "role", .string),
         ]),
         Message("etcdserverpb.AuthRoleDeleteResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthRoleGrantPermissionRequest", [
             Field(1, "name", .string),
-            Field(2, "perm", .message(100)),
+            Field(2, "perm", .message(104)),
         ]),
         Message("etcdserverpb.AuthRoleGrantPermissionResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AuthRoleRevokePermissionRequest", [
             Field(1, "role", .string),
@@ -251,7 +253,7 @@ extension Schema {
             Field(3, "range_end", .bytes),
         ]),
         Message("etcdserverpb.AuthRoleRevokePermissionResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.RangeRequest", [
             Field(1, "key", .bytes),
@@ -269,8 +271,8 @@ extension Schema {
             Field(13, "max_create_revision", .int64),
         ]),
         Message("etcdserverpb.RangeResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "kvs", .message(97), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "kvs", .message(101), isRepeated: true),
             Field(3, "more", .bool),
             Field(4, "count", .int64),
         ]),
@@ -286,8 +288,8 @@ extension Schema {
             Field(6, "ignore_lease", .bool),
         ]),
         Message("etcdserverpb.PutResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "prev_kv", .message(97)),
+            Field(1, "header", .message(99)),
+            Field(2, "prev_kv", .message(101)),
         ]),
         Message("etcdserverpb.DeleteRangeRequest", [
             Field(1, "key", .bytes),
@@ -295,26 +297,26 @@ extension Schema {
             Field(3, "prev_kv", .bool),
         ]),
         Message("etcdserverpb.DeleteRangeResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "deleted", .int64),
-            Field(3, "prev_kvs", .message(97), isRepeated: true),
+            Field(3, "prev_kvs", .message(101), isRepeated: true),
         ]),
         Message("etcdserverpb.TxnRequest", [
-            Field(1, "compare", .message(101), isRepeated: true),
-            Field(2, "success", .message(102), isRepeated: true),
-            Field(3, "failure", .message(102), isRepeated: true),
+            Field(1, "compare", .message(105), isRepeated: true),
+            Field(2, "success", .message(106), isRepeated: true),
+            Field(3, "failure", .message(106), isRepeated: true),
         ]),
         Message("etcdserverpb.TxnResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "succeeded", .bool),
-            Field(3, "responses", .message(103), isRepeated: true),
+            Field(3, "responses", .message(107), isRepeated: true),
         ]),
         Message("etcdserverpb.CompactionRequest", [
             Field(1, "revision", .int64),
             Field(2, "physical", .bool),
         ]),
         Message("etcdserverpb.CompactionResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.AlarmRequest", [
             Field(1, "action", .enumeration(2)),
@@ -322,13 +324,13 @@ extension Schema {
             Field(3, "alarm", .enumeration(3)),
         ]),
         Message("etcdserverpb.AlarmResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "alarms", .message(104), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "alarms", .message(108), isRepeated: true),
         ]),
         Message("etcdserverpb.StatusRequest", [
         ]),
         Message("etcdserverpb.StatusResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "version", .string),
             Field(3, "dbSize", .int64),
             Field(4, "leader", .uint64),
@@ -340,24 +342,24 @@ extension Schema {
             Field(10, "isLearner", .bool),
             Field(11, "storageVersion", .string),
             Field(12, "dbSizeQuota", .int64),
-            Field(13, "downgradeInfo", .message(105)),
+            Field(13, "downgradeInfo", .message(109)),
         ]),
         Message("etcdserverpb.DefragmentRequest", [
         ]),
         Message("etcdserverpb.DefragmentResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.HashRequest", [
         ]),
         Message("etcdserverpb.HashResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "hash", .uint32),
         ]),
         Message("etcdserverpb.HashKVRequest", [
             Field(1, "revision", .int64),
         ]),
         Message("etcdserverpb.HashKVResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "hash", .uint32),
             Field(3, "compact_revision", .int64),
             Field(4, "hash_revision", .int64),
@@ -365,7 +367,7 @@ extension Schema {
         Message("etcdserverpb.SnapshotRequest", [
         ]),
         Message("etcdserverpb.SnapshotResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "remaining_bytes", .uint64),
             Field(3, "blob", .bytes),
             Field(4, "version", .string),
@@ -374,14 +376,14 @@ extension Schema {
             Field(1, "targetID", .uint64),
         ]),
         Message("etcdserverpb.MoveLeaderResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
         ]),
         Message("etcdserverpb.DowngradeRequest", [
             Field(1, "action", .enumeration(4)),
             Field(2, "version", .string),
         ]),
         Message("etcdserverpb.DowngradeResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "version", .string),
         ]),
         Message("etcdserverpb.MemberAddRequest", [
@@ -389,53 +391,67 @@ extension Schema {
             Field(2, "isLearner", .bool),
         ]),
         Message("etcdserverpb.MemberAddResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "member", .message(106)),
-            Field(3, "members", .message(106), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "member", .message(110)),
+            Field(3, "members", .message(110), isRepeated: true),
         ]),
         Message("etcdserverpb.MemberRemoveRequest", [
             Field(1, "ID", .uint64),
         ]),
         Message("etcdserverpb.MemberRemoveResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "members", .message(106), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "members", .message(110), isRepeated: true),
         ]),
         Message("etcdserverpb.MemberUpdateRequest", [
             Field(1, "ID", .uint64),
             Field(2, "peerURLs", .string, isRepeated: true),
         ]),
         Message("etcdserverpb.MemberUpdateResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "members", .message(106), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "members", .message(110), isRepeated: true),
         ]),
         Message("etcdserverpb.MemberListRequest", [
             Field(1, "linearizable", .bool),
         ]),
         Message("etcdserverpb.MemberListResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "members", .message(106), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "members", .message(110), isRepeated: true),
         ]),
         Message("etcdserverpb.MemberPromoteRequest", [
             Field(1, "ID", .uint64),
         ]),
         Message("etcdserverpb.MemberPromoteResponse", [
-            Field(1, "header", .message(95)),
-            Field(2, "members", .message(106), isRepeated: true),
+            Field(1, "header", .message(99)),
+            Field(2, "members", .message(110), isRepeated: true),
         ]),
         Message("etcdserverpb.WatchRequest", [
-            Field(1, "create_request", .message(107), oneof: "request_union"),
-            Field(2, "cancel_request", .message(108), oneof: "request_union"),
-            Field(3, "progress_request", .message(109), oneof: "request_union"),
+            Field(1, "create_request", .message(111), oneof: "request_union"),
+            Field(2, "cancel_request", .message(112), oneof: "request_union"),
+            Field(3, "progress_request", .message(113), oneof: "request_union"),
         ]),
         Message("etcdserverpb.WatchResponse", [
-            Field(1, "header", .message(95)),
+            Field(1, "header", .message(99)),
             Field(2, "watch_id", .int64),
             Field(3, "created", .bool),
             Field(4, "canceled", .bool),
             Field(5, "compact_revision", .int64),
             Field(6, "cancel_reason", .string),
             Field(7, "fragment", .bool),
-            Field(11, "events", .message(110), isRepeated: true),
+            Field(11, "events", .message(114), isRepeated: true),
+        ]),
+        Message("swiftetcd.ClientsRequest", [
+        ]),
+        Message("swiftetcd.ClientsResponse", [
+            Field(1, "clients", .message(115), isRepeated: true),
+            Field(2, "inflight_bytes", .int64),
+            Field(3, "inflight_bytes_max", .int64),
+        ]),
+        Message("swiftetcd.PrefixesRequest", [
+            Field(1, "prefix", .bytes),
+            Field(2, "depth", .uint32),
+        ]),
+        Message("swiftetcd.PrefixesResponse", [
+            Field(1, "prefixes", .message(116), isRepeated: true),
         ]),
         Message("etcdserverpb.ResponseHeader", [
             Field(1, "cluster_id", .uint64),
@@ -523,8 +539,31 @@ extension Schema {
         ]),
         Message("mvccpb.Event", [
             Field(1, "type", .enumeration(9)),
-            Field(2, "kv", .message(97)),
-            Field(3, "prev_kv", .message(97)),
+            Field(2, "kv", .message(101)),
+            Field(3, "prev_kv", .message(101)),
+        ]),
+        Message("swiftetcd.ClientRow", [
+            Field(1, "kind", .string),
+            Field(2, "name", .bytes),
+            Field(3, "remote", .string),
+            Field(4, "connections", .int64),
+            Field(5, "watches", .int64),
+            Field(6, "inflight_bytes", .int64),
+            Field(7, "per_second", .message(117)),
+            Field(8, "total", .message(117)),
+        ]),
+        Message("swiftetcd.PrefixRow", [
+            Field(1, "prefix", .bytes),
+            Field(2, "keys", .int64),
+            Field(3, "bytes", .int64),
+            Field(4, "writes", .int64),
+        ]),
+        Message("swiftetcd.ClientCounts", [
+            Field(1, "seconds", .double),
+            Field(2, "calls", .double),
+            Field(3, "received_bytes", .double),
+            Field(4, "sent_bytes", .double),
+            Field(5, "refusals", .double),
         ]),
     ]
 

@@ -52,7 +52,7 @@ package struct AccessControl: Sendable {
     }
 
     /// Without the port and the brackets of IPv6.
-    static func hostName(_ text: String) -> String {
+    package static func hostName(_ text: String) -> String {
         if text.hasPrefix("[") { return String(text.dropFirst().prefix { $0 != "]" }) }
         guard let colon = text.lastIndex(of: ":") else { return text }
         return String(text[..<colon])

@@ -89,6 +89,8 @@ package final class WebEndpoints: WebApplication {
         case (let path, .client) where path.hasPrefix("/debug/pprof"):
             respond(
                 .error(404, "Started with --enable-pprof the server has a profile of its processors here."))
+        case ("/ui", .client), ("/ui/", .client):
+            respond(.error(404, "Started with --enable-ui the server has its console here."))
         default: respond(.notFound)
         }
     }

@@ -1,3 +1,4 @@
+import Doctor
 import EtcdAPI
 import EtcdClient
 import FoundationEssentials

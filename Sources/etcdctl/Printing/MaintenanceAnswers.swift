@@ -1,18 +1,7 @@
+import Doctor
 import EtcdAPI
 import SwiftProtobuf
 import Wire
-
-extension AlarmType {
-    /// As etcd names it.
-    var text: String {
-        switch self {
-        case .none: "NONE"
-        case .nospace: "NOSPACE"
-        case .corrupt: "CORRUPT"
-        case .UNRECOGNIZED(let number): "\(number)"
-        }
-    }
-}
 
 extension AlarmResponse: Answer {
     func writeSimple(_ printer: Printer) {

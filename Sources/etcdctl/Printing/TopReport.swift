@@ -1,3 +1,4 @@
+import Doctor
 import EtcdAPI
 import EtcdClient
 import FoundationEssentials
@@ -92,18 +93,6 @@ extension TopReport: Answer {
 }
 
 extension ClientRow {
-    /// `user "alice"`, `10.0.0.7`. Anybody may have chosen a name, so it is quoted.
-    fileprivate var title: String {
-        kind == "address"
-            ? String(decoding: name, as: UTF8.self).oneLine : "\(kind.oneLine) \(goQuoted(name))"
-    }
-
-    /// `user "alice" at 10.0.0.7:41234`, `10.0.0.7:41234`.
-    var text: String { kind == "address" ? remote.oneLine : "\(title) at \(remote.oneLine)" }
-
-    /// The part of one processor that works for it.
-    var load: String { "\(whole(perSecond.seconds * 100)) %" }
-
     fileprivate func write(_ json: inout JSONWriter) {
         json.text("kind", kind)
         json.text("name", String(decoding: name, as: UTF8.self))
@@ -122,5 +111,3 @@ extension ClientRow {
         }
     }
 }
-
-private func whole(_ value: Double) -> Int64 { Int64(exactly: value.rounded()) ?? 0 }

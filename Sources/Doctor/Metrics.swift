@@ -1,9 +1,9 @@
 /// A page in Prometheus' text format, as far as this program reads it.
-struct Metrics {
+package struct Metrics: Sendable {
     /// By name with labels, as they stand there.
     private var samples: [Substring: Double] = [:]
 
-    init(_ page: String) {
+    package init(_ page: String) {
         for line in page.split(separator: "\n") where !line.hasPrefix("#") {
             guard let blank = line.lastIndex(of: " "), let value = Double(line[line.index(after: blank)...])
             else {
@@ -15,7 +15,7 @@ struct Metrics {
 
     var isEmpty: Bool { samples.isEmpty }
 
-    func value(_ name: String) -> Double? { samples[name[...]] }
+    package func value(_ name: String) -> Double? { samples[name[...]] }
 
     /// The values of one label of a metric: `file` of `days{file="a.crt"} 12`.
     func values(_ name: String, by label: String) -> [(label: String, value: Double)] {

@@ -1,5 +1,4 @@
 import EtcdAPI
-import Terminal
 import Wire
 
 /// What is wrong with one member.
@@ -42,10 +41,8 @@ extension Examination {
             findings.append(
                 .problem(name, "knows of no leader", next: etcdctl("endpoint status --cluster -w table")))
         }
-        if let ahead = leader?.status?.raftIndex, ahead > status.raftAppliedIndex + Self.entriesBehindMax {
-            findings.append(
-                .warning(
-                    name, "is \(ahead - status.raftAppliedIndex) entries behind the leader", next: journal))
+        if case let behind = entriesBehind(leader), behind > Self.entriesBehindMax {
+            findings.append(.warning(name, "is \(behind) entries behind the leader", next: journal))
         } else if member.isLearner {
             findings.append(
                 .warning(
@@ -73,9 +70,6 @@ extension Examination {
 
     private func space(_ etcdctl: SuggestedCommand) -> [Finding] {
         guard let status else { return [] }
-        let quota =
-            status.dbSizeQuota > 0
-            ? Double(status.dbSizeQuota) : metrics.value("etcd_server_quota_backend_bytes")
         let (size, used) = (Double(status.dbSize), Double(status.dbSizeInUse))
         let defragment = etcdctl("defrag", at: endpoint)
         if let quota, quota > 0, size > quota * Self.quotaMax {

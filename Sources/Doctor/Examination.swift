@@ -6,7 +6,7 @@ import Wire
 /// What one member says of itself.
 struct Examination: Sendable {
     /// From the cluster's list; of an endpoint that is in no list, what it says.
-    let member: Member
+    let member: EtcdAPI.Member
     /// Where it was asked; empty: the cluster knows no address for its clients.
     let endpoint: String
     var status: StatusResponse?
@@ -25,6 +25,18 @@ struct Examination: Sendable {
     /// How people call it. Anybody may have chosen the name, so it is quoted where a shell would act on it.
     var name: String { member.name.isEmpty ? String(member.id, radix: 16) : member.name.oneLine.shellWord }
     var isVoter: Bool { !member.isLearner }
+
+    /// In bytes. Before 3.6 only the metrics tell it.
+    var quota: Double? {
+        if let told = status?.dbSizeQuota, told > 0 { return Double(told) }
+        return metrics.value("etcd_server_quota_backend_bytes")
+    }
+
+    /// How many of the entries that the leader has committed it has not applied; 0 if that is not known.
+    func entriesBehind(_ leader: Examination?) -> UInt64 {
+        guard let ahead = leader?.status?.raftIndex, let applied = status?.raftAppliedIndex else { return 0 }
+        return ahead - min(ahead, applied)
+    }
 
     /// The client that costs most, if it keeps at least a quarter of a processor busy.
     var busiestClient: ClientRow? {
@@ -48,18 +60,18 @@ struct ClusterExamination: Sendable {
 
     /// Asks every member, all at a time.
     static func make(
-        _ configuration: Configuration, _ etcdctl: SuggestedCommand
+        _ configuration: Configuration, _ etcdctl: SuggestedCommand, comparesData: Bool
     ) async throws(EtcdError) -> ClusterExamination {
         let client = try Client(configuration)
         var cluster = ClusterExamination(etcdctl: etcdctl)
-        let known: [(Member, String)]
+        let known: [(EtcdAPI.Member, String)]
         do throws(EtcdError) {
             // Each member knows the list, also without a majority.
             let list: MemberListResponse = try await client.ask(.memberList, MemberListRequest())
             known = list.members.map { ($0, $0.clientUrls.first ?? "") }
         } catch {
             known = configuration.endpoints.map { endpoint in
-                var member = Member()
+                var member = EtcdAPI.Member()
                 member.name = endpoint
                 return (member, endpoint)
             }
@@ -79,12 +91,12 @@ struct ClusterExamination: Sendable {
         if let response: AlarmResponse = try? await client.ask(.alarm, AlarmRequest()) {
             cluster.alarms = response.alarms
         }
-        await cluster.compareHashes(configuration)
+        if comparesData { await cluster.compareHashes(configuration) }
         return cluster
     }
 
     private static func examine(
-        _ member: Member, _ endpoint: String, _ configuration: Configuration
+        _ member: EtcdAPI.Member, _ endpoint: String, _ configuration: Configuration
     ) async -> Examination {
         var examination = Examination(member: member, endpoint: endpoint)
         if endpoint.isEmpty { return examination }

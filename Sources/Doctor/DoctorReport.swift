@@ -1,44 +1,28 @@
 import EtcdAPI
 import EtcdClient
-import Terminal
 import Wire
 
-extension Etcdctl {
-    static let doctor = Command(
-        use: "doctor", short: "Says what is wrong with the cluster, or will be, and what to do next",
-        long: """
-            Asks every member of the cluster how it is, compares what they say, and prints in plain words
-            what is wrong or will be, each with the next command to type.
-
-            Ends with status 1 if anything is wrong now. `--write-out=json` is for programs.
-            """,
-        group: .utility
-    ) { invocation in
-        var invocation = invocation
-        try invocation.expect(0, "doctor accepts no arguments")
-        let etcdctl = SuggestedCommand(invocation)
-        let (configuration, printer) = try await invocation.prepare()
-        let report = DoctorReport(cluster: try await ClusterExamination.make(configuration, etcdctl))
-        try printer.print(report)
-        if !report.isHealthy { throw Exit(.error, nil) }
-    }
-}
-
-struct DoctorReport: Tabular {
+/// The members of a cluster and what is wrong with it, as text, as a table and as JSON.
+package struct DoctorReport: Sendable {
     let cluster: ClusterExamination
     let findings: [Finding]
 
-    init(cluster: ClusterExamination) {
-        self.cluster = cluster
+    /// Asks every member. With `comparesData` each of them reads its whole database for a hash.
+    package init(
+        examining configuration: Configuration, _ etcdctl: SuggestedCommand, comparesData: Bool
+    ) async throws(EtcdError) {
+        cluster = try await ClusterExamination.make(configuration, etcdctl, comparesData: comparesData)
         findings = cluster.findings
     }
 
-    var isHealthy: Bool { !findings.contains { $0.severity == .problem } }
+    package var isHealthy: Bool { !findings.contains { $0.severity == .problem } }
 
-    var columns: [String] { ["SEVERITY", "MEMBER", "FINDING", "NEXT COMMAND"] }
-    var rows: [[String]] { findings.map { [$0.severity.rawValue, $0.member ?? "", $0.text, $0.next] } }
+    package var columns: [String] { ["SEVERITY", "MEMBER", "FINDING", "NEXT COMMAND"] }
+    package var rows: [[String]] {
+        findings.map { [$0.severity.rawValue, $0.member ?? "", $0.text, $0.next] }
+    }
 
-    func writeSimple(_ printer: Printer) {
+    package var lines: [String] {
         let count = cluster.members.count
         var summary = "\(count) member\(count == 1 ? "" : "s")"
         if let leader = cluster.leader, let status = leader.status {
@@ -46,25 +30,26 @@ struct DoctorReport: Tabular {
                 ", \(leader.name) leads, version \(status.version), revision \(status.header.revision), "
                 + sizeText(UInt64(max(0, status.dbSize)))
         }
-        printer.line(summary.oneLine)
+        var lines = [summary.oneLine]
         for member in cluster.members {
             guard let client = member.busiestClient else { continue }
-            printer.line("\(member.name) is busy with \(client.text): \(client.load) of a processor")
+            lines.append("\(member.name) is busy with \(client.text): \(client.load) of a processor")
         }
         for finding in findings {
-            printer.line("")
-            printer.line("\(finding.severity.rawValue): \(finding.member ?? "the cluster") \(finding.text)")
-            printer.line("  next: \(finding.next)")
+            lines.append("")
+            lines.append("\(finding.severity.rawValue): \(finding.member ?? "the cluster") \(finding.text)")
+            lines.append("  next: \(finding.next)")
         }
-        printer.line("")
+        lines.append("")
         let problems = findings.filter { $0.severity == .problem }.count
         let warnings = findings.count - problems
-        if findings.isEmpty { return printer.line("nothing is wrong") }
-        printer.line(
+        if findings.isEmpty { return lines + ["nothing is wrong"] }
+        lines.append(
             "\(problems) problem\(problems == 1 ? "" : "s"), \(warnings) warning\(warnings == 1 ? "" : "s")")
+        return lines
     }
 
-    func writeFields(_ json: inout JSONWriter) {
+    package func writeFields(_ json: inout JSONWriter) {
         json.flag("healthy", isHealthy)
         json.array("members", cluster.members) { json, member in
             json.object { json in
@@ -77,10 +62,14 @@ struct DoctorReport: Tabular {
                 json.text("version", omitEmpty: member.status?.version ?? "")
                 json.number("revision", omitEmpty: member.status?.header.revision ?? 0)
                 json.number("dbSize", omitEmpty: member.status?.dbSize ?? 0)
+                json.number("dbSizeInUse", omitEmpty: member.status?.dbSizeInUse ?? 0)
+                json.number("dbSizeQuota", omitEmpty: whole(member.quota ?? 0))
+                json.number("entriesBehind", omitEmpty: member.entriesBehind(cluster.leader))
                 json.text("busiestClient", omitEmpty: member.busiestClient?.text ?? "")
                 json.text("error", omitEmpty: member.failure ?? "")
             }
         }
+        json.number("comparedRevision", omitEmpty: cluster.hashRevision)
         json.array("findings", findings) { json, finding in
             json.object { json in
                 json.text("severity", finding.severity.rawValue)
