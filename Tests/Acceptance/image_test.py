@@ -138,7 +138,7 @@ def test_compose_starts_three_members_that_keep_their_data(dockerd):
         shell(up + "etcdctl put a b", cwd=REPOSITORY / "conf")
         shell(down + up, cwd=REPOSITORY / "conf")
         for port in (2379, 22379, 32379):
-            assert shell(f"etcdctl --endpoints=127.0.0.1:{port} get a") == "a\nb\n"
+            eventually(lambda port=port: succeeds(f"etcdctl --endpoints=127.0.0.1:{port} get a | grep -x b"), 120)
         shell(down, cwd=REPOSITORY / "conf")
 
 

@@ -22,8 +22,8 @@ def debian(tmp_path_factory):
     shell(f"""
         . /etc/os-release
         mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
-        debootstrap --variant=minbase --include=systemd,bash-completion,fish,zsh,mandoc \\
-          "$VERSION_CODENAME" {root} "$mirror"
+        debootstrap --variant=minbase --include=systemd "$VERSION_CODENAME" {root} "$mirror"
+        chroot {root} apt-get install --yes --no-install-recommends bash-completion fish zsh mandoc
         echo 'APT::Get::Assume-Yes "true";' >{root}/etc/apt/apt.conf.d/yes""")
     yield root
     shutil.rmtree(root)
