@@ -27,8 +27,8 @@ func module(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     )
 }
 
-/// Every test target has the helpers of Tests/TestSupport. Tests are not optimised even when the modules under
-/// them are: that would take far longer than running them.
+/// Every test target has the helpers of Tests/TestSupport. Tests are not optimised even when the modules
+/// under them are: that would take far longer than running them.
 func tests(
     _ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], resources: [Resource] = []
 ) -> Target {
