@@ -109,7 +109,7 @@ import Testing
             _ = unsafe write(file.descriptor(forBytes: 1), "x", 1)
             file.cleanUp()
         }
-        #expect(scratch.names.count { $0.hasSuffix(".gz") } == 100)
+        #expect(scratch.names.filter { $0.hasSuffix(".gz") }.count == 100)
     }
 
     @Test func `an output that cannot be opened is named`() {
