@@ -170,14 +170,19 @@ class Holder(threading.Thread):
         self.lease = cluster.call("Lease", "LeaseGrant", TTL=5).ID
         cluster.call("KV", "Put", key=b"held", lease=self.lease)
 
-    def run(self):
+    def renew(self):
         request = message("LeaseKeepAliveRequest")(ID=self.lease)
-        while not self.is_over.is_set():
-            with contextlib.closing(self.members.client()) as client, contextlib.suppress(grpc.RpcError):
-                list(client.stream(
-                    "etcdserverpb.Lease", "LeaseKeepAlive", iter([request]), None, "LeaseKeepAliveResponse", timeout=1))
-                self.is_over.wait(0.5)
-            time.sleep(0.01)
+        with contextlib.closing(self.members.client()) as client, contextlib.suppress(grpc.RpcError):
+            list(client.stream(
+                "etcdserverpb.Lease", "LeaseKeepAlive", iter([request]), None, "LeaseKeepAliveResponse", timeout=1))
+            self.is_over.wait(0.5)
+
+    def run(self):
+        while not self.is_over.wait(0.01):
+            # A stream of Python's gRPC may outlive its timeout, and must not hold up the next renewal.
+            attempt = threading.Thread(target=self.renew, daemon=True)
+            attempt.start()
+            attempt.join(timeout=1.5)
 
     def __enter__(self):
         self.start()
