@@ -33,10 +33,12 @@ struct OriginPolicy {
         }
         let host = request.header("Host") ?? ""
         if origin == "http://\(host)" || origin == "https://\(host)" { return refusal(ofHost: request) }
+        let hasPort = origin.split(separator: ":").last?.allSatisfy(\.isNumber) ?? false
+        let port = hasPort ? "" : origin.hasPrefix("https:") ? ":443" : ":80"
         return .error(
             403,
             "With --enable-ui pages of other origins may not send requests.\n"
-                + "Start etcd with --cors=\(origin) to allow this one.")
+                + "Start etcd with --cors=\(origin)\(port) to allow this one.")
     }
 
     /// The answer to a request for a name that a stranger may have pointed at this member, or nil. With such

@@ -69,6 +69,13 @@ extension CollectedSettings {
         if settings.configuration.web.consoleEnabled {
             // The console brings browsers to the client port, and with them every page that they have open.
             if !given.contains("cors") { settings.configuration.web.allowedOrigins = [] }
+            // The flag wants a port, as in etcd, and browsers leave the usual ones out.
+            for origin in settings.configuration.web.allowedOrigins {
+                for (scheme, port) in [("http://", ":80"), ("https://", ":443")]
+                where origin.hasPrefix(scheme) && origin.hasSuffix(port) {
+                    settings.configuration.web.allowedOrigins.append(String(origin.dropLast(port.count)))
+                }
+            }
         } else if settings.configuration.web.allowedOrigins.isEmpty {
             settings.configuration.web.allowedOrigins = ["*"]
         }

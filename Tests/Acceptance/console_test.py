@@ -403,13 +403,15 @@ def test_without_the_flag_there_is_no_console_and_the_gateway_is_open_as_in_etcd
 
 
 def test_origins_and_hosts_that_flags_name_are_let_in():
-    flags = ["--enable-ui", "--cors=http://app.test", "--host-whitelist=127.0.0.1,etcd.test"]
+    flags = ["--enable-ui", "--cors=http://app.test:80", "--host-whitelist=127.0.0.1,etcd.test"]
     with Server(OURS, *flags).start() as server:
         url = f"http://{server.endpoint}"
         status, headers, _ = ask(f"{url}/v3/maintenance/status", b"{}", Origin="http://app.test")
         assert (status, headers["Access-Control-Allow-Origin"]) == (200, "http://app.test")
         for origin in ("http://other.test", "null"):
             assert ask(f"{url}/v3/maintenance/status", b"{}", Origin=origin)[0] == 403
+        for origin, named in (("https://b.test", "https://b.test:443"), ("http://b.test:81", "http://b.test:81")):
+            assert f"--cors={named} to allow" in ask(f"{url}/v3/maintenance/status", b"{}", Origin=origin)[2]
         assert [ask(f"{url}/ui/", Host=each)[0] for each in ("etcd.test:2379", "other.test")] == [200, 421]
         assert "Access-Control-Allow-Origin" not in ask(f"{url}/ui/doctor", b"", Origin="http://app.test")[1]
 
