@@ -4,8 +4,8 @@ import Glibc
 package enum BackendError: Error, Equatable {
     /// Another open of the same database, in another process or in this one, holds `path` + ".lock".
     case locked(path: String)
-    /// The file is not an LMDB database of this version, or a page at byte `offset` contradicts itself.
-    /// Nothing of the file was changed.
+    /// The file is not an LMDB database of this version, or what lies at byte `offset` is damaged; 0 where
+    /// the place is not known.
     case corrupted(path: String, offset: Int)
     /// The file ends before a page that is in use.
     case truncated(path: String, needed: Int, size: Int)

@@ -11,10 +11,14 @@ package struct BulkLoad: ~Copyable {
     private let temporary: String
     private var environment: Environment?
     private var transaction: WriteTransaction?
+    /// Records of bucket `key` that wait for more, with which they share blocks, and their bytes.
+    private var edits = RecordEdits()
+    private var editBytes = 0
     private var pendingBytes = 0
     private var isHandedOver = false
 
     private static let transactionBytesMax = 64 << 20
+    private static let editBytesMax = 4 << 20
 
     /// Begins a file beside `path`, which is left alone until the end and may be open meanwhile.
     package init(replacing path: String) throws(BackendError) {
@@ -31,9 +35,61 @@ package struct BulkLoad: ~Copyable {
 
     /// Adds a record; quickest in the order of buckets and keys, in which snapshots come.
     package mutating func add(_ bucket: Bucket, key: [UInt8], value: [UInt8]) throws(BackendError) {
+        guard bucket == .key else {
+            try begin()
+            try transaction?.put(bucket, key, value)
+            return try wrote(key.count + value.count)
+        }
+        edits.put(key, value)
+        try edited(key.count + value.count)
+    }
+
+    /// Adds all records of a view.
+    mutating func add(contentsOf source: borrowing ReadTransaction) throws(BackendError) {
+        for bucket in Bucket.allCases {
+            var failure: BackendError? = nil
+            try source.forEach(bucket) { key, value in
+                // The view keeps the values of bucket `key` in their place until they are applied below.
+                let (key, value) = unsafe (
+                    key.withUnsafeBytes { unsafe $0 }, value.withUnsafeBytes { unsafe $0 }
+                )
+                do throws(BackendError) {
+                    if bucket == .key {
+                        unsafe edits.put(key, borrowing: value)
+                        try edited(key.count + value.count)
+                    } else {
+                        try unsafe add(bucket, key: Array(key), value: Array(value))
+                    }
+                } catch {
+                    failure = error
+                }
+                return failure == nil
+            }
+            if let failure { throw failure }
+        }
+        try applyEdits()
+    }
+
+    private mutating func begin() throws(BackendError) {
         if transaction == nil { transaction = try environment?.write() }
-        try transaction?.put(bucket, key, value)
-        pendingBytes += key.count + value.count
+    }
+
+    private mutating func edited(_ size: Int) throws(BackendError) {
+        editBytes += size
+        if editBytes >= BulkLoad.editBytesMax { try applyEdits() }
+    }
+
+    private mutating func applyEdits() throws(BackendError) {
+        guard editBytes > 0 else { return }
+        let size = editBytes
+        try begin()
+        try transaction?.apply(edits)
+        (edits, editBytes) = (RecordEdits(), 0)
+        try wrote(size)
+    }
+
+    private mutating func wrote(_ size: Int) throws(BackendError) {
+        pendingBytes += size
         if pendingBytes >= BulkLoad.transactionBytesMax { try commit() }
     }
 
@@ -44,6 +100,7 @@ package struct BulkLoad: ~Copyable {
 
     /// Makes the file durable and closes it.
     private mutating func complete() throws(BackendError) {
+        try applyEdits()
         try commit()
         try environment?.sync()
         environment = nil

@@ -1,93 +1,186 @@
 import CLMDB
 import CPlatform
 
-/// A record where it lies in the database; valid until its transaction ends (read) or writes (write).
-@unsafe package struct StoredRecord {
-    package let key: UnsafeRawBufferPointer
-    package let value: UnsafeRawBufferPointer
-}
-
 /// A place in one bucket. It must not outlive its transaction; the compiler does not see that, so
 /// cursors live in the scope that holds the transaction.
+///
+/// Every record that it returns has its checksum verified. In bucket `key` it also verifies that none was
+/// left out, and that a key which it does not find does not exist. Damage is thrown as `corrupted`.
 @safe package struct Cursor: ~Copyable {
-    private let cursor: OpaquePointer
+    private let tree: Tree
+    /// `ReadTransaction.commits`.
+    private let commits: UInt64
+    private let hasBlocks: Bool
+    /// The block in which it stands, and the record there, which may be one before the first or behind the
+    /// last.
+    private var block: Block? = nil
+    private var index = 0
+    /// `find` verifies only its record, which is cheaper than the head of the block.
+    private var isHeadVerified = false
     private var readAhead = ReadAhead()
 
     /// A cursor of a read transaction, standing nowhere.
     package init(_ transaction: borrowing ReadTransaction, _ bucket: Bucket) throws(BackendError) {
-        unsafe cursor = try unsafe Cursor.open(
-            transaction.handle.transaction, transaction.generation.handle(of: bucket))
+        let tree = try unsafe Tree(bucket, of: transaction.generation, in: transaction.handle.transaction)
+        self.init(tree, commits: transaction.commits)
     }
 
-    private static func open(_ transaction: OpaquePointer, _ bucket: MDB_dbi) throws(BackendError)
-        -> OpaquePointer
-    {
-        var cursor: OpaquePointer? = nil
-        try check("mdb_cursor_open", unsafe mdb_cursor_open(transaction, bucket, &cursor))
-        guard let cursor = unsafe cursor else { throw .database(call: "mdb_cursor_open", code: -1) }
-        return unsafe cursor
+    init(_ tree: consuming Tree, commits: UInt64) {
+        hasBlocks = tree.bucket == .key && tree.generation.format == .checked
+        self.commits = commits
+        self.tree = tree
     }
-
-    deinit { unsafe mdb_cursor_close(cursor) }
 
     /// The record of the smallest key.
-    package mutating func first() throws(BackendError) -> StoredRecord? { try unsafe step(MDB_FIRST) }
+    package mutating func first() throws(BackendError) -> StoredRecord? {
+        guard hasBlocks else { return try unsafe record(of: tree.step(MDB_FIRST)) }
+        guard try unsafe enter(tree.step(MDB_FIRST), above: .empty) else { return nil }
+        return try unsafe recordOrNext()
+    }
 
     /// The record of the largest key.
-    package mutating func last() throws(BackendError) -> StoredRecord? { try unsafe step(MDB_LAST) }
+    package mutating func last() throws(BackendError) -> StoredRecord? {
+        guard hasBlocks else { return try unsafe record(of: tree.step(MDB_LAST)) }
+        let bound = try ledger().bound
+        if bound.isEmpty { return nil }
+        try unsafe enterAtEnd(tree.step(MDB_LAST)) { unsafe $0.bound.elementsEqual(bound) }
+        return try unsafe previous()
+    }
 
     /// The record behind the present one, or the first when it stands nowhere.
     package mutating func next() throws(BackendError) -> StoredRecord? {
-        guard let record = try unsafe step(MDB_NEXT) else { return nil }
-        unsafe readAhead.stepped(to: record.key.baseAddress)
+        guard hasBlocks else {
+            guard let node = try unsafe tree.step(MDB_NEXT) else { return nil }
+            unsafe readAhead.stepped(to: node.key.baseAddress)
+            return try unsafe record(of: node)
+        }
+        guard unsafe block != nil else { return try unsafe first() }
+        index += 1
+        guard let record = try unsafe recordOrNext() else { return nil }
+        unsafe readAhead.stepped(to: record.value.baseAddress)
         // Whoever goes from record to record reads them.
         unsafe platform_prefetch_record(record.value.baseAddress, record.value.count)
         return unsafe record
     }
 
     /// The record before the present one, or the last when it stands nowhere.
-    package mutating func previous() throws(BackendError) -> StoredRecord? { try unsafe step(MDB_PREV) }
+    package mutating func previous() throws(BackendError) -> StoredRecord? {
+        guard hasBlocks else { return try unsafe record(of: tree.step(MDB_PREV)) }
+        while let block = try unsafe verifiedBlock() {
+            index = max(-1, index - 1)
+            if index >= 0 { return try unsafe verified(block[index]) }
+            if unsafe block.floor.isEmpty { return nil }
+            try unsafe enterAtEnd(tree.step(MDB_PREV)) { unsafe $0.bound.elementsEqual(block.floor) }
+        }
+        return try unsafe last()
+    }
 
     /// The record of the smallest key that is not below `key`.
     package mutating func seek(_ key: UnsafeRawBufferPointer) throws(BackendError) -> StoredRecord? {
-        try unsafe step(MDB_SET_RANGE, from: key)
+        guard hasBlocks else { return try unsafe record(of: tree.step(MDB_SET_RANGE, from: key)) }
+        if unsafe block?.covers(key) != true { try unsafe approach(key) }
+        guard let block = try unsafe verifiedBlock() else {
+            let bound = try ledger().bound
+            guard unsafe bound.lexicographicallyPrecedes(key) else {
+                throw unsafe tree.generation.damage(at: nil)
+            }
+            return nil
+        }
+        guard unsafe block.covers(key) else {
+            throw unsafe tree.generation.damage(at: block.bytes.baseAddress)
+        }
+        index = unsafe block.lowerBound(of: key)
+        return try unsafe recordOrNext()
     }
 
     /// Where to begin downwards: the record of the smallest key that is not below `place`; the last when
     /// there is none, or no place.
     mutating func last(upTo place: [UInt8]?) throws(BackendError) -> StoredRecord? {
-        guard let place else { return try unsafe last() }
-        var failure: BackendError? = nil
-        // The buffer does not leave the closure, and LMDB keeps no pointer to it.
-        let found = unsafe place.withUnsafeBytes { place -> StoredRecord? in
-            do throws(BackendError) {
-                if let record = try unsafe seek(place) { return unsafe record }
-                return try unsafe last()
-            } catch {
-                failure = error
-                return nil
+        let found = try unsafe place?.withBuffer { (place) throws(BackendError) in try unsafe seek(place) }
+        if let found = unsafe found { return unsafe found }
+        return try unsafe last()
+    }
+
+    /// The record of exactly this key; quick when it lies near the present one.
+    package mutating func find(_ key: UnsafeRawBufferPointer) throws(BackendError) -> StoredRecord? {
+        guard hasBlocks else { return try unsafe record(of: tree.step(MDB_SET_KEY, from: key)) }
+        if unsafe block?.covers(key) != true { try unsafe approach(key) }
+        if let block = unsafe block {
+            index = unsafe block.lowerBound(of: key)
+            if unsafe index < block.count && block.key(index).order(to: key) == 0 {
+                return try unsafe verified(block[index])
             }
         }
-        if let failure { throw failure }
-        return unsafe found
+        // This proves that there is none.
+        _ = try unsafe seek(key)
+        return nil
     }
 
-    /// The record of exactly this key; quick when it lies on the page where the cursor stands.
-    package mutating func find(_ key: UnsafeRawBufferPointer) throws(BackendError) -> StoredRecord? {
-        try unsafe step(MDB_SET_KEY, from: key)
+    /// Goes to the block that should cover the key, or nowhere if LMDB has none.
+    private mutating func approach(_ key: UnsafeRawBufferPointer) throws(BackendError) {
+        unsafe (block, isHeadVerified) = (nil, false)
+        guard let node = try unsafe tree.step(MDB_SET_RANGE, from: key) else { return }
+        unsafe block = Block(node.value, bound: node.key)
+        if unsafe block == nil { throw unsafe tree.generation.damage(at: node.value.baseAddress) }
     }
 
-    @inline(__always) private func step(
-        _ operation: MDB_cursor_op, from start: UnsafeRawBufferPointer? = nil
-    ) throws(BackendError) -> StoredRecord? {
-        var key = if let start = unsafe start { unsafe MDB_val(start) } else { unsafe MDB_val() }
-        var value = unsafe MDB_val()
-        let code = unsafe mdb_cursor_get(cursor, &key, &value, operation)
-        if code != MDB_SUCCESS {
-            if code == MDB_NOTFOUND { return nil }
-            try check("mdb_cursor_get", code)
+    /// The record at `index`, or where the block ends before it the first one of a later block.
+    @inline(__always) private mutating func recordOrNext() throws(BackendError) -> StoredRecord? {
+        while let block = try unsafe verifiedBlock() {
+            if unsafe index < block.count { return try unsafe verified(block[index]) }
+            index = unsafe block.count
+            guard try unsafe enter(tree.step(MDB_NEXT), above: block.bound) else { break }
         }
-        unsafe ReadAhead.found(value.buffer)
-        return unsafe StoredRecord(key: key.buffer, value: value.buffer)
+        return nil
+    }
+
+    /// Goes to the beginning of the block with this floor. Returns false if the bucket rightly ends there.
+    private mutating func enter(_ node: Tree.Node?, above floor: UnsafeRawBufferPointer) throws(BackendError)
+        -> Bool
+    {
+        if unsafe node == nil, try unsafe ledger().bound.elementsEqual(floor) { return false }
+        unsafe block = try tree.soundBlock(node) { unsafe $0.floor.order(to: floor) == 0 }
+        (index, isHeadVerified) = (0, true)
+        return true
+    }
+
+    private mutating func enterAtEnd(_ node: Tree.Node?, fits: (Block) -> Bool) throws(BackendError) {
+        let entered = try unsafe tree.soundBlock(node, fits: fits)
+        unsafe (block, index, isHeadVerified) = (entered, entered.count, true)
+    }
+
+    @inline(__always) private mutating func verifiedBlock() throws(BackendError) -> Block? {
+        if !isHeadVerified, let block = unsafe block {
+            guard unsafe block.hasSoundHead else {
+                throw unsafe tree.generation.damage(at: block.bytes.baseAddress)
+            }
+            isHeadVerified = true
+        }
+        return unsafe block
+    }
+
+    @inline(__always) private func verified(_ record: StoredRecord) throws(BackendError) -> StoredRecord {
+        unsafe ReadAhead.found(record.value)
+        guard unsafe record.isSound(in: .key) else {
+            throw unsafe tree.generation.damage(at: record.value.baseAddress)
+        }
+        return unsafe record
+    }
+
+    /// The record of a node that is no block.
+    private func record(of node: Tree.Node?) throws(BackendError) -> StoredRecord? {
+        guard let node = unsafe node else { return nil }
+        unsafe ReadAhead.found(node.value)
+        if tree.generation.format == .plain {
+            return unsafe StoredRecord(key: node.key, value: node.value, checksum: 0)
+        }
+        guard let record = unsafe StoredRecord(in: tree.bucket, key: node.key, stored: node.value) else {
+            throw unsafe tree.generation.damage(at: node.key.baseAddress)
+        }
+        return unsafe record
+    }
+
+    private func ledger() throws(BackendError) -> Ledger {
+        try unsafe tree.generation.ledger(in: tree.transaction, after: commits)
     }
 }

@@ -18,6 +18,7 @@ package struct DatabaseStatistics: Equatable, Sendable {
         package var transaction: Int
     }
 
+    package var format = DatabaseFormat.checked
     package var pageSize = 0
     /// Pages from the start of the file to the last in use.
     package var pages = 0
@@ -44,6 +45,7 @@ extension Environment {
         result.pages = unsafe information.me_last_pgno + 1
         result.transaction = unsafe information.me_last_txnid
         result.fileSize = sizeOnDisk
+        result.format = generation.format
         for bucket in Bucket.allCases {
             var statistics = MDB_stat()
             let handle = generation.handle(of: bucket)
@@ -52,7 +54,7 @@ extension Environment {
             result.buckets[bucket] = DatabaseStatistics.Tree(
                 depth: Int(statistics.ms_depth), branchPages: statistics.ms_branch_pages,
                 leafPages: statistics.ms_leaf_pages, overflowPages: statistics.ms_overflow_pages,
-                records: statistics.ms_entries)
+                records: try transaction.count(bucket))
         }
         result.readers = try readers(of: generation)
         let oldest = result.oldestReader?.transaction ?? Int.max

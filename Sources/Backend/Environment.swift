@@ -25,6 +25,7 @@ package final class Environment: Sendable {
     /// Nil for an environment that only reads.
     private let lock: ProcessLock?
     private let current: Mutex<Generation>
+    let watch: DamageWatch
     private let isWriting = Atomic(false)
     private let fileBytes = Atomic(0)
     private let usedBytes = Atomic(0)
@@ -34,8 +35,8 @@ package final class Environment: Sendable {
     /// Opens or creates the database at `path`, whose directory must exist.
     ///
     /// An existing file is walked page by page first, because LMDB trusts what it maps: a damaged tree
-    /// is `corrupted` or `truncated` here and not a crash later. (Damage inside values has no checksum
-    /// and is not seen.) A second open of the same path is `locked`, unless it comes with the `lock`
+    /// is `corrupted` or `truncated` here and not a crash later. Records are verified when they are
+    /// read. A second open of the same path is `locked`, unless it comes with the `lock`
     /// that the first one was given, and the first one is gone.
     package init(
         path: String, options: Options = Options(), lock: ProcessLock? = nil
@@ -46,8 +47,10 @@ package final class Environment: Sendable {
         self.lock = lock
         try removeLeftovers(of: path)
         let size = try FileCheck.check(path: path)
-        current = Mutex(try Environment.openGeneration(path, lock, options, fileSize: size))
-        measure(current.withLock { $0 })
+        let watch = DamageWatch(path: path)
+        self.watch = watch
+        current = Mutex(try Environment.openGeneration(path, lock, watch, options, fileSize: size))
+        measure(generation)
     }
 
     /// Opens an existing database to look at it: nothing is written, no claim is taken.
@@ -63,12 +66,14 @@ package final class Environment: Sendable {
         let size = try Environment.checkedSize(path)
         guard size > 0 else { throw .truncated(path: path, needed: 8192, size: 0) }
         let isShared = unsafe access(path + "-lock", R_OK | W_OK) == 0
+        let watch = DamageWatch(path: path)
+        self.watch = watch
         current = Mutex(
             try Generation(
-                reading: path, isShared: isShared,
+                reading: path, watch: watch, isShared: isShared,
                 mapSize: Environment.mapSize(wanted: 1 << 40, fileSize: size), mapSizeMin: max(1 << 20, size))
         )
-        measure(current.withLock { $0 })
+        measure(generation)
     }
 
     /// Bytes of a file whose pages are as they should be.
@@ -97,10 +102,10 @@ package final class Environment: Sendable {
 
     /// Where the kernel refuses a map, a smaller one is tried, but none below the file or below 64 MiB.
     private static func openGeneration(
-        _ path: String, _ lock: ProcessLock?, _ options: Options, fileSize: Int
+        _ path: String, _ lock: ProcessLock?, _ watch: DamageWatch, _ options: Options, fileSize: Int
     ) throws(BackendError) -> Generation {
         try Generation(
-            path: path, lock: lock, isSynced: options.isSynced,
+            path: path, lock: lock, watch: watch, isSynced: options.isSynced,
             mapSize: mapSize(wanted: options.mapSize, fileSize: fileSize), mapSizeMin: max(64 << 20, fileSize)
         )
     }
@@ -111,32 +116,36 @@ package final class Environment: Sendable {
         guard unsafe stat(path, &status) == 0 else {
             throw .system(call: "stat", path: path, errno: errno)
         }
-        return try Environment.openGeneration(path, lock, options, fileSize: Int(status.st_size))
+        return try Environment.openGeneration(path, lock, watch, options, fileSize: Int(status.st_size))
     }
+
+    var generation: Generation { current.withLock { $0 } }
+
+    package var format: DatabaseFormat { generation.format }
 
     /// A view of the newest commit. Cheap (a renewed slot); beyond 1024 at a time, those of other processes
     /// included, an `ordinary` claim throws `tooManyReaders`.
     package func read(_ claim: ReaderClaim = .ordinary) throws(BackendError) -> ReadTransaction {
-        try ReadTransaction(current.withLock { $0 }, claim)
+        try ReadTransaction(generation, claim)
     }
 
     /// Lets the kernel read ahead while `body` reads the whole file.
     package func readingAhead<R, E: Error>(_ body: () throws(E) -> R) throws(E) -> R {
-        try current.withLock { $0 }.readingAhead(body)
+        try generation.readingAhead(body)
     }
 
     /// Frees the reader slots of processes that died, whose pages could not be reused else; answers how many.
     /// To be called now and then while there are writes.
-    @discardableResult package func clearDeadReaders() -> Int { current.withLock { $0 }.clearDeadReaders() }
+    @discardableResult package func clearDeadReaders() -> Int { generation.clearDeadReaders() }
 
     /// Begins the write transaction; there must be none (own bug otherwise).
     package func write() throws(BackendError) -> WriteTransaction {
         invariant(lock != nil, "an environment opened for reading")
-        return try WriteTransaction(self, current.withLock { $0 })
+        return try WriteTransaction(self, generation)
     }
 
     /// Views that are held now.
-    package var openReads: Int { current.withLock { $0 }.openReaders }
+    package var openReads: Int { generation.openReaders }
 
     /// Bytes of the file. As of the last commit.
     package var sizeOnDisk: Int { fileBytes.load(ordering: .relaxed) }
@@ -190,26 +199,31 @@ package final class Environment: Sendable {
         var (key, value) = unsafe (MDB_val(), MDB_val())
         var count = 0
         while unsafe mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0 {
-            unsafe count += value.buffer.loadUnaligned(as: Int.self)
+            let listed = unsafe value.buffer.count >= 8 ? value.buffer.loadUnaligned(as: Int.self) : -1
+            guard unsafe (0..<value.buffer.count / 8).contains(listed) else {
+                _ = unsafe reader.generation.damage(at: value.buffer.baseAddress)
+                break
+            }
+            count += listed
         }
         return count
     }
 
-    /// Rewrites the database without its free pages and goes on with the new file.
+    /// Rewrites the database without its free pages and goes on with the new file, which has the same format.
     ///
-    /// Flush thread only, no write transaction open: commits wait for the copy (0.4-2 GB/s); readers do
-    /// not, each stays on the file it began on until it ends. After an error the old file is in use.
+    /// Flush thread only, no write transaction open: commits wait for the copy; readers do not, each stays on
+    /// the file it began on until it ends. After an error the old file is in use.
     package func defragment() throws(BackendError) {
         beginWriting()
         defer { endWriting() }
-        let temporary = temporaryPath(for: path)
-        do throws(BackendError) {
-            try copyCompacted(current.withLock { $0 }, to: temporary)
-        } catch {
-            unsafe unlink(temporary)
-            throw error
-        }
-        try succeed(with: Successor(of: self, at: temporary)) { exchange in exchange() }
+        try succeed(with: format == .plain ? compacted() : rewritten()) { exchange in exchange() }
+    }
+
+    /// A new file in the newest format with the records of the last commit, each verified on its way.
+    package func rewritten() throws(BackendError) -> Successor {
+        var load = try BulkLoad(replacing: path)
+        try readingAhead { () throws(BackendError) in try load.add(contentsOf: read(.vital)) }
+        return try load.finish(beside: self)
     }
 
     /// Goes on with another file, whatever this one holds. No write transaction may be open.
@@ -228,7 +242,7 @@ package final class Environment: Sendable {
     private func succeed(
         with successor: consuming Successor, swap: (_ exchange: () -> Void) -> Void
     ) throws(BackendError) {
-        let (old, new) = (current.withLock { $0 }, successor.generation)
+        let (old, new) = (generation, successor.generation)
         try successor.place(over: path)
         swap { current.withLock { $0 = new } }
         old.retire()
@@ -236,30 +250,27 @@ package final class Environment: Sendable {
         measure(new)
     }
 
-    /// Writes a consistent copy without free pages to a new file, synced.
-    private func copyCompacted(_ generation: Generation, to target: String) throws(BackendError) {
+    /// A new file with the pages that are in use.
+    private func compacted() throws(BackendError) -> Successor {
+        let target = temporaryPath(for: path)
         let descriptor = unsafe open(target, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw .system(call: "open", path: target, errno: errno) }
         defer { close(descriptor) }
-        try generation.readingAhead { () throws(BackendError) in
-            let code = unsafe mdb_env_copyfd2(generation.environment, descriptor, UInt32(MDB_CP_COMPACT))
-            try check("mdb_env_copyfd2", code)
+        do throws(BackendError) {
+            try readingAhead { () throws(BackendError) in
+                let code = unsafe mdb_env_copyfd2(generation.environment, descriptor, UInt32(MDB_CP_COMPACT))
+                try check("mdb_env_copyfd2", code)
+            }
+            try makeDurable(descriptor, target)
+        } catch {
+            unsafe unlink(target)
+            throw error
         }
-        try makeDurable(descriptor, target)
+        return try Successor(of: self, at: target)
     }
 
     /// Makes commits of an unsynced environment durable.
     func sync() throws(BackendError) {
-        let generation = current.withLock { $0 }
         try check("mdb_env_sync", unsafe mdb_env_sync(generation.environment, 1))
-    }
-
-    /// Writes LMDB's own bytes of the newest commit to `descriptor`, from page 0 on, without free pages
-    /// at the end. Any thread; other readers and the writer go on.
-    package func copy(toDescriptor descriptor: Int32) throws(BackendError) {
-        let generation = current.withLock { $0 }
-        try generation.readingAhead { () throws(BackendError) in
-            try check("mdb_env_copyfd2", unsafe mdb_env_copyfd2(generation.environment, descriptor, 0))
-        }
     }
 }

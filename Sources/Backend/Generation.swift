@@ -11,6 +11,12 @@ import Synchronization
     // Sendable: the fields are set once in init, LMDB's environment is made for many threads (MDB_NOTLS),
     // and the pool is behind its mutex.
     let environment: OpaquePointer
+    let format: DatabaseFormat
+    /// The addresses at which the file is mapped.
+    let map: Range<UInt>
+    let watch: DamageWatch
+    /// `Ledger.commits` of the last commit of this process.
+    let commits = Atomic<UInt64>(0)
     private let buckets: [MDB_dbi]
     private let pool = Mutex(Pool())
     /// The claim on the file lasts as long as anybody reads it.
@@ -25,41 +31,51 @@ import Synchronization
         var open = 0
     }
 
+    /// LMDB's main database, which has the names of the buckets and the `Ledger`.
+    static let names: MDB_dbi = 1
     private static let idleMax = 64
     /// The apply thread and the flush thread have one view each at a time.
     private static let reserveSize = 4
-    private let isReserving: Bool
+    /// False for a file that is only looked at.
+    let isReserving: Bool
 
-    /// Opens `path`, creating it and its buckets where missing. `mapSize` is the virtual size to try
+    /// Opens `path`, creating it where it is missing. `mapSize` is the virtual size to try
     /// first; it is halved while the kernel refuses, never below `mapSizeMin`.
     init(
-        path: String, lock: ProcessLock?, isSynced: Bool, mapSize: Int, mapSizeMin: Int
+        path: String, lock: ProcessLock?, watch: DamageWatch, isSynced: Bool, mapSize: Int, mapSizeMin: Int
     ) throws(BackendError) {
         self.lock = lock
+        self.watch = watch
         isReserving = true
         unsafe environment = try Generation.open(
             path: path, flags: isSynced ? 0 : MDB_NOSYNC, mapSize: mapSize, mapSizeMin: mapSizeMin)
         do throws(BackendError) {
-            let buckets = try unsafe Generation.openBuckets(environment, path: path, isReading: false)
+            let layout = try unsafe Layout(of: environment, path: path, isReading: false)
             _ = unsafe Generation.clearDeadReaders(of: environment)
-            let reserve = try unsafe Generation.reserve(environment)
-            self.buckets = buckets
+            let reserve = try unsafe Generation.reserve(
+                environment, keys: layout.buckets[Int(Bucket.key.rawValue)])
+            (format, map, buckets) = (layout.format, layout.map, layout.buckets)
             pool.withLock { $0.reserve = reserve }
         } catch {
             unsafe mdb_env_close(environment)
             throw error
         }
+        reportAssertions()
     }
 
     /// Opens `path` to look at it. `isShared`: the member is running, and its reader table is used.
-    init(reading path: String, isShared: Bool, mapSize: Int, mapSizeMin: Int) throws(BackendError) {
+    init(reading path: String, watch: DamageWatch, isShared: Bool, mapSize: Int, mapSizeMin: Int)
+        throws(BackendError)
+    {
         lock = nil
+        self.watch = watch
         isReserving = false
         unsafe environment = try Generation.open(
             path: path, flags: MDB_RDONLY | (isShared ? 0 : MDB_NOLOCK), mapSize: mapSize,
             mapSizeMin: mapSizeMin)
         do throws(BackendError) {
-            buckets = try unsafe Generation.openBuckets(environment, path: path, isReading: true)
+            let layout = try unsafe Layout(of: environment, path: path, isReading: true)
+            (format, map, buckets) = (layout.format, layout.map, layout.buckets)
         } catch {
             unsafe mdb_env_close(environment)
             throw error
@@ -91,21 +107,26 @@ import Synchronization
 
     private static func open(path: String, flags: Int32, mapSize: Int) throws(BackendError) -> OpaquePointer {
         var environment: OpaquePointer? = nil
-        try check("mdb_env_create", unsafe mdb_env_create(&environment))
+        try Backend.check("mdb_env_create", unsafe mdb_env_create(&environment))
         guard let environment = unsafe environment else {
             throw .database(call: "mdb_env_create", code: ENOMEM)
         }
         do throws(BackendError) {
-            try check("mdb_env_set_maxdbs", unsafe mdb_env_set_maxdbs(environment, 16))
-            try check("mdb_env_set_maxreaders", unsafe mdb_env_set_maxreaders(environment, 1024))
-            try check("mdb_env_set_mapsize", unsafe mdb_env_set_mapsize(environment, mapSize))
+            try Backend.check("mdb_env_set_maxdbs", unsafe mdb_env_set_maxdbs(environment, 16))
+            try Backend.check("mdb_env_set_maxreaders", unsafe mdb_env_set_maxreaders(environment, 1024))
+            try Backend.check("mdb_env_set_mapsize", unsafe mdb_env_set_mapsize(environment, mapSize))
             // `ReadAhead` has the reason for the last one.
             let flags = MDB_NOSUBDIR | MDB_NOTLS | MDB_NORDAHEAD | flags
             let code = unsafe mdb_env_open(environment, path, UInt32(flags), 0o600)
             if code == MDB_INVALID || code == MDB_VERSION_MISMATCH || code == MDB_CORRUPTED {
                 throw .corrupted(path: path, offset: 0)
             }
-            try check("mdb_env_open", code)
+            try Backend.check("mdb_env_open", code)
+            // LMDB leaves this descriptor open for the next program.
+            var descriptor: mdb_filehandle_t = -1
+            if unsafe mdb_env_get_fd(environment, &descriptor) == 0 {
+                _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+            }
         } catch {
             unsafe mdb_env_close(environment)
             throw error
@@ -113,55 +134,16 @@ import Synchronization
         return unsafe environment
     }
 
-    /// Another name among the buckets, or another kind, is damage: LMDB made a new bucket for the old name.
-    private static func openBuckets(
-        _ environment: OpaquePointer, path: String, isReading: Bool
-    ) throws(BackendError) -> [MDB_dbi] {
-        var transaction: OpaquePointer? = nil
-        let flags = UInt32(isReading ? MDB_RDONLY : 0)
-        let begun = unsafe mdb_txn_begin(environment, nil, flags, &transaction)
-        if isReading, begun == EAGAIN { throw .sameProcessNumber(path: path) }
-        try check("mdb_txn_begin", begun)
-        var handles: [MDB_dbi] = []
-        for bucket in Bucket.allCases {
-            var handle: MDB_dbi = 0
-            let creation = UInt32(isReading ? 0 : MDB_CREATE)
-            let code = unsafe mdb_dbi_open(transaction, bucket.name, creation, &handle)
-            if code != 0 {
-                unsafe mdb_txn_abort(transaction)
-                if code == MDB_INCOMPATIBLE || code == MDB_NOTFOUND {
-                    throw .corrupted(path: path, offset: 0)
-                }
-                try check("mdb_dbi_open", code)
-            }
-            if bucket == .key {
-                try check(
-                    "mdb_set_compare", unsafe mdb_set_compare(transaction, handle, lmdb_compare_by_words))
-            }
-            handles.append(handle)
-        }
-        var statistics = MDB_stat()
-        guard unsafe mdb_stat(transaction, 1, &statistics) == 0, statistics.ms_entries == handles.count else {
-            unsafe mdb_txn_abort(transaction)
-            throw .corrupted(path: path, offset: 0)
-        }
-        let committed = unsafe mdb_txn_commit(transaction)
-        // A signal broke off the sync, before anything of the transaction counted.
-        if committed == EINTR {
-            return try unsafe openBuckets(environment, path: path, isReading: isReading)
-        }
-        try check("mdb_txn_commit", committed)
-        return handles
-    }
-
     func handle(of bucket: Bucket) -> MDB_dbi { buckets[Int(bucket.rawValue)] }
 
     /// Read transactions that keep their slots from now on.
-    private static func reserve(_ environment: OpaquePointer) throws(BackendError) -> [ReaderHandle] {
+    private static func reserve(_ environment: OpaquePointer, keys: MDB_dbi) throws(BackendError)
+        -> [ReaderHandle]
+    {
         var handles: [ReaderHandle] = []
         do throws(BackendError) {
             for _ in 0..<reserveSize {
-                handles.append(try unsafe ReaderHandle(environment: environment))
+                handles.append(try unsafe ReaderHandle(environment: environment, keys: keys))
                 handles[handles.count - 1].reset()
             }
         } catch {
@@ -194,7 +176,7 @@ import Synchronization
     /// A slot of the table, or where all are taken one of the reserve, or one whose process died.
     private func openReader(_ claim: ReaderClaim) throws(BackendError) -> ReaderHandle {
         do throws(BackendError) {
-            return try unsafe ReaderHandle(environment: environment)
+            return try unsafe ReaderHandle(environment: environment, keys: handle(of: .key))
         } catch .tooManyReaders {
             if claim == .vital, let kept = pool.withLock({ $0.reserve.popLast() }) {
                 let code = kept.renew()
@@ -203,7 +185,7 @@ import Synchronization
                 try check("mdb_txn_renew", code)
             }
             guard clearDeadReaders() > 0 else { throw .tooManyReaders }
-            return try unsafe ReaderHandle(environment: environment)
+            return try unsafe ReaderHandle(environment: environment, keys: handle(of: .key))
         } catch {
             throw error
         }
@@ -260,8 +242,9 @@ package enum ReaderClaim: Sendable {
 @safe struct ReaderHandle: @unchecked Sendable {
     // Sendable: MDB_NOTLS ties a transaction to its handle, not to a thread; one owner at a time.
     let transaction: OpaquePointer
+    let cursor: OpaquePointer?
 
-    init(environment: OpaquePointer) throws(BackendError) {
+    init(environment: OpaquePointer, keys: MDB_dbi) throws(BackendError) {
         var transaction: OpaquePointer? = nil
         let code = unsafe mdb_txn_begin(environment, nil, UInt32(MDB_RDONLY), &transaction)
         if code == MDB_READERS_FULL { throw .tooManyReaders }
@@ -269,12 +252,21 @@ package enum ReaderClaim: Sendable {
         guard let transaction = unsafe transaction else {
             throw .database(call: "mdb_txn_begin", code: EINVAL)
         }
+        var cursor: OpaquePointer? = nil
+        let opened = unsafe mdb_cursor_open(transaction, keys, &cursor)
+        if opened != 0 { unsafe mdb_txn_abort(transaction) }
+        try check("mdb_cursor_open", opened)
         unsafe self.transaction = transaction
+        unsafe self.cursor = cursor
     }
 
     func renew() -> Int32 { unsafe mdb_txn_renew(transaction) }
     func reset() { unsafe mdb_txn_reset(transaction) }
-    func abort() { unsafe mdb_txn_abort(transaction) }
+
+    func abort() {
+        unsafe mdb_cursor_close(cursor)
+        unsafe mdb_txn_abort(transaction)
+    }
 }
 
 /// Turns an LMDB result code into the error of its meaning.

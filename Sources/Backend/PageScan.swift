@@ -4,14 +4,16 @@ import Glibc
 /// read where the trees are damaged. Pages that no tree needs any more are among them. LMDB is not asked.
 ///
 /// Nothing is believed but the page size of a meta page with the magic number; without one it is 4096. A leaf
-/// page is one that bears its own number. Memory: a page and one value. The bytes: `FileCheck`.
+/// page is one that bears its own number. In format 2 only bucket `key` is read: each `Block`, on a leaf page
+/// or on pages of its own, gives the records whose checksums are right. Memory: a page and one value. The
+/// bytes: `FileCheck`.
 package struct PageScan: ~Copyable {
     package let path: String
     package let size: Int
     private let pageSize: Int
     private let descriptor: Int32
 
-    /// One record, and where it was found: `index` of 0...`indexLast` on its page.
+    /// One record, and where it was found: `index` of 0...`indexLast` on its page, or in its block.
     package struct Place: Equatable, Sendable {
         package var page: UInt64
         package var index: Int
@@ -37,30 +39,91 @@ package struct PageScan: ~Copyable {
 
     deinit { close(descriptor) }
 
+    package typealias Body = (Place, _ key: [UInt8], _ value: [UInt8]) -> Void
+
     /// Calls `body` with each record that lies inside its page, and `report` with what does not. The arrays
     /// are copies.
-    package func forEach(
-        report: (BackendError) -> Void, _ body: (Place, _ key: [UInt8], _ value: [UInt8]) -> Void
-    ) {
-        for number in 2..<max(size / pageSize, 2) {
-            let page = Self.read(descriptor, at: number * pageSize, count: pageSize)
-            // A leaf, perhaps one that its writer had not finished (dirty, loose).
-            guard page.count == pageSize, page.number(0, 8) == number, page.number(10, 2) & 0xf == 2 else {
-                continue
-            }
-            let end = page.number(12, 2)
-            guard end >= 16, end <= pageSize else {
-                report(.corrupted(path: path, offset: number * pageSize + 12))
-                continue
-            }
-            let count = (end - 16) / 2
-            for index in 0..<count {
-                if let (key, value) = record(at: page.number(16 + 2 * index, 2), in: page) {
-                    body(Place(page: UInt64(number), index: index, indexLast: count - 1), key, value)
-                } else {
-                    report(.corrupted(path: path, offset: number * pageSize + 16 + 2 * index))
+    package func forEach(report: (BackendError) -> Void, _ body: Body) {
+        let numbers = 2..<max(size / pageSize, 2)
+        var hasBlocks = false
+        for number in numbers where !hasBlocks {
+            forEach(onLeaf: page(number), number, isInlineOnly: true, report: { _ in }) { _, key, value in
+                if key == Ledger.name, unsafe value.withUnsafeBytes({ unsafe Ledger($0) }) != nil {
+                    hasBlocks = true
                 }
             }
+        }
+        for number in numbers {
+            let page = page(number)
+            guard hasBlocks else {
+                forEach(onLeaf: page, number, isInlineOnly: false, report: report, body)
+                continue
+            }
+            var blocks = block(beginningOn: page, number).map { [$0] } ?? []
+            forEach(onLeaf: page, number, isInlineOnly: true, report: report) { _, _, value in
+                blocks.append(value)
+            }
+            for block in blocks where !forEach(inBlock: block, number, body) {
+                report(.corrupted(path: path, offset: number * pageSize))
+            }
+        }
+    }
+
+    /// Empty unless the page bears its number.
+    private func page(_ number: Int) -> [UInt8] {
+        let page = Self.read(descriptor, at: number * pageSize, count: pageSize)
+        return page.count == pageSize && page.number(0, 8) == number ? page : []
+    }
+
+    private func forEach(
+        onLeaf page: [UInt8], _ number: Int, isInlineOnly: Bool, report: (BackendError) -> Void, _ body: Body
+    ) {
+        // A leaf, perhaps one that its writer had not finished (dirty, loose).
+        guard !page.isEmpty, page.number(10, 2) & 0xf == 2 else { return }
+        let end = page.number(12, 2)
+        guard end >= 16, end <= pageSize else {
+            return report(.corrupted(path: path, offset: number * pageSize + 12))
+        }
+        let count = (end - 16) / 2
+        for index in 0..<count {
+            let node = page.number(16 + 2 * index, 2)
+            if isInlineOnly, node + 8 <= page.count, page.number(node + 4, 2) & 1 != 0 { continue }
+            if let (key, value) = record(at: node, in: page) {
+                body(Place(page: UInt64(number), index: index, indexLast: count - 1), key, value)
+            } else {
+                report(.corrupted(path: path, offset: number * pageSize + 16 + 2 * index))
+            }
+        }
+    }
+
+    /// The bytes of the block that begins on an overflow page, if one does.
+    private func block(beginningOn page: [UInt8], _ number: Int) -> [UInt8]? {
+        guard !page.isEmpty, page.number(10, 2) == 4 else { return nil }
+        let start = number * pageSize + 16
+        let room = min(page.number(12, 4) * pageSize - 16, size - start)
+        let head = Self.read(descriptor, at: start, count: max(0, min(room, Int(UInt16.max))))
+        guard let shape = unsafe head.withUnsafeBytes({ unsafe Block.shape(of: $0) }), shape.size <= room
+        else {
+            return nil
+        }
+        return Self.read(descriptor, at: start, count: shape.size)
+    }
+
+    /// Returns false if the bytes have the shape of a block, and one of its records is damaged.
+    private func forEach(inBlock bytes: [UInt8], _ number: Int, _ body: Body) -> Bool {
+        unsafe bytes.withUnsafeBytes { bytes in
+            guard let block = unsafe Block(bytes, bound: .empty) else { return true }
+            var isSound = true
+            for index in unsafe 0..<block.count {
+                let record = unsafe block[index]
+                guard unsafe record.isSound(in: .key) else {
+                    isSound = false
+                    continue
+                }
+                let place = unsafe Place(page: UInt64(number), index: index, indexLast: block.count - 1)
+                unsafe body(place, Array(record.key), Array(record.value))
+            }
+            return isSound
         }
     }
 

@@ -1,4 +1,3 @@
-import CLMDB
 import CPlatform
 import Glibc
 
@@ -110,30 +109,9 @@ extension Generation {
     /// Lets the kernel read ahead while `body` reads the whole file.
     func readingAhead<R, E: Error>(_ body: () throws(E) -> R) throws(E) -> R {
         // Without the advice the same is read, more slowly.
-        guard let (map, size) = unsafe try? mapping() else { return try body() }
-        _ = unsafe madvise(map, size, MADV_NORMAL)
-        defer { _ = unsafe madvise(map, size, MADV_RANDOM) }
+        let start = unsafe UnsafeMutableRawPointer(bitPattern: map.lowerBound)
+        _ = unsafe madvise(start, map.count, MADV_NORMAL)
+        defer { _ = unsafe madvise(start, map.count, MADV_RANDOM) }
         return try body()
-    }
-
-    /// Where the file is mapped, and the size of the map. LMDB does not tell the place, but a page begins
-    /// with its own number.
-    private func mapping() throws(BackendError) -> (UnsafeMutableRawPointer?, Int) {
-        var (information, statistics) = unsafe (MDB_envinfo(), MDB_stat())
-        try check("mdb_env_info", unsafe mdb_env_info(environment, &information))
-        try check("mdb_env_stat", unsafe mdb_env_stat(environment, &statistics))
-        let reader = try takeReader(.vital)
-        defer { giveBack(reader) }
-        var cursor: OpaquePointer? = nil
-        // The tree of the names of the buckets, which is never empty.
-        try check("mdb_cursor_open", unsafe mdb_cursor_open(reader.transaction, 1, &cursor))
-        defer { unsafe mdb_cursor_close(cursor) }
-        var (key, value) = unsafe (MDB_val(), MDB_val())
-        try check("mdb_cursor_get", unsafe mdb_cursor_get(cursor, &key, &value, MDB_FIRST))
-        let pageSize = UInt(statistics.ms_psize)
-        // A key lies on a leaf page, whose first 8 bytes are read here.
-        let page = unsafe UInt(bitPattern: key.mv_data) & ~(pageSize - 1)
-        let number = unsafe UnsafePointer<UInt>(bitPattern: page)?.pointee ?? 0
-        return unsafe (UnsafeMutableRawPointer(bitPattern: page - number * pageSize), information.me_mapsize)
     }
 }

@@ -1,15 +1,19 @@
 import CLMDB
+import Synchronization
 
 /// A fixed view of every bucket as of one commit; ends with its lifetime.
 ///
 /// It may be used from any one thread at a time. While it lives, pages its view needs are not reused, so
-/// the file may grow: keep it short, or bounded.
+/// the file may grow: keep it short, or bounded. What it returns is verified (`Cursor`).
 @safe package struct ReadTransaction: ~Copyable {
     let generation: Generation
     let handle: ReaderHandle
+    /// The commits of this process that had ended before it began.
+    let commits: UInt64
 
     init(_ generation: Generation, _ claim: ReaderClaim = .ordinary) throws(BackendError) {
         self.generation = generation
+        commits = generation.commits.load(ordering: .acquiring)
         handle = try generation.takeReader(claim)
     }
 
@@ -21,13 +25,15 @@ import CLMDB
         _ bucket: Bucket, _ key: UnsafeRawBufferPointer
     ) throws(BackendError) -> UnsafeRawBufferPointer? {
         guard key.count > 0 else { return nil }
-        var wanted = unsafe MDB_val(key)
-        var found = unsafe MDB_val()
-        let code = unsafe mdb_get(handle.transaction, generation.handle(of: bucket), &wanted, &found)
-        if code == MDB_NOTFOUND || code == MDB_BAD_VALSIZE { return nil }
-        try check("mdb_get", code)
-        unsafe ReadAhead.found(found.buffer)
-        return unsafe found.buffer
+        if bucket == .key {
+            var cursor = Cursor(try Tree(keptBy: handle, of: generation), commits: commits)
+            return try unsafe cursor.find(key)?.value
+        }
+        var cursor = try Cursor(self, bucket)
+        if let record = try unsafe cursor.find(key) { return unsafe record.value }
+        // Only the totals of the bucket prove that no record is missing.
+        if generation.format == .checked { try forEach(bucket) { _, _ in true } }
+        return nil
     }
 
     /// A copy of the bytes stored under `key`, of whatever length.
@@ -38,25 +44,29 @@ import CLMDB
     }
 
     private borrowing func copy(_ bucket: Bucket, _ key: [UInt8]) throws(BackendError) -> [UInt8]? {
-        var failure: BackendError? = nil
-        let value: [UInt8]? = unsafe key.withUnsafeBytes { key in
-            do throws(BackendError) {
-                return try unsafe find(bucket, key).map { unsafe [UInt8]($0) }
-            } catch {
-                failure = error
-                return nil
-            }
+        try unsafe key.withBuffer { (key) throws(BackendError) in
+            try unsafe find(bucket, key).map { unsafe [UInt8]($0) }
         }
-        if let failure { throw failure }
-        return value
     }
 
     /// How many records the bucket holds; those of `FoldedKeys` that lie together count as one.
     package borrowing func count(_ bucket: Bucket) throws(BackendError) -> Int {
+        if generation.format == .checked { return Int(try ledger()[bucket].count) }
         var statistics = MDB_stat()
         let handle = generation.handle(of: bucket)
         try check("mdb_stat", unsafe mdb_stat(self.handle.transaction, handle, &statistics))
         return statistics.ms_entries
+    }
+
+    private borrowing func ledger() throws(BackendError) -> Ledger {
+        try unsafe generation.ledger(in: handle.transaction, after: commits)
+    }
+
+    /// Throws unless these are the totals of all records of the bucket.
+    private borrowing func verify(_ totals: Ledger.Totals, of bucket: Bucket) throws(BackendError) {
+        if generation.format == .checked, try ledger()[bucket] != totals {
+            throw unsafe generation.damage(at: nil)
+        }
     }
 
     /// A cursor of this transaction, standing nowhere; the caller ends it first.
@@ -65,12 +75,16 @@ import CLMDB
     }
 
     /// Calls `body` with each record of the bucket, in the order of its keys, until it answers false.
+    ///
+    /// Some damage shows only after the last record. What `body` has made must be dropped when this throws.
     package borrowing func forEach(
         _ bucket: Bucket, _ body: (_ key: borrowing RawSpan, _ value: borrowing RawSpan) -> Bool
     ) throws(BackendError) {
         var cursor = try Cursor(self, bucket)
         var record = try unsafe cursor.first()
+        var totals = Ledger.Totals()
         while let current = unsafe record {
+            unsafe totals.add(current.checksum)
             // The spans do not outlive the call, the transaction outlives both.
             let key = unsafe RawSpan(_unsafeBytes: current.key)
             let value = unsafe RawSpan(_unsafeBytes: current.value)
@@ -82,6 +96,7 @@ import CLMDB
             }
             unsafe record = try unsafe cursor.next()
         }
+        try verify(totals, of: bucket)
     }
 }
 
@@ -135,13 +150,4 @@ extension ReadTransaction {
         }
         return true
     }
-}
-
-extension MDB_val {
-    init(_ bytes: UnsafeRawBufferPointer) {
-        unsafe self.init(
-            mv_size: bytes.count, mv_data: UnsafeMutableRawPointer(mutating: bytes.baseAddress))
-    }
-
-    var buffer: UnsafeRawBufferPointer { unsafe UnsafeRawBufferPointer(start: mv_data, count: mv_size) }
 }

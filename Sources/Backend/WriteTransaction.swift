@@ -1,5 +1,6 @@
 import CLMDB
 import Glibc
+import Synchronization
 
 /// The one write transaction at a time: begun, filled and ended on the same thread.
 ///
@@ -9,17 +10,26 @@ import Glibc
     private let environment: Environment
     private let generation: Generation
     private var transaction: OpaquePointer?
+    /// Nil in format 1.
+    private var ledger: Ledger?
 
     init(_ environment: Environment, _ generation: Generation) throws(BackendError) {
-        self.environment = environment
-        self.generation = generation
-        unsafe transaction = nil
         environment.beginWriting()
         var begun: OpaquePointer? = nil
-        let code = unsafe mdb_txn_begin(generation.environment, nil, 0, &begun)
+        do throws(BackendError) {
+            try generation.check(
+                "mdb_txn_begin", unsafe mdb_txn_begin(generation.environment, nil, 0, &begun))
+            let commits = generation.commits.load(ordering: .acquiring)
+            ledger =
+                generation.format == .plain ? nil : try unsafe generation.ledger(in: begun, after: commits)
+        } catch {
+            unsafe mdb_txn_abort(begun)
+            environment.endWriting()
+            throw error
+        }
+        self.environment = environment
+        self.generation = generation
         unsafe transaction = begun
-        if code != 0 { environment.endWriting() }
-        try check("mdb_txn_begin", code)
     }
 
     deinit {
@@ -31,6 +41,11 @@ import Glibc
 
     /// Stores `value` under `key`, which may have any length but none, replacing what is there.
     package mutating func put(_ bucket: Bucket, _ key: [UInt8], _ value: [UInt8]) throws(BackendError) {
+        if bucket == .key {
+            var edits = RecordEdits()
+            edits.put(key, value)
+            return try apply(edits)
+        }
         if key.count < FoldedKeys.prefixSize { return try store(bucket, key, value) }
         try change(bucket, key, to: value)
     }
@@ -52,52 +67,44 @@ import Glibc
         return wasThere
     }
 
-    /// A copy of what LMDB has under `key`.
+    /// A copy of the value under a key of LMDB.
     private func stored(_ bucket: Bucket, _ key: [UInt8]) throws(BackendError) -> [UInt8]? {
-        let handle = generation.handle(of: bucket)
-        var value = unsafe MDB_val()
-        let code = unsafe key.withUnsafeBytes { key in
-            var key = unsafe MDB_val(key)
-            return unsafe mdb_get(transaction, handle, &key, &value)
+        try unsafe key.withBuffer { (key) throws(BackendError) in
+            try unsafe find(bucket, key).map { unsafe [UInt8]($0.value) }
         }
-        if code == MDB_NOTFOUND { return nil }
-        try check("mdb_get", code)
-        // Copied before anything is written: the bytes are the database's own.
-        return unsafe [UInt8](value.buffer)
     }
 
-    private func store(_ bucket: Bucket, _ key: [UInt8], _ value: [UInt8]) throws(BackendError) {
-        let handle = generation.handle(of: bucket)
-        let code = unsafe key.withUnsafeBytes { key in
-            unsafe value.withUnsafeBytes { value in
-                var key = unsafe MDB_val(key)
-                var value = unsafe MDB_val(value)
-                return unsafe mdb_put(transaction, handle, &key, &value, 0)
-            }
+    private func find(_ bucket: Bucket, _ key: UnsafeRawBufferPointer) throws(BackendError) -> StoredRecord? {
+        guard key.count > 0 else { return nil }
+        var cursor = Cursor(try tree(bucket), commits: 0)
+        return try unsafe cursor.find(key)
+    }
+
+    private func tree(_ bucket: Bucket) throws(BackendError) -> Tree {
+        try unsafe Tree(bucket, of: generation, in: transaction)
+    }
+
+    private mutating func store(_ bucket: Bucket, _ key: [UInt8], _ value: [UInt8]) throws(BackendError) {
+        try unsafe key.withBuffer { (key) throws(BackendError) in
+            if let old = try unsafe find(bucket, key) { unsafe ledger?[bucket].remove(old.checksum) }
+            let size = value.count + (ledger == nil ? 0 : StoredRecord.trailerSize)
+            let target = try unsafe tree(bucket).reserve(size, under: key)
+            unsafe target.copyBytes(from: value)
+            guard ledger != nil else { return }
+            let checksum = unsafe value.withUnsafeBytes { unsafe StoredRecord.checksum(bucket, key, $0) }
+            unsafe target.store(checksum, at: value.count)
+            ledger?[bucket].add(checksum)
         }
-        try check("mdb_put", code)
     }
 
-    /// Stores a record whose key is above all others of the bucket (checked by LMDB: throws otherwise).
-    package mutating func append(
-        _ bucket: Bucket, _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer
-    ) throws(BackendError) {
-        var key = unsafe MDB_val(key)
-        var value = unsafe MDB_val(value)
-        let handle = generation.handle(of: bucket)
-        try check("mdb_put", unsafe mdb_put(transaction, handle, &key, &value, UInt32(MDB_APPEND)))
-    }
-
-    /// Removes the record of `key`, which is shorter than 511 bytes; answers whether there was one.
-    @discardableResult
-    package mutating func delete(_ bucket: Bucket, _ key: UnsafeRawBufferPointer) throws(BackendError) -> Bool
-    {
-        guard key.count > 0 else { return false }
-        var key = unsafe MDB_val(key)
-        let code = unsafe mdb_del(transaction, generation.handle(of: bucket), &key, nil)
-        if code == MDB_NOTFOUND || code == MDB_BAD_VALSIZE { return false }
-        try check("mdb_del", code)
-        return true
+    /// Stores and removes records of bucket `key`, in the order in which they were named.
+    package mutating func apply(_ edits: RecordEdits) throws(BackendError) {
+        guard let before = ledger else {
+            fatalError("The keys of a database of format 1 were to be changed.")
+        }
+        var editor = BlockEditor(try tree(.key), ledger: before)
+        try editor.apply(edits)
+        ledger = editor.ledger
     }
 
     /// Removes the record of `key`; answers whether there was one.
@@ -109,28 +116,32 @@ import Glibc
 
     @discardableResult
     private mutating func remove(_ bucket: Bucket, _ key: [UInt8]) throws(BackendError) -> Bool {
-        var failure: BackendError? = nil
-        let isFound = unsafe key.withUnsafeBytes { key in
-            do throws(BackendError) {
-                return try unsafe delete(bucket, key)
-            } catch {
-                failure = error
-                return false
+        try unsafe key.withBuffer { (key) throws(BackendError) in
+            guard let old = try unsafe find(bucket, key) else { return false }
+            if bucket == .key {
+                var edits = RecordEdits()
+                unsafe edits.delete(key)
+                try apply(edits)
+            } else {
+                unsafe ledger?[bucket].remove(old.checksum)
+                try unsafe tree(bucket).delete(key)
             }
+            return true
         }
-        if let failure { throw failure }
-        return isFound
     }
 
     /// Makes all of it durable and visible, or throws and leaves the database as it was.
     package consuming func commit() throws(BackendError) {
+        ledger?.commits += 1
+        if let ledger { try generation.check("mdb_put", unsafe ledger.store(in: transaction)) }
         let open = unsafe transaction
         unsafe transaction = nil
         let code = unsafe mdb_txn_commit(open)
+        if code == 0, let ledger { generation.commits.store(ledger.commits, ordering: .releasing) }
         environment.endWriting()
         // LMDB says EIO when the disk took a part only.
         if code == EIO, isDiskFull(environment.path) { throw .full }
-        try check("mdb_txn_commit", code)
+        try generation.check("mdb_txn_commit", code)
         environment.measure(generation)
     }
 

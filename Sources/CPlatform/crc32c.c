@@ -3,6 +3,7 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#include <wmmintrin.h>
 #endif
 
 // Bytewise table for processors without the instruction, filled at load time (0x82f63b78 is the
@@ -23,6 +24,10 @@ enum { LANE = 256 };
 // the first one's, moved on by a lane of zeros, XOR the second one's from 0.
 static uint32_t lane_of_zeros[4][256];
 
+// Entry n is x to the power of 64 n - 33. A carry-less product with it, reduced by the instruction, moves a
+// state on by n words of zeros. That serves the shorter lanes of what is left, such as most records.
+static uint32_t words_of_zeros[2 * LANE / 8];
+
 static uint32_t moved_on(uint32_t state) {
   return lane_of_zeros[0][state & 0xff] ^ lane_of_zeros[1][state >> 8 & 0xff] ^
          lane_of_zeros[2][state >> 16 & 0xff] ^ lane_of_zeros[3][state >> 24];
@@ -37,6 +42,9 @@ __attribute__((constructor)) static void fill_tables(void) {
   }
 #if defined(__x86_64__)
   static const uint8_t zeros[LANE];
+  words_of_zeros[1] = 1;
+  for (int words = 2; words < 2 * LANE / 8; words++)
+    words_of_zeros[words] = crc_by_table(words_of_zeros[words - 1], zeros, 8);
   for (int place = 0; place < 4; place++)
     for (int bit = 0; bit < 8; bit++) {
       uint32_t one = crc_by_table(1u << (8 * place + bit), zeros, LANE);
@@ -47,28 +55,49 @@ __attribute__((constructor)) static void fill_tables(void) {
 }
 
 #if defined(__x86_64__)
-__attribute__((target("sse4.2"))) static uint32_t crc_by_instruction(uint32_t state, const uint8_t *p,
-                                                                    size_t length) {
+#define WITH_INSTRUCTIONS __attribute__((target("sse4.2,pclmul")))
+
+// The states of three lanes of `size` bytes, of which the first begins with `state` and the others with 0.
+WITH_INSTRUCTIONS static inline void three_lanes(uint64_t lanes[3], uint32_t state, const uint8_t *p,
+                                                 size_t size) {
+  uint64_t first = state, second = 0, third = 0;
+  for (size_t at = 0; at < size; at += 8) {
+    uint64_t words[3];
+    for (int lane = 0; lane < 3; lane++) memcpy(&words[lane], p + lane * size + at, 8);
+    first = _mm_crc32_u64(first, words[0]);
+    second = _mm_crc32_u64(second, words[1]);
+    third = _mm_crc32_u64(third, words[2]);
+  }
+  lanes[0] = first, lanes[1] = second, lanes[2] = third;
+}
+
+WITH_INSTRUCTIONS static inline uint64_t product(uint64_t state, size_t words) {
+  __m128i factor = _mm_cvtsi64_si128(words_of_zeros[words]);
+  return (uint64_t)_mm_cvtsi128_si64(_mm_clmulepi64_si128(_mm_cvtsi64_si128((int64_t)state), factor, 0));
+}
+
+WITH_INSTRUCTIONS static uint32_t crc_by_instruction(uint32_t state, const uint8_t *p, size_t length) {
+  uint64_t lanes[3];
   for (; length >= 3 * LANE; p += 3 * LANE, length -= 3 * LANE) {
-    uint64_t first = state, second = 0, third = 0;
-    for (size_t at = 0; at < LANE; at += 8) {
-      uint64_t words[3];
-      for (int lane = 0; lane < 3; lane++) memcpy(&words[lane], p + lane * LANE + at, 8);
-      first = _mm_crc32_u64(first, words[0]);
-      second = _mm_crc32_u64(second, words[1]);
-      third = _mm_crc32_u64(third, words[2]);
-    }
-    state = moved_on(moved_on((uint32_t)first) ^ (uint32_t)second) ^ (uint32_t)third;
+    three_lanes(lanes, state, p, LANE);
+    state = moved_on(moved_on((uint32_t)lanes[0]) ^ (uint32_t)lanes[1]) ^ (uint32_t)lanes[2];
   }
-  uint64_t wide = state;
-  while (length >= 8) {
-    uint64_t word;
+  if (length >= 3 * 64) {
+    size_t words = length / 24;
+    three_lanes(lanes, state, p, 8 * words);
+    state = (uint32_t)(_mm_crc32_u64(0, product(lanes[0], 2 * words) ^ product(lanes[1], words)) ^ lanes[2]);
+    p += 24 * words, length -= 24 * words;
+  }
+  for (uint64_t word; length >= 8; p += 8, length -= 8) {
     memcpy(&word, p, 8);
-    wide = _mm_crc32_u64(wide, word);
-    p += 8;
-    length -= 8;
+    state = (uint32_t)_mm_crc32_u64(state, word);
   }
-  state = (uint32_t)wide;
+  if (length >= 4) {
+    uint32_t half;
+    memcpy(&half, p, 4);
+    state = _mm_crc32_u32(state, half);
+    p += 4, length -= 4;
+  }
   while (length--) state = _mm_crc32_u8(state, *p++);
   return state;
 }
@@ -76,7 +105,8 @@ __attribute__((target("sse4.2"))) static uint32_t crc_by_instruction(uint32_t st
 
 uint32_t platform_crc32c(uint32_t crc, const void *bytes, size_t length) {
 #if defined(__x86_64__)
-  if (__builtin_cpu_supports("sse4.2")) return ~crc_by_instruction(~crc, bytes, length);
+  if (__builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul"))
+    return ~crc_by_instruction(~crc, bytes, length);
 #endif
   return ~crc_by_table(~crc, bytes, length);
 }

@@ -64,6 +64,9 @@ extension FlagTable {
 
     static let checks: [Flag] = [
         Flag(
+            "scrub-interval", .duration(\.configuration.diagnostics.scrubInterval),
+            "Pause between readings of all stored files for damage (0: none)."),
+        Flag(
             "corrupt-check-time", .duration(\.configuration.diagnostics.corruptCheckTime),
             "Time between comparisons of the members' data (0: none).", experimental: true),
         Flag(

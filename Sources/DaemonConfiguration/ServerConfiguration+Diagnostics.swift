@@ -49,6 +49,8 @@ extension ServerConfiguration {
         package var warningUnaryRequestDuration = Duration.milliseconds(300)
         /// `--watch-progress-notify-interval`: resolved from 0 to 10 min, never below 100 ms.
         package var watchProgressNotifyInterval = Duration.zero
+        /// `--scrub-interval`, zero = off.
+        package var scrubInterval = Duration.seconds(600)
         /// `--corrupt-check-time`, zero = off.
         package var corruptCheckTime = Duration.zero
         /// `--compact-hash-check-time`, > 0; used when the feature CompactHashCheck is on.

@@ -111,6 +111,7 @@ package struct DatabaseDump {
 
     private func show(_ statistics: DatabaseStatistics) {
         output.line("kind: LMDB")
+        output.line("format: \(statistics.format.rawValue)")
         output.line("file size: \(statistics.fileSize)")
         output.line("page size: \(statistics.pageSize)")
         output.line("transaction: \(statistics.transaction)")

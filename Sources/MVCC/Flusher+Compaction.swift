@@ -64,13 +64,9 @@ struct CompactionScan {
 
     /// Deletes what was found; the last time it also notes that the compaction is finished.
     func delete(from transaction: inout WriteTransaction) throws(BackendError) {
-        // LMDB closes the gap in a page by moving all records that were appended later, so those go first.
-        for (place, key) in doomed.reversed().enumerated() {
-            if place % Limits.yieldRecords == 0 { platform_thread_yield() }
-            unsafe try key.withBytes { (key) throws(BackendError) in
-                _ = try unsafe transaction.delete(.key, key)
-            }
-        }
+        var edits = RecordEdits()
+        for key in doomed { unsafe key.withBytes { unsafe edits.delete($0) } }
+        try transaction.apply(edits)
         if isAtEnd {
             let key = RevisionKey(Revision(main: compaction.revision))
             try transaction.put(.meta, MetaKey.finishedCompactRev, key.etcdBytes)
@@ -158,7 +154,7 @@ extension Flusher {
             guard let record = unsafe found, unsafe RevisionKey(record.key)?.revision == key.revision,
                 let head = unsafe RecordHead(record.value)
             else { continue }
-            pages.spend(at: unsafe UInt(bitPattern: record.key.baseAddress))
+            pages.spend(at: unsafe UInt(bitPattern: record.key.baseAddress), size: unsafe record.value.count)
             // One pruning removes all superseded revisions of a key.
             if unsafe keys.last?.elementsEqual(head.key) != true { unsafe keys.append(Array(head.key)) }
             unsafe deleted.append(DeletedRecord(key, record.value))

@@ -198,25 +198,18 @@ package struct Flusher: ~Copyable {
         through: Int64, to transaction: inout WriteTransaction, _ report: inout FlushReport
     ) throws(BackendError) {
         let tail = keyspace.lock.read { keyspace.tail }
-        var failure: BackendError? = nil
-        var (records, bytes) = (0, 0)
+        // The edits point into the tail.
+        defer { withExtendedLifetime(tail) {} }
+        var (edits, records, bytes) = (RecordEdits(), 0, 0)
         unsafe tail.forEach(from: Revision(main: flushedThrough + 1)) { entry, record in
             guard entry.main <= through else { return false }
-            do throws(BackendError) {
-                let key = RevisionKey(entry.revision, isTombstone: entry.isTombstone)
-                unsafe try key.withBytes { (key) throws(BackendError) in
-                    try unsafe transaction.append(.key, key, record)
-                }
-            } catch {
-                failure = error
-                return false
-            }
+            let key = RevisionKey(entry.revision, isTombstone: entry.isTombstone)
+            unsafe key.withBytes { unsafe edits.put($0, borrowing: record) }
             records += 1
             bytes += record.count
-            if records % Limits.yieldRecords == 0 { platform_thread_yield() }
             return true
         }
-        if let failure { throw failure }
+        try transaction.apply(edits)
         (report.records, report.bytes) = (records, bytes)
     }
 

@@ -11,4 +11,6 @@ package enum MVCCError: Error, Equatable {
     /// A record of bucket `key` cannot be read: a key of wrong length or form, a value that is no KeyValue,
     /// or a revision the index names but the database lacks.
     case damagedRecord(Revision)
+    /// Bucket `key` has another number of records than the database says.
+    case recordCount(found: Int, expected: Int)
 }

@@ -1,7 +1,8 @@
 /// Limits the pages that the deletions of a compaction add to one transaction.
 ///
-/// LMDB rewrites every page from which a record is deleted, and a sync of the log waits while the disk writes
-/// them. Ten thousand records may lie on 400 pages or on 10,000, so their number is no limit for that wait.
+/// Every block from which a record is deleted is written again, and a sync of the log waits while the disk
+/// does that. Ten thousand records may lie on 400 pages or on 10,000, so their number is no limit for that
+/// wait.
 struct PageBudget {
     private static let pageShift: UInt = 12
 
@@ -25,10 +26,11 @@ struct PageBudget {
     /// example while the compaction sorted, would otherwise make one large transaction that Puts wait for.
     mutating func allow(_ records: Int) { self.records = max(self.records, records) }
 
-    /// Counts the page of the key at this address of the map. The keys have to come in order.
-    mutating func spend(at address: UInt) {
+    /// Counts the block of the key at this address of the map, as one page and one more for each 32 KiB of
+    /// its record. The keys have to come in order.
+    mutating func spend(at address: UInt, size: Int = 0) {
         let page = address >> Self.pageShift
-        if page != last { count += 1 }
+        if page != last { count += 1 + size >> 15 }
         last = page
     }
 }

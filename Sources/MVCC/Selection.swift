@@ -198,7 +198,9 @@ package final class Selection {
             // A compaction may have deleted the record while there was no view.
             let compacted = keyspace.compactedRevision
             let mayBeGone = isPinned ? compacted > self.revision : ticket != nil
-            throw mayBeGone ? .compacted(compacted) : .damagedRecord(revision)
+            if mayBeGone { throw .compacted(compacted) }
+            keyspace.environment.reportDamage()
+            throw .damagedRecord(revision)
         }
         return unsafe record
     }

@@ -55,6 +55,8 @@ package enum SnapshotInput: Sendable {
     case flushed
     /// The log has recorded the snapshot, and older files may be removed.
     case recorded(SnapshotMetadata)
+    /// The `Scrubber` has found that this snapshot cannot be used.
+    case damaged(EntryID)
     case stop
 }
 

@@ -61,8 +61,9 @@ package enum Daemon {
                 logger.info("received signal; abandoning the start", metadata: ["signal": "\(name)"])
                 daemonLog.flush()
             }
-            let member = try start(configuration, daemonLog, signals)
+            let (member, healing) = try start(configuration, daemonLog, signals)
             let number = signals.wait()
+            healing.forbidRestart()
             _ = ServiceNotifier.stopping(socket: environment("NOTIFY_SOCKET"))
             if !member.ending.isRemoved {
                 let name = Signals.name(number)
@@ -79,7 +80,7 @@ package enum Daemon {
     }
 
     private static func start(_ configuration: ServerConfiguration, _ log: DaemonLog, _ signals: Signals)
-        throws -> Member
+        throws -> (Member, Healing)
     {
         let logger = log.logger
         if configuration.storage.memoryLock { try MemoryLock.take() }
@@ -103,6 +104,11 @@ package enum Daemon {
         try StartCheck.beforeTakeover(configuration, security, logger)
         let booted = try booter.boot()
         signals.started()
+        // A second start with --force-new-cluster would remove the members that were added since the first.
+        let healing = try Healing(
+            directory: directory, mayRestart: !configuration.cluster.forceNewCluster,
+            fatal: FatalError(log: log))
+        try healing.watch(booted.environment)
         let budget = try connectionBudget()
         let member = try Member(
             configuration: configuration, directory: directory, booted: booted,
@@ -121,7 +127,7 @@ package enum Daemon {
                 logger.warning("failed to notify the init daemon", metadata: ["error": "\(text(of: reason))"])
             }
         }
-        return member
+        return (member, healing)
     }
 
     static func connectionBudget() throws(BootError) -> ConnectionBudget {

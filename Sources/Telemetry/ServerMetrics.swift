@@ -8,6 +8,7 @@ package struct ServerMetrics: Sendable {
     package let requests: RequestMetrics
     package let disk: DiskMetrics
     package let snapshots: SnapshotMetrics
+    package let scrub: ScrubMetrics
     package let keyspace: KeyspaceMetrics
     package let watch: WatchMetrics
     package let compaction: CompactionMetrics
@@ -25,6 +26,7 @@ package struct ServerMetrics: Sendable {
         requests = RequestMetrics(registry)
         disk = DiskMetrics(registry)
         snapshots = SnapshotMetrics(registry)
+        scrub = ScrubMetrics(registry)
         keyspace = KeyspaceMetrics(registry)
         watch = WatchMetrics(registry)
         compaction = CompactionMetrics(registry)

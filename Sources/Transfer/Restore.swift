@@ -70,6 +70,11 @@ package struct Restore {
         ] {
             try makeDirectory(path)
         }
+        do throws(DiskError) {
+            try FormatFile.write(inMember: plan.dataDirectory + "/member", on: SystemDisk())
+        } catch {
+            throw .journal(.disk(error))
+        }
         try DatabaseLoad.run(source, to: plan.database, progress: progress)
         let environment = try backend { () throws(BackendError) in try Environment(path: plan.database) }
         var report = RestoreReport()

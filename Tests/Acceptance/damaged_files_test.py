@@ -56,12 +56,13 @@ def wait_until_logged(server):
 
 @pytest.fixture(scope="module")
 def filled(tmp_path_factory):
-    """A folder of a member that was killed: 400 small keys, 20 large ones, a lease, two snapshots."""
+    """A folder of a member that was killed: 400 keys, 20 larger ones, a lease, two snapshots."""
     with Server(OURS, "--snapshot-count=100") as server:
         server.start()
         put_many(server, 200)
         wait_for_snapshots(server)
-        put_many(server, 400)
+        # So many blocks that they need a branch page.
+        put_many(server, 400, size=1900)
         client = Client(server.endpoint)
         client.lease("LeaseGrant", message("LeaseGrantRequest")(TTL=1000, ID=77))
         for number in range(20):

@@ -37,6 +37,7 @@ REASONS = {
     "etcd_server_audit_lines_dropped_total": "the disk takes the lines in time",
     "etcd_cluster_version_held": "the cluster is new",
     "etcd_server_member_to_replace": "all members have the same keys",
+    "etcd_disk_scrub_.*": "the first reading comes later: see the tests of the scrubber",
     "etcd_server_traces_lost_total": "nothing is traced",
     "promhttp_metric_handler_requests_in_flight": "counts the readings of others",
 }

@@ -16,9 +16,9 @@ import Testing
                 for number in 0..<60 {
                     let size = number % 10 == 0 ? 9000 : 300
                     try transaction.put(
-                        .key, bytes("k\(number)"), [UInt8](repeating: UInt8(round), count: size))
+                        .lease, bytes("k\(number)"), [UInt8](repeating: UInt8(round), count: size))
                 }
-                try transaction.put(.lease, bytes("l\(round)"), [])
+                try transaction.put(.key, bytes("l\(round)"), [])
                 try transaction.commit()
             }
             if isCompact { try environment.defragment() }
@@ -105,7 +105,7 @@ import Testing
             // Long keys, of which a page holds a few: branches below branches.
             for number in 0..<900 {
                 let key = [UInt8](repeating: 7, count: 400) + [UInt8(number / 250), UInt8(number % 250)]
-                try transaction.put(.key, key, [UInt8](repeating: 1, count: number % 50 == 0 ? 9000 : 300))
+                try transaction.put(.lease, key, [UInt8](repeating: 1, count: number % 50 == 0 ? 9000 : 300))
             }
             try transaction.commit()
         }

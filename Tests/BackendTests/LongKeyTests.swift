@@ -69,8 +69,6 @@ import Testing
         }
     }
 
-    /// Ten names of 511 bytes and less leave the same file as LMDB's own put of each, which is what the first
-    /// release did.
     @Test func `a key of 511 bytes that stands alone is stored as it is`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }

@@ -18,16 +18,18 @@ import Testing
         return (found, damages)
     }
 
-    /// A database whose leaves are written once: every tenth value has pages of its own. Answers its records.
+    /// A database whose blocks are written once, with small and large values. Answers its records.
     private func makeFile(_ scratch: Scratch) throws -> [[UInt8]: [UInt8]] {
         var records: [[UInt8]: [UInt8]] = [:]
         let environment = try Environment(path: scratch.database)
-        var transaction = try environment.write()
+        var edits = RecordEdits()
         for number in 0..<200 {
             let value = [UInt8](repeating: UInt8(number), count: number % 10 == 3 ? 9000 : 200)
             records[bytes("k\(1000 + number)")] = value
-            try transaction.put(.key, bytes("k\(1000 + number)"), value)
+            edits.put(bytes("k\(1000 + number)"), value)
         }
+        var transaction = try environment.write()
+        try transaction.apply(edits)
         try transaction.commit()
         return records
     }
@@ -61,24 +63,21 @@ import Testing
         #expect(try scan(scratch.database).found.filter(isOurs).count == records.count)
     }
 
-    @Test func `a node that leaves its page is reported with its place, and the others are read`() throws {
+    @Test func `a damaged record is reported with its page, and the others are read`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
         let records = try makeFile(scratch)
-        let before = try scan(scratch.database).found
-        let victim = try #require(before.first { isOurs($0) && $0.value.count == 200 })
-        let pointer = Int(victim.place.page) * 4096 + 16 + 2 * victim.place.index
+        let victim = try #require(try scan(scratch.database).found.first { $0.key == bytes("k1077") })
         var file = readFile(scratch.database)
-        // 4094: the node would begin at the page's last bytes.
-        (file[pointer], file[pointer + 1]) = (0xfe, 0x0f)
+        file[try #require(file.firstRange(of: victim.value)).lowerBound + 9] ^= 1
         writeFile(scratch.database, file)
         let (found, damages) = try scan(scratch.database)
-        #expect(damages == [.corrupted(path: scratch.database, offset: pointer)])
+        #expect(damages == [.corrupted(path: scratch.database, offset: Int(victim.place.page) * 4096)])
         #expect(found.filter(isOurs).count == records.count - 1)
-        #expect(!found.contains(victim))
+        #expect(!found.contains { $0.key == victim.key })
     }
 
-    @Test func `a value whose own pages are gone is reported, and none is made up`() throws {
+    @Test func `a value whose pages are gone is left out, and none is made up`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
         let records = try makeFile(scratch)

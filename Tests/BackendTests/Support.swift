@@ -23,3 +23,29 @@ extension Environment {
         return found
     }
 }
+
+/// A key of bucket `key`.
+func revision(_ number: Int) -> [UInt8] {
+    withUnsafeBytes(of: number.bigEndian) { Array($0) } + [0, 0, 0, 0]
+}
+
+/// Stores each value under the revision of its number; nil deletes.
+func makeEdits(_ changes: [(Int, [UInt8]?)]) -> RecordEdits {
+    var edits = RecordEdits()
+    for (number, value) in changes {
+        if let value {
+            edits.put(revision(number), value)
+        } else {
+            revision(number).withUnsafeBytes { edits.delete($0) }
+        }
+    }
+    return edits
+}
+
+extension Environment {
+    func edit(_ changes: [(Int, [UInt8]?)]) throws {
+        var transaction = try write()
+        try transaction.apply(makeEdits(changes))
+        try transaction.commit()
+    }
+}

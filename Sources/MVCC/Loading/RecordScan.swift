@@ -10,6 +10,7 @@ final class RecordScan: Sendable {
     private let read: Read
     private let cuts: KeyCuts
     private let spans: [ClosedRange<Int64>]
+    private let count: Int
     private let nextSpan = Atomic(0)
     private let outcome = Mutex(Outcome())
     private let progress: LoadProgress
@@ -19,6 +20,8 @@ final class RecordScan: Sendable {
         /// A pile for each part, of each thread.
         var piles: [[RecordPile]] = []
         var newest: Int64 = 1
+        /// The number of records, those without a key too.
+        var count = 0
         /// The revision of the newest record without a key (`LoadedKeys.blank`).
         var blank: Int64?
         /// The errors, each with the span in which it occurred.
@@ -30,6 +33,7 @@ final class RecordScan: Sendable {
         self.progress = progress
         cuts = outline.cuts
         spans = outline.spans
+        count = outline.count
     }
 
     /// Returns the results of all threads, or throws the error of the first damaged record.
@@ -37,6 +41,8 @@ final class RecordScan: Sendable {
         beside(threads: threads - 1, { self.work() }) { work() }
         let found = outcome.withLock { $0 }
         if let first = found.faults.min(by: { $0.span < $1.span }) { throw first.error }
+        // An earlier copy of a block is sound in itself, but has records that were deleted since.
+        guard found.count == count else { throw .recordCount(found: found.count, expected: count) }
         return found
     }
 
@@ -73,7 +79,7 @@ final class RecordScan: Sendable {
         _ blank: inout Int64?
     ) throws(MVCCError) -> Int64 {
         var last: Revision? = nil
-        var (count, isDamaged) = (0, false)
+        var (count, blanks, isDamaged) = (0, 0, false)
         do throws(BackendError) {
             var cursor = try Cursor(transaction, .key)
             var found = try unsafe begin(&cursor, at: span.lowerBound)
@@ -87,6 +93,7 @@ final class RecordScan: Sendable {
                 guard key.revision.main <= span.upperBound else { break }
                 if unsafe record.value.isEmpty, !key.isTombstone {
                     (last, blank) = (key.revision, key.revision.main)
+                    blanks += 1
                     unsafe found = try unsafe cursor.next()
                     continue
                 }
@@ -105,6 +112,7 @@ final class RecordScan: Sendable {
         }
         if isDamaged { throw .damagedRecord(last ?? Revision(main: span.lowerBound)) }
         progress.add(count)
+        outcome.withLock { $0.count += count + blanks }
         return last?.main ?? 1
     }
 

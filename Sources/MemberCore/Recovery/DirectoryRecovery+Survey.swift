@@ -26,7 +26,7 @@ extension DirectoryRecovery {
     /// Throws what would end `run`, as far as it shows without the records of the database. Nothing is
     /// written or locked, so another process may be serving from the directory.
     package func survey() throws(BootError) -> DirectorySurvey {
-        try DataFormat.check(directory, on: disk)
+        _ = try DataFormat(of: directory, on: disk)
         let file = try DatabaseFile(at: directory.database)
         guard try journal({ () throws(JournalError) in try DurableLog.exists(in: directory.wal, disk: disk) })
         else {

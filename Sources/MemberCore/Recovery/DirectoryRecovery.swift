@@ -26,6 +26,8 @@ package struct DirectoryRecovery {
     package var appliedMax = UInt64.max
     /// Whether the member founds a cluster if it has promised nothing yet (--initial-cluster-state=new).
     package var isFounder = true
+    /// False leaves a sound database of an earlier format as it is, for a caller that only reads it.
+    var isConverting = true
     /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
     package var forcedPeerURL: String?
     /// Begins to read the log beside the database, and returns what waits for the result. Without a second
@@ -49,7 +51,7 @@ package struct DirectoryRecovery {
 
     /// The directory stays locked as long as the database of the result is open.
     package func run() throws(BootError) -> Boot {
-        try DataFormat.check(directory, on: disk)
+        let format = try DataFormat(of: directory, on: disk)
         // The lock comes before anything is read or removed, because another process may be using the
         // directory.
         let lock = try backend { () throws(BackendError) in try ProcessLock(database: directory.database) }
@@ -63,7 +65,13 @@ package struct DirectoryRecovery {
         }
         let opener = DatabaseOpener(
             path: directory.database, options: databaseOptions, lock: lock, progress: loadProgress)
-        return isInitialised ? try restart(opener, found) : try self.found(opener, found)
+        let boot = isInitialised ? try restart(opener, found) : try self.found(opener, found)
+        // This comes last, so that a start which is refused leaves the files to the release that wrote them.
+        switch boot.environment.format {
+        case .checked: try format.declareNewest()
+        case .plain: if isConverting { try format.convert(boot.environment, logger: logger) }
+        }
+        return boot
     }
 
     // A new member.
@@ -211,8 +219,10 @@ package struct DirectoryRecovery {
             try LogOutline(of: directory.wal, disk: disk)
         }
         var reading: OutlineReading = outline
-        var (opened, damage): (OpenDatabase?, String?) = (nil, nil)
-        if file == .own {
+        let mark = DamageMark(in: directory)
+        let marked = mark.reason
+        var (opened, damage): (OpenDatabase?, String?) = (nil, marked)
+        if file == .own, marked == nil {
             do throws(DatabaseOpener.Failure) {
                 // The database has the disk first. The log is read while the processors build the index.
                 opened = try opener.open(checked: { reading = meanwhile(outline) })
@@ -224,11 +234,17 @@ package struct DirectoryRecovery {
         }
         let log = try journal(reading)
         let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
+        if let marked, file != .own || (try? rebuilder.origin(marked)) == nil {
+            // Nothing can replace the file. It is used if all of it is found sound now.
+            try mark.remove()
+            return try database(opener, file)
+        }
         switch file {
         case .missing: try rebuilder.rebuild(reason: "it is missing")
         case .etcd: try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger).run()
         case .own:
             if let damage { try rebuilder.rebuild(reason: damage) }
+            if marked != nil { try mark.remove() }
             guard let index = opened?.state.consistentIndex else { break }
             // A member makes its own snapshots from the database, which therefore is never older than they
             // are.

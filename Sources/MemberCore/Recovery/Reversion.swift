@@ -69,6 +69,7 @@ package struct Reversion {
             () throws(BootError) in throw .configuration("the member has never been part of a cluster")
         }
         recovery.isFounder = false
+        recovery.isConverting = false
         recovery.appliedMax = 0
         recovery.logOptions.preparation = .onTheSpot
         let boot = try recovery.run()
@@ -134,6 +135,7 @@ package struct Reversion {
 
     /// A file that stays does no harm, so failures are not told.
     private func removeOwnFiles(keeping snapshot: String) {
+        try? disk.remove(FormatFile.path(inMember: directory.member))
         for name in (try? disk.list(directory.snapshots)) ?? [] {
             let path = directory.snapshots + "/" + name
             let isOwn = name.hasPrefix("db.etcd") || name == "db-lock" || name == "db.lock"

@@ -23,11 +23,17 @@ package struct Space {
     /// Runs `body`, which writes the state of the file `source` into a new database. If that fails, the error
     /// begins with `failure`, and says how much space is missing.
     func makeDatabase<R>(of source: String, failure: String, _ body: () throws -> R) throws(BootError) -> R {
+        try makeDatabase(of: { try StateSource(path: source) }, failure: failure, body)
+    }
+
+    func makeDatabase<R>(
+        of source: () throws -> StateSource, failure: String, _ body: () throws -> R
+    ) throws(BootError) -> R {
         var reason = "no space left on device"
         if free >= Self.minimum {
             do { return try body() } catch { reason = "\(error)" }
         }
-        let needed = ((try? StateSource(path: source).databaseSizeMax()) ?? 0) + Self.minimum
+        let needed = ((try? source().databaseSizeMax()) ?? 0) + Self.minimum
         guard let shortage = shortage(of: needed) else { throw .database("\(failure): \(reason)") }
         throw .noSpace("\(failure): \(reason); \(shortage)")
     }

@@ -50,6 +50,7 @@ package struct SnapshotWorker {
             take(metadata, into: &outbox)
         case .received(let metadata): take(metadata, into: &outbox)
         case .wantedForPeer(let want): take(want, at: now, into: &outbox)
+        case .damaged(let file): setAside(file, into: &outbox)
         case .sent(let member): peers.sent(to: member)
         case .stop: isStopping = true
         }
@@ -102,6 +103,16 @@ package struct SnapshotWorker {
             peers.forgetNewest()
         }
         if let file = peers.take(want) { return give(file, to: want.member, into: &outbox) }
+        outbox.send(.replica(.event(.snapshotDemanded)))
+    }
+
+    /// Has a new snapshot made if the damaged one is the newest, so that the database can be rebuilt.
+    private mutating func setAside(_ file: EntryID, into outbox: inout Outbox) {
+        do throws(JournalError) { try directory.setAside(file) } catch {
+            logger.error("failed to set a snapshot aside", metadata: ["error": "\(describe(error))"])
+        }
+        guard peers.newest?.id == file else { return }
+        peers.forgetNewest()
         outbox.send(.replica(.event(.snapshotDemanded)))
     }
 

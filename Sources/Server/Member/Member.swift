@@ -31,6 +31,7 @@ final class Member: Sendable {
     private let security: MemberSecurity
     private let tokenKeys: TokenKeys?
     private let endOfRenewal: Renewal.StopSignal
+    private let scrubber: ScrubThread
     private let findings = PeerFindings()
     private let threads = MemberThreads()
 
@@ -60,6 +61,10 @@ final class Member: Sendable {
         links = try MemberLinks(
             store: store, loopCount: loopCount, batchLimit: configuration.storage.batchLimit,
             requestTimeout: configuration.requestTimeout)
+        scrubber = try ScrubThread(
+            directory: directory, environment: booted.environment,
+            interval: configuration.diagnostics.scrubInterval, switchboard: links.switchboard,
+            metrics: metrics.scrub, logger: log.logger)
     }
 
     private var localID: MemberID { store.membership.localID }
@@ -121,6 +126,7 @@ final class Member: Sendable {
             thread.run()
         }
         try startWorkers()
+        try threads.start("scrub") { [scrubber] in scrubber.run() }
         let replicaThread = ReplicaThread(
             worker: replicaWorker, bell: links.switchboard.replicaBell,
             tickInterval: configuration.consensus.heartbeatInterval)
@@ -281,8 +287,11 @@ final class Member: Sendable {
         links.switchboard.deliver(.stop, to: links.switchboard.maintenance)
         links.switchboard.deliver(.stop, to: links.switchboard.snapshot)
         endOfRenewal.send()
+        scrubber.stop()
         links.switchboard.passwords.stop()
-        for name in ["housekeeper", "replica", "maintenance", "snapshot", "renewal"] { threads.join(name) }
+        for name in ["housekeeper", "replica", "maintenance", "scrub", "snapshot", "renewal"] {
+            threads.join(name)
+        }
         links.switchboard.deliver(.stop, to: links.switchboard.peers)
         threads.join("peers")
         for index in links.switchboard.passwords.bells.indices { threads.join("passwords-\(index)") }

@@ -23,7 +23,7 @@ extension StoreError {
         switch error {
         case .compacted: self = .compacted
         case .futureRevision: self = .futureRevision
-        case .backend, .damagedRecord: return nil
+        case .backend, .damagedRecord, .recordCount: return nil
         }
     }
 }

@@ -1,0 +1,84 @@
+import CLMDB
+import Glibc
+import Synchronization
+
+/// Makes the errors for damage of one database, and tells its owner of each, whichever thread finds it.
+final class DamageWatch: Sendable {
+    private let path: String
+    let handler = Mutex<(@Sendable (BackendError) -> Void)?>(nil)
+
+    init(path: String) { self.path = path }
+
+    func report(offset: Int) -> BackendError {
+        let error = BackendError.corrupted(path: path, offset: offset)
+        handler.withLock { $0 }?(error)
+        return error
+    }
+}
+
+extension Generation {
+    /// Reports damage at an address of the map. Where that is not known the offset is 0.
+    @inline(never) func damage(at address: UnsafeRawPointer?) -> BackendError {
+        watch.report(offset: offset(of: UInt(bitPattern: address)) ?? 0)
+    }
+
+    func offset(of address: UInt) -> Int? { map.contains(address) ? Int(address - map.lowerBound) : nil }
+
+    /// Throws the error for a result of LMDB. Those that a sound file never gives are damage.
+    @inline(__always) func check(_ call: String, _ code: Int32) throws(BackendError) {
+        if code != MDB_SUCCESS { try fail(call, code) }
+    }
+
+    private func fail(_ call: String, _ code: Int32) throws(BackendError) {
+        switch code {
+        case MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_CURSOR_FULL, MDB_PAGE_FULL, MDB_INCOMPATIBLE, MDB_KEYEXIST,
+            MDB_NOTFOUND, MDB_BAD_TXN:
+            throw unsafe damage(at: nil)
+        // Only another process can have made the file larger than the map, and none writes beside a member.
+        case MDB_MAP_RESIZED where isReserving: throw unsafe damage(at: nil)
+        default: try Backend.check(call, code)
+        }
+    }
+
+    /// LMDB asserts what it expects of a page, and aborts when this returns.
+    func reportAssertions() {
+        // The watch lives as long as this object, and so as long as the environment.
+        unsafe mdb_env_set_userctx(environment, Unmanaged.passUnretained(watch).toOpaque())
+        unsafe mdb_env_set_assert(environment) { environment, _ in
+            guard let context = unsafe mdb_env_get_userctx(environment) else { return }
+            _ = unsafe Unmanaged<DamageWatch>.fromOpaque(context).takeUnretainedValue().report(offset: 0)
+        }
+    }
+}
+
+/// The database whose map is watched for faults.
+private let watched = Mutex<Environment?>(nil)
+
+extension Environment {
+    /// From now on `handler` is called with any damage, on the thread that finds it, which may hold any lock.
+    /// If it returns, the error is thrown, or the process ends where LMDB cannot go on.
+    ///
+    /// That includes SIGBUS and SIGSEGV for an address in the map: the file was cut, the disk cannot read a
+    /// page, or LMDB has followed a damaged one. So this is for one database of a process.
+    package func onDamage(_ handler: @escaping @Sendable (BackendError) -> Void) {
+        watch.handler.withLock { $0 = handler }
+        watched.withLock { $0 = self }
+        var action = sigaction()
+        action.sa_flags = SA_SIGINFO
+        unsafe action.__sigaction_handler.sa_sigaction = { number, information, _ in
+            // Only LMDB, checksums and copies read the map, so the thread is not inside the allocator.
+            let address = unsafe UInt(bitPattern: information?.pointee._sifields._sigfault.si_addr)
+            if let generation = watched.withLock({ $0 })?.generation,
+                let offset = generation.offset(of: address)
+            {
+                _ = generation.watch.report(offset: offset)
+            }
+            signal(number, SIG_DFL)
+            raise(number)
+        }
+        for number in [SIGBUS, SIGSEGV] { unsafe sigaction(number, &action, nil) }
+    }
+
+    /// Reports that records which are sound contradict what the caller knows of them.
+    package func reportDamage() { _ = watch.report(offset: 0) }
+}

@@ -1,0 +1,93 @@
+import CLMDB
+
+/// What all buckets add up to. It shows that a record is missing, or is an earlier one under the same key.
+///
+/// Each commit writes it as record `ledger` beside the names of the buckets, on a page that LMDB writes in
+/// any case. A file without it has format 1. Numbers are little-endian.
+///
+///     0    u32   CRC-32C of the rest
+///     4    u64   the number of commits to this file
+///     12   160   for each `Bucket`: u64 its records, u64 the sum of their checksums
+///     172        the bound of the last `Block`
+struct Ledger {
+    struct Totals: Equatable {
+        var count: UInt64 = 0
+        var sum: UInt64 = 0
+
+        // Both wrap, which is harmless: they are only compared.
+        mutating func add(_ checksum: UInt32) { (count, sum) = (count &+ 1, sum &+ UInt64(checksum)) }
+        mutating func remove(_ checksum: UInt32) { (count, sum) = (count &- 1, sum &- UInt64(checksum)) }
+    }
+
+    static let name = Array("ledger".utf8)
+    private static let totalsStart = 12
+    private static let boundStart = totalsStart + 16 * Bucket.allCases.count
+
+    var commits: UInt64 = 0
+    private var totals = [Totals](repeating: Totals(), count: Bucket.allCases.count)
+    var bound: [UInt8] = []
+
+    init() {}
+
+    /// Nil unless the bytes are sound.
+    init?(_ bytes: UnsafeRawBufferPointer) {
+        guard (Self.boundStart...Self.boundStart + Block.keySizeMax).contains(bytes.count),
+            unsafe bytes.number(at: 0, UInt32.self) == Self.checksum(of: bytes)
+        else { return nil }
+        commits = unsafe bytes.number(at: 4, UInt64.self)
+        for index in totals.indices {
+            totals[index].count = unsafe bytes.number(at: Self.totalsStart + 16 * index, UInt64.self)
+            totals[index].sum = unsafe bytes.number(at: Self.totalsStart + 16 * index + 8, UInt64.self)
+        }
+        bound = unsafe Array(bytes[Self.boundStart...])
+    }
+
+    subscript(bucket: Bucket) -> Totals {
+        get { totals[Int(bucket.rawValue)] }
+        set { totals[Int(bucket.rawValue)] = newValue }
+    }
+
+    private static func checksum(of bytes: UnsafeRawBufferPointer) -> UInt32 {
+        unsafe UnsafeRawBufferPointer(rebasing: bytes[4...]).checksum(after: 0)
+    }
+
+    /// Returns LMDB's result.
+    func store(in transaction: OpaquePointer?) -> Int32 {
+        var bytes = [UInt8](repeating: 0, count: Self.boundStart) + bound
+        return unsafe bytes.withUnsafeMutableBytes { bytes in
+            unsafe bytes.store(commits, at: 4)
+            for (index, each) in totals.enumerated() {
+                unsafe bytes.store(each.count, at: Self.totalsStart + 16 * index)
+                unsafe bytes.store(each.sum, at: Self.totalsStart + 16 * index + 8)
+            }
+            unsafe bytes.store(Self.checksum(of: UnsafeRawBufferPointer(bytes)), at: 0)
+            return unsafe Self.name.withUnsafeBytes { name in
+                var (key, value) = unsafe (MDB_val(name), MDB_val(UnsafeRawBufferPointer(bytes)))
+                return unsafe mdb_put(transaction, Generation.names, &key, &value, 0)
+            }
+        }
+    }
+
+    /// The bytes of the ledger; nil if there is none, or LMDB cannot get to it.
+    static func stored(in transaction: OpaquePointer?) -> UnsafeRawBufferPointer? {
+        var value = unsafe MDB_val()
+        let code = unsafe name.withUnsafeBytes { name in
+            var key = unsafe MDB_val(name)
+            return unsafe mdb_get(transaction, Generation.names, &key, &value)
+        }
+        guard code == 0 else { return nil }
+        return unsafe value.buffer
+    }
+}
+
+extension Generation {
+    /// The ledger of a transaction that began after this many commits. One of an earlier commit is damage:
+    /// the disk has lost a write, or LMDB's meta page leads to pages that are free.
+    func ledger(in transaction: OpaquePointer?, after commits: UInt64) throws(BackendError) -> Ledger {
+        guard let bytes = unsafe Ledger.stored(in: transaction) else { throw unsafe damage(at: nil) }
+        guard let ledger = unsafe Ledger(bytes), ledger.commits >= commits else {
+            throw unsafe damage(at: bytes.baseAddress)
+        }
+        return ledger
+    }
+}

@@ -1,0 +1,22 @@
+import Journal
+
+/// `member/format`, which has the number of the format of a member's files as a line of text.
+package enum FormatFile {
+    /// What this release writes. `DataFormat` says what each number means.
+    package static let newest = 2
+
+    package static func path(inMember folder: String) -> String { folder + "/format" }
+
+    /// Returns when the file says `newest` durably. After a crash it says that, or what it said before.
+    package static func write(inMember folder: String, on disk: any Disk) throws(DiskError) {
+        let (path, bytes) = (Self.path(inMember: folder), Array("\(newest)\n".utf8))
+        let temporary = path + ".tmp"
+        let file = try disk.open(temporary, .create(permissions: 0o600))
+        defer { disk.close(file) }
+        // The span does not outlive the bytes.
+        try unsafe disk.write(file, at: 0, bytes.span.bytes)
+        try disk.sync(file)
+        try disk.rename(temporary, to: path)
+        try disk.syncDirectory(folder)
+    }
+}

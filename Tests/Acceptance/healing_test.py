@@ -1,0 +1,206 @@
+"""A damaged database never gives a wrong answer, and is rebuilt without an operator; the scrubber finds damage.
+
+DAMAGE_ROUNDS and DAMAGE_SEED set the length and the seed of the random run.
+"""
+
+import os
+import random
+import re
+from functools import partial
+
+import grpc
+import pytest
+
+from clusters import Cluster
+from damage import PUT, count_keys, flip, put_many, segments
+from rpc import Client, message
+from servers import OURS, Server, eventually
+
+PAGE = 4096
+QUICK = ["--heartbeat-interval=10", "--election-timeout=100"]
+RECONNECTING = [("grpc.initial_reconnect_backoff_ms", 100), ("grpc.max_reconnect_backoff_ms", 100)]
+EVERYTHING = message("RangeRequest")(key=b"\0", range_end=b"\0", serializable=True)
+VALUE = b"the value that is damaged"
+
+
+def database(server):
+    return server.data / "d/member/snap/db"
+
+
+def answer_of(call, *arguments):
+    """The first answer, however often the member is unavailable before."""
+    def attempt():
+        try:
+            return [call(*arguments)]
+        except grpc.RpcError as error:
+            # A stream is reset if the size of its answer has been sent.
+            assert error.code() in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.INTERNAL), error
+            return None
+
+    return eventually(attempt, seconds=60)[0]
+
+
+def flip_all(path, text):
+    places = [found.start() for found in re.finditer(re.escape(text), path.read_bytes())]
+    assert places
+    for place in places:
+        flip(path, place + 3)
+    return places
+
+
+def stored(server):
+    """Starts it with VALUE in the database only, and returns a client."""
+    client = Client(server.start().endpoint, *RECONNECTING)
+    client.kv("Put", PUT(key=b"victim", value=VALUE))
+    client.maintenance("Hash", message("HashRequest")())
+    server.stop()
+    server.start()
+    return client
+
+
+def first_event(client):
+    request = message("WatchRequest")(create_request={"key": b"victim", "start_revision": 1})
+    answers = client.stream("etcdserverpb.Watch", "Watch", iter([request]), "WatchRequest", "WatchResponse", 20)
+    return next(each.events[0].kv.value for each in answers if each.events)
+
+
+def backup(client):
+    call = client.channel.unary_stream(
+        "/etcdserverpb.Maintenance/Snapshot", response_deserializer=message("SnapshotResponse").FromString)
+    return VALUE in b"".join(each.blob for each in call(b"", timeout=20))
+
+
+READERS = {
+    "range": lambda client: client.kv("Range", EVERYTHING).kvs[0].value,
+    "compare": lambda client: client.kv("Txn", message("TxnRequest")(
+        compare=[{"key": b"victim", "target": "VALUE", "value": VALUE}],
+        success=[{"request_put": {"key": b"written"}}])).succeeded,
+    "watch": first_event,
+    "hash": lambda client: client.maintenance("HashKV", message("HashKVRequest")(revision=2)).hash,
+    "backup": backup,
+    "defragment": lambda client: client.maintenance("Defragment", message("DefragmentRequest")()) is not None,
+}
+
+
+def test_whoever_meets_a_damaged_value_has_the_database_rebuilt():
+    with Server(OURS, *QUICK) as server:
+        client = stored(server)
+        for count, (name, read) in enumerate(READERS.items(), 1):
+            expected = answer_of(read, client)
+            server.stop()
+            server.start()
+            places = flip_all(database(server), VALUE)
+            assert answer_of(read, client) == expected, name
+            eventually(lambda count=count: len(server.logged("the database is being rebuilt")) == count)
+            line = server.logged("the member starts again to rebuild it")[-1]
+            offset = int(re.search(re.escape(str(database(server))) + r" is damaged at offset (\d+)", line)[1])
+            assert any(0 <= place - offset < 30 for place in places)
+            assert database(server).with_suffix(".broken").exists()
+            assert not database(server).with_suffix(".damaged").exists()
+            client.maintenance("Hash", message("HashRequest")())
+        assert server.process.poll() is None
+
+
+def test_a_forced_new_cluster_is_not_forced_again_without_its_operator():
+    with Server(OURS, *QUICK) as server:
+        client = stored(server)
+        server.stop()
+        server.flags.append("--force-new-cluster")
+        flip_all(database(server.start()), VALUE)
+        with pytest.raises(grpc.RpcError):
+            client.kv("Range", EVERYTHING)
+        assert server.process.wait(timeout=30) == 1 and server.logged("Start the member again, which rebuilds")
+        server.flags.pop()
+        assert count_keys(server.start()) == 1 and server.logged("the database is being rebuilt")
+
+
+def scrubbed(server, family, files):
+    found = re.search(rf'etcd_disk_scrub_{family}{{files="{files}"}} (\S+)', server.get("/metrics")[1])
+    return float(found[1]) if found else None
+
+
+def test_the_scrubber_finds_damage_that_nobody_reads():
+    with Server(OURS, *QUICK, "--scrub-interval=20ms", "--snapshot-count=50") as server:
+        client = stored(server)
+        put_many(server, 60)
+        snapshot = eventually(lambda: sorted(database(server).parent.glob("0*.snap")))[-1]
+        for files in ("database", "snapshots", "log"):
+            assert eventually(partial(scrubbed, server, "last_completed_timestamp_seconds", files)) > 1e9
+            assert scrubbed(server, "damages_total", files) == 0
+
+        flip(snapshot, snapshot.stat().st_size // 2)
+        assert snapshot.name in server.logged("a stored file is damaged")[0]
+        eventually(lambda: snapshot.with_suffix(".snap.broken").exists() and len(server.logged("saved snapshot")) > 1)
+        assert scrubbed(server, "damages_total", "snapshots") >= 1
+
+        flip_all(database(server), VALUE)
+        assert server.logged("the database is being rebuilt")
+        assert answer_of(client.kv, "Range", message("RangeRequest")(key=b"victim")).kvs[0].value == VALUE
+
+        flip_all(segments(server)[0], VALUE)
+        assert "offset" in server.logged(segments(server)[0].name)[-1]
+        eventually(lambda: scrubbed(server, "damages_total", "log"))
+
+
+def damage(path, chance):
+    """Damages the file in place, and says how."""
+    pages = path.stat().st_size // PAGE
+    kind = chance.choice(["bit", "bit", "bit in a header", "zeros", "misplaced", "misplaced", "cut"])
+    page, other = chance.randrange(pages), chance.randrange(pages)
+    with open(path, "r+b", buffering=0) as file:
+        if kind.startswith("bit"):
+            flip(path, page * PAGE + chance.randrange(PAGE if kind == "bit" else 64), chance.randrange(8))
+        elif kind == "cut":
+            file.truncate(max(page, 2) * PAGE)
+        else:
+            content = bytes(PAGE) if kind == "zeros" else os.pread(file.fileno(), PAGE, other * PAGE)
+            os.pwrite(file.fileno(), content, page * PAGE)
+    return kind, page, other
+
+
+def test_no_damage_of_one_members_database_gives_a_wrong_answer():
+    chance = random.Random(int(os.environ.get("DAMAGE_SEED", "1")))
+    with Cluster("--snapshot-count=30", "--backend-batch-interval=5ms") as cluster:
+        leader = cluster.leader()
+        victim = next(each for each in cluster.members if each is not leader)
+        sound, client, model = leader.client(), Client(victim.endpoint, *RECONNECTING), {}
+
+        def write(count):
+            changes = {b"k%d" % chance.randrange(150): chance.randbytes(chance.choice([30, 300, 300, 5000]))
+                       for _ in range(count)}
+            model.update(changes)
+            puts = [{"request_put": {"key": key, "value": value}} for key, value in changes.items()]
+            return answer_of(sound.kv, "Txn", message("TxnRequest")(success=puts)).header.revision
+
+        def check(revision):
+            eventually(lambda: answer_of(client.kv, "Range", EVERYTHING).header.revision >= revision, seconds=60)
+            answer = answer_of(client.kv, "Range", EVERYTHING)
+            # After a rebuild it may be applying its log again.
+            if answer.header.revision == revision:
+                assert {each.key: each.value for each in answer.kvs} == model
+            return answer.header.revision == revision
+
+        def hash_of(member):
+            answer = answer_of(member.maintenance, "HashKV", message("HashKVRequest")())
+            return answer.hash, answer.compact_revision, answer.header.revision
+
+        write(120)
+        for number in range(int(os.environ.get("DAMAGE_ROUNDS", "6"))):
+            revision = write(20)
+            eventually(partial(check, revision))
+            # What was written last is also in memory, until a start.
+            victim.stop()
+            is_running = chance.random() < 0.6
+            if is_running:
+                victim.start()
+            print(number, "running" if is_running else "stopped", damage(database(victim), chance))
+            if not is_running:
+                victim.start()
+            if chance.random() < 0.5:
+                eventually(partial(check, revision))
+            revision = write(20)
+            sound.compact(revision, physical=True)
+            eventually(partial(check, revision))
+            eventually(lambda: hash_of(client) == hash_of(sound), seconds=60)
+        print("rebuilt", victim.log_text().count("is being rebuilt"), "while running",
+              victim.log_text().count("starts again"))
