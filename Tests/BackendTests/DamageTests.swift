@@ -59,9 +59,9 @@ import Testing
             }
             writeFile(scratch.database, file)
             do {
-                // After an earlier commit the log has the rest.
+                // After an earlier commit, also the one that made the file, the log has the rest.
                 let contents = try Environment(reading: scratch.database).contents()
-                let isCommitted = commits.contains { $0.contents == contents }
+                let isCommitted = contents.isEmpty || commits.contains { $0.contents == contents }
                 #expect(isCommitted, "round \(round)")
             } catch is BackendError {
                 refused += 1

@@ -136,18 +136,15 @@ import Testing
 
     @Test func `flags that LMDB keeps in memory only are refused on disk`() throws {
         let (file, _) = try makeFile(isCompact: true)
-        var kinds: Set<UInt8> = []
+        var (kinds, passed) = (Set<UInt8>(), 0)
         for page in stride(from: 0, to: file.count, by: 4096) where [1, 2, 4, 8].contains(file[page + 10]) {
             guard file[page..<page + 8].elementsEqual(le(page / 4096)) else { continue }
-            kinds.insert(file[page + 10])
             var damaged = file
             damaged[page + 10] ^= 0x10  // dirty: LMDB would write into the map
-            guard case .corrupted = try open(damaged) else {
-                Issue.record("a dirty page of kind \(file[page + 10]) passed")
-                return
-            }
+            if case .corrupted = try open(damaged) { kinds.insert(file[page + 10]) } else { passed += 1 }
         }
         #expect(kinds.isSuperset(of: [1, 2, 4]))
+        #expect(passed == 1, "only the first page with the names of the buckets is free")
     }
 
     @Test func `keys out of order are refused`() throws {
@@ -167,12 +164,7 @@ import Testing
         let (file, _) = try makeFile(isCompact: true)
         var damaged = file
         let name = bytes(Bucket.membersRemoved.name)
-        let place = file.indices.first { file[$0...].starts(with: name) }
-        guard let place else {
-            Issue.record("no bucket of that name")
-            return
-        }
-        damaged[place + name.count - 1] ^= 1
+        for place in file.ranges(of: name) { damaged[place.upperBound - 1] ^= 1 }
         guard case .corrupted = try open(damaged) else {
             Issue.record("it passed")
             return

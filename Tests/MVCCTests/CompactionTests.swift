@@ -103,8 +103,8 @@ import Testing
         defer { withExtendedLifetime(scratch) {} }
         let keyspace = try Keyspace(in: scratch)
         var flusher = Flusher(keyspace)
-        // A page has room for fewer than four of them.
-        let value = String(repeating: "v", count: 1100)
+        // Each fills a block.
+        let value = String(repeating: "v", count: 3950)
         for number in 0..<1600 { keyspace.put("k\(number)", value) }
         for number in 0..<400 { keyspace.put("k\(4 * number)", "new") }
         let revision = keyspace.currentRevision
@@ -177,7 +177,8 @@ import Testing
         for _ in 0..<50 { keyspace.put(bytes("k"), value) }
         try drain(keyspace, &flusher)
         keyspace.beginDump()
-        keyspace.dumps.withLock { $0.growthMax = 200_000 }
+        // Enough for the block in which the compaction ends, and a fifth of what is written.
+        keyspace.dumps.withLock { $0.growthMax = 1_000_000 }
         // The view of the dump: no page it needs is used again.
         let view = try keyspace.environment.read()
         for _ in 0..<50 { keyspace.put(bytes("k"), value) }
