@@ -8,9 +8,9 @@ static inline void platform_prefetch(const void *address) {
     __builtin_prefetch((const void *)((uintptr_t)address + 64));
 }
 
-/// Asks the processor for as many bytes as a record of `size` takes, from where a walk over the records of the
-/// database will be 2 KiB later. Nearer, the memory has no time to answer; where the guess is wrong nothing
-/// changes.
+/// Asks the processor for as many bytes as a record of `size` takes, from where a walk over the records of
+/// the database will be 2 KiB later. Nearer, the memory has no time to answer; where the guess is wrong
+/// nothing changes.
 ///
 /// The values of a block follow each other, and the next block is likely the next of the file.
 static inline void platform_prefetch_record(const void *record, size_t size) {
