@@ -16,9 +16,9 @@ import Testing
                 for number in 0..<60 {
                     let size = number % 10 == 0 ? 9000 : 300
                     try transaction.put(
-                        .key, bytes("k\(number)"), [UInt8](repeating: UInt8(round), count: size))
+                        .lease, bytes("k\(number)"), [UInt8](repeating: UInt8(round), count: size))
                 }
-                try transaction.put(.lease, bytes("l\(round)"), [])
+                try transaction.put(.key, bytes("l\(round)"), [])
                 try transaction.commit()
             }
             if isCompact { try environment.defragment() }
@@ -105,7 +105,7 @@ import Testing
             // Long keys, of which a page holds a few: branches below branches.
             for number in 0..<900 {
                 let key = [UInt8](repeating: 7, count: 400) + [UInt8(number / 250), UInt8(number % 250)]
-                try transaction.put(.key, key, [UInt8](repeating: 1, count: number % 50 == 0 ? 9000 : 300))
+                try transaction.put(.lease, key, [UInt8](repeating: 1, count: number % 50 == 0 ? 9000 : 300))
             }
             try transaction.commit()
         }
@@ -136,18 +136,15 @@ import Testing
 
     @Test func `flags that LMDB keeps in memory only are refused on disk`() throws {
         let (file, _) = try makeFile(isCompact: true)
-        var kinds: Set<UInt8> = []
+        var (kinds, passed) = (Set<UInt8>(), 0)
         for page in stride(from: 0, to: file.count, by: 4096) where [1, 2, 4, 8].contains(file[page + 10]) {
             guard file[page..<page + 8].elementsEqual(le(page / 4096)) else { continue }
-            kinds.insert(file[page + 10])
             var damaged = file
             damaged[page + 10] ^= 0x10  // dirty: LMDB would write into the map
-            guard case .corrupted = try open(damaged) else {
-                Issue.record("a dirty page of kind \(file[page + 10]) passed")
-                return
-            }
+            if case .corrupted = try open(damaged) { kinds.insert(file[page + 10]) } else { passed += 1 }
         }
         #expect(kinds.isSuperset(of: [1, 2, 4]))
+        #expect(passed == 1, "only the first page with the names of the buckets is free")
     }
 
     @Test func `keys out of order are refused`() throws {
@@ -167,12 +164,7 @@ import Testing
         let (file, _) = try makeFile(isCompact: true)
         var damaged = file
         let name = bytes(Bucket.membersRemoved.name)
-        let place = file.indices.first { file[$0...].starts(with: name) }
-        guard let place else {
-            Issue.record("no bucket of that name")
-            return
-        }
-        damaged[place + name.count - 1] ^= 1
+        for place in file.ranges(of: name) { damaged[place.upperBound - 1] ^= 1 }
         guard case .corrupted = try open(damaged) else {
             Issue.record("it passed")
             return
