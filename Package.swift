@@ -101,6 +101,7 @@ let package = Package(
         module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
 
         // Floor 3.
+        module("Archive", ["Journal", "Raft", "Wire", "CPlatform"]),
         module(
             "Services",
             [
@@ -115,7 +116,10 @@ let package = Package(
             ]),
         module(
             "Transfer",
-            ["Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire", "COpenSSL", "CPlatform"]),
+            [
+                "Archive", "Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire", "COpenSSL",
+                "CPlatform",
+            ]),
         module(
             "DaemonConfiguration", ["GoFlags", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
 
@@ -130,7 +134,7 @@ let package = Package(
         module(
             "Server",
             [
-                "MemberCore",
+                "MemberCore", "Archive",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
@@ -161,7 +165,7 @@ let package = Package(
             "OfflineCommands",
             [
                 "MemberCore", "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft",
-                "Telemetry", "Terminal", "Wire", arguments, logging,
+                "Archive", "Telemetry", "Terminal", "Wire", arguments, logging,
             ]),
         .executableTarget(
             name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),
@@ -266,6 +270,7 @@ let package = Package(
         tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Telemetry", "Wire"]),
         tests("ForwardingTests", ["Forwarding", "Net"]),
         tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
+        tests("ArchiveTests", ["Archive", "Journal", "Raft"]),
         tests("TerminalTests", ["Terminal", arguments]),
         tests("EtcdClientTests", ["EtcdClient", "EtcdAPI", "HTTP", "Net", "TLS", protobuf]),
         tests(

@@ -89,6 +89,18 @@ extension FlagTable {
             "Wait for the answer to a ping before the connection is closed (0: no pings)."),
     ]
 
+    static let archive: [Flag] = [
+        Flag(
+            "archive-dir", .string(\.configuration.archive.directory),
+            "Directory that keeps everything committed, for a restore to any moment."),
+        Flag(
+            "archive-retention", .duration(\.configuration.archive.retention),
+            "Time for which a moment stays in the archive (0: for ever)."),
+        Flag(
+            "archive-max-bytes", .unsigned(\.configuration.archive.bytesMax),
+            "Size of this member's files in the archive above which the oldest go (0: no limit)."),
+    ]
+
     static let auth: [Flag] = [
         Flag(
             "auth-token", .string(\.configuration.security.authToken),

@@ -14,6 +14,7 @@ enum FlagTable {
         Group(title: "Logging", flags: logging),
         Group(title: "Distributed tracing", flags: tracing),
         Group(title: "Checks and compaction", flags: checks),
+        Group(title: "Archive", flags: archive),
         Group(title: "Features", flags: features),
         Group(title: "Unsafe", flags: unsafeFlags),
         Group(title: "v2 (accepted for old unit files; this server has no v2)", flags: versionTwo),

@@ -23,6 +23,16 @@ extension ServerConfiguration {
         package static let defaultBatchLimit = 10_000
     }
 
+    /// Where everything that is committed is kept, and for how long.
+    package struct Archive: Sendable, Equatable {
+        /// `--archive-dir`; empty = no archive.
+        package var directory = ""
+        /// `--archive-retention`; zero = for ever.
+        package var retention = Duration.seconds(7 * 86400)
+        /// `--archive-max-bytes`; 0 = no limit.
+        package var bytesMax: UInt = 0
+    }
+
     /// What one client may ask for, and when a silent one is dropped.
     package struct Limits: Sendable, Equatable {
         /// `--max-txn-ops`.

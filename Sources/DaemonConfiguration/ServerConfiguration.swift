@@ -10,6 +10,7 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var cluster = Cluster()
     package var consensus = Consensus()
     package var storage = Storage()
+    package var archive = Archive()
     package var limits = Limits()
     package var compaction = Compaction()
     package var security = Security()

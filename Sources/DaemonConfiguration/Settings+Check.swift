@@ -24,6 +24,10 @@ extension Settings {
             let text = configuration.diagnostics.compactHashCheckTime.goText
             throw .invalid("--compact-hash-check-time must be >0 (set to \(text))")
         }
+        if configuration.archive.retention < .zero {
+            let text = configuration.archive.retention.goText
+            throw .invalid("--archive-retention must be >=0 (set to \(text))")
+        }
         try checkTLS()
         try checkTracing()
     }

@@ -4,11 +4,11 @@ import Invariants
 /// One zlib compressor at level 1, used for many independent streams.
 ///
 /// Safe: the pointer is made in `init`, freed in `deinit`, and never handed out.
-@safe struct Compressor: ~Copyable {
+@safe package struct Compressor: ~Copyable {
     /// zlib keeps a pointer back to its stream, so the stream has an address of its own.
     private let stream: UnsafeMutablePointer<z_stream>
 
-    init() {
+    package init() {
         unsafe stream = .allocate(capacity: 1)
         unsafe stream.initialize(to: z_stream())
         let result = unsafe deflateInit_(stream, 1, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
@@ -23,7 +23,7 @@ import Invariants
     }
 
     /// Appends the stream of `bytes` to `output` if it takes at most `limit` bytes; says whether it did.
-    func compress(_ bytes: borrowing RawSpan, limit: Int, into output: inout [UInt8]) -> Bool {
+    package func compress(_ bytes: borrowing RawSpan, limit: Int, into output: inout [UInt8]) -> Bool {
         invariant(
             bytes.byteCount > 0 && bytes.byteCount < Int(UInt32.max),
             "Between 1 byte and 4 GiB can be compressed at once, but \(bytes.byteCount) were given.")
@@ -51,10 +51,10 @@ import Invariants
 /// One zlib decompressor, used for many independent streams.
 ///
 /// Safe: as `Compressor`.
-@safe struct Decompressor: ~Copyable {
+@safe package struct Decompressor: ~Copyable {
     private let stream: UnsafeMutablePointer<z_stream>
 
-    init() {
+    package init() {
         unsafe stream = .allocate(capacity: 1)
         unsafe stream.initialize(to: z_stream())
         let result = unsafe inflateInit_(stream, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
@@ -69,7 +69,7 @@ import Invariants
     }
 
     /// Appends exactly `size` bytes to `output`; false when `bytes` is not one whole stream of that many.
-    func decompress(_ bytes: borrowing RawSpan, size: Int, into output: inout [UInt8]) -> Bool {
+    package func decompress(_ bytes: borrowing RawSpan, size: Int, into output: inout [UInt8]) -> Bool {
         unsafe inflateReset(stream)
         var isWhole = false
         output.append(addingCapacity: size) { target in

@@ -67,7 +67,7 @@ extension Disk {
 
     /// Syncs a file that is written in the background if the backlog is large, so that the next write of the
     /// log does not have to wait for it. While the log is synced often, this does nothing.
-    func limitBacklog(of file: OpenFile) throws(DiskError) {
+    package func limitBacklog(of file: OpenFile) throws(DiskError) {
         if backlog > Limits.backlogMax { try sync(file) }
     }
 }
@@ -118,7 +118,7 @@ package struct DiskError: Error, Equatable, Sendable {
 func joined(_ directory: String, _ name: String) -> String { directory + "/" + name }
 
 /// The directory that holds `path` ("." for a bare name); trailing slashes do not count.
-func parent(of path: String) -> String {
+package func parent(of path: String) -> String {
     var end = path.utf8.endIndex
     while end > path.utf8.startIndex, path.utf8[path.utf8.index(before: end)] == UInt8(ascii: "/") {
         end = path.utf8.index(before: end)

@@ -1,3 +1,4 @@
+import Archive
 import ArgumentParser
 import DaemonConfiguration
 import Raft
@@ -17,11 +18,14 @@ struct Status: ParsableCommand {
         commandName: "status", abstract: "Hash, revision, number of keys and size of a snapshot or database.")
 
     @OptionGroup var common: CommonOptions
-    @Argument(help: "A snapshot of etcd, a .snap file, a database or a data directory.")
+    @Argument(help: "A snapshot of etcd, a .snap file, a database, a data directory or an archive.")
     var file: String
 
     func run() throws {
         let format = try common.format()
+        if let catalog = Catalog.of(file) {
+            return try ArchiveStatus(catalog: catalog).show(as: format, isQuiet: common.quiet)
+        }
         let status = try common.transferring { () throws(TransferError) in
             let source = try StateSource(path: databasePath(file))
             if let damage = source.firstDamage() { throw TransferError.bolt(damage) }
@@ -86,7 +90,9 @@ struct RestoreCommand: ParsableCommand {
     var markCompacted = false
     @Option(name: .customLong("initial-memory-map-size"), help: .hidden, transform: goNumber)
     var initialMemoryMapSize: Int64?
-    @Argument(help: "snapshot.db of etcd, a .snap file or database of this server, or a data directory.")
+    @OptionGroup var moment: TargetOptions
+    @Argument(
+        help: "snapshot.db of etcd, a .snap file or database of this server, a data directory or an archive.")
     var source: String
 
     func validate() throws {
@@ -105,6 +111,7 @@ struct RestoreCommand: ParsableCommand {
         var plan = RestorePlan(source: source, dataDirectory: directory, members: members, localID: local)
         plan.walDirectory = walDirectory == "" ? nil : walDirectory
         plan.skipsHashCheck = skipHashCheck
+        plan.target = moment.target
         plan.bumpRevision = bumpRevision == 0 ? nil : bumpRevision
         let report = try common.transferring { () throws(TransferError) in
             let size = (try? StateSource(path: databasePath(source)))?.size ?? 0
@@ -112,12 +119,14 @@ struct RestoreCommand: ParsableCommand {
             defer { bar.finish() }
             return try Restore(plan, progress: bar.update).run()
         }
+        for damage in report.damage { Terminal.report("warning: \(damage)") }
         if !common.quiet {
             let cluster = String(report.clusterID, radix: 16)
+            let origin: String = report.archived.map { ", as of \($0.time), from \($0.folder)" } ?? ""
             Terminal.report(
                 "restored \(plan.dataDirectory): revision \(report.revision), "
                     + "compacted \(report.compactedRevision), member \(local.hex), cluster \(cluster)"
-                    + (report.caughtUp > 0 ? ", \(report.caughtUp) entries from the log" : ""))
+                    + (report.caughtUp > 0 ? ", \(report.caughtUp) entries from the log" : "") + origin)
         }
     }
 

@@ -35,7 +35,7 @@ enum DatabaseLoad {
         if let failure { throw failure }
     }
 
-    private static func add(
+    static func add(
         _ bucket: Bucket, _ key: borrowing RawSpan, _ value: borrowing RawSpan, to load: inout BulkLoad,
         path: String
     ) throws(TransferError) {

@@ -115,7 +115,7 @@ func storedState(_ environment: Environment) throws(TransferError) -> StoredStat
 }
 
 /// The state machine of a member without its threads: applies, and flushes on the same thread.
-private struct CatchUpMachine: ~Copyable {
+struct CatchUpMachine: ~Copyable {
     private let machine: StateMachine
     private var flusher: Flusher
     private var results = ApplyResults()
@@ -134,15 +134,21 @@ private struct CatchUpMachine: ~Copyable {
         flusher = Flusher(keyspace)
     }
 
+    var keyspace: Keyspace { machine.keyspace }
+
     mutating func apply(_ entries: [Entry]) throws(TransferError) {
+        try applyInMemory(entries)
+        do throws(MVCCError) { _ = try flusher.flush() } catch { throw .keyspace(error) }
+    }
+
+    mutating func applyInMemory(_ entries: [Entry]) throws(TransferError) {
         results.removeAll()
         do throws(ApplyError) { try machine.apply(entries, at: .zero, into: &results) } catch {
             throw .applying(error)
         }
-        do throws(MVCCError) { _ = try flusher.flush() } catch { throw .keyspace(error) }
     }
 
-    /// Ends compactions that the entries began.
+    /// Flushes, and ends compactions that the entries began.
     mutating func finish() throws(TransferError) {
         do throws(MVCCError) { while try flusher.flush().hasMore {} } catch { throw .keyspace(error) }
     }

@@ -1,3 +1,4 @@
+import Archive
 import Backend
 import Glibc
 import Invariants
@@ -8,8 +9,10 @@ import Store
 
 /// What a restore makes a member of.
 package struct RestorePlan: Sendable {
-    /// A snapshot or database file, or a data directory.
+    /// A snapshot or database file, a data directory, or an archive.
     package var source: String
+    /// Which moment of an archive.
+    package var target = Target.newest
     package var dataDirectory: String
     /// Nil: `<data-dir>/member/wal`.
     package var walDirectory: String?
@@ -41,6 +44,10 @@ package struct RestoreReport: Sendable {
     /// Entries of a data directory's log that its database did not hold yet.
     package var caughtUp = 0
     package var clusterID: UInt64 = 0
+    /// Of an archive: the folder that was read, and the time of the last entry that was taken from it.
+    package var archived: (folder: String, time: Timestamp)?
+    /// The faults of an archive that were met, and did not stand in the way.
+    package var damage: [Damage] = []
 }
 
 /// Makes the data directory of a member of a new cluster from any state: keys with their
@@ -64,15 +71,8 @@ package struct Restore {
     package func run() throws(TransferError) -> RestoreReport {
         guard isEmptyOrAbsent(plan.dataDirectory) else { throw .directoryNotEmpty(plan.dataDirectory) }
         if unsafe access(plan.wal, F_OK) == 0 { throw .logDirectoryExists(plan.wal) }
-        let source = try openSource()
-        for path in [
-            plan.dataDirectory, plan.dataDirectory + "/member", plan.snapshots, parentDirectory(of: plan.wal),
-        ] {
-            try makeDirectory(path)
-        }
-        try DatabaseLoad.run(source, to: plan.database, progress: progress)
-        let environment = try backend { () throws(BackendError) in try Environment(path: plan.database) }
         var report = RestoreReport()
+        let environment = try writeDatabase(&report)
         if isDirectory(plan.source), isDirectory(plan.source + "/member/wal") {
             report.caughtUp = try LogCatchUp.run(environment, wal: plan.source + "/member/wal")
         }
@@ -83,6 +83,32 @@ package struct Restore {
         report.clusterID = clusterID(of: plan.members.map(\.id))
         try writeLog(position, clusterID: report.clusterID)
         return report
+    }
+
+    /// Nothing is made before the source is verified.
+    private func writeDatabase(_ report: inout RestoreReport) throws(TransferError) -> Environment {
+        guard let catalog = Catalog.of(plan.source) else {
+            guard plan.target == .newest else { throw .archive(.noArchive(plan.source)) }
+            let source = try openSource()
+            try makeDirectories()
+            try DatabaseLoad.run(source, to: plan.database, progress: progress)
+            return try backend { () throws(BackendError) in try Environment(path: plan.database) }
+        }
+        let route = try archive { () throws(ArchiveError) in try catalog.route(to: plan.target) }
+        try makeDirectories()
+        let (environment, time) = try ArchiveReplay.run(
+            route, to: plan.target, path: plan.database, progress: progress)
+        report.archived = (route.folder, time)
+        report.damage = catalog.damage
+        return environment
+    }
+
+    private func makeDirectories() throws(TransferError) {
+        for path in [
+            plan.dataDirectory, plan.dataDirectory + "/member", plan.snapshots, parentDirectory(of: plan.wal),
+        ] {
+            try makeDirectory(path)
+        }
     }
 
     private func openSource() throws(TransferError) -> StateSource {

@@ -1,3 +1,4 @@
+import Archive
 import Backend
 import Bolt
 import Glibc
@@ -9,6 +10,7 @@ import Wire
 /// Why the state of a member could not be moved.
 package enum TransferError: Error, Sendable {
     case backend(BackendError)
+    case archive(ArchiveError)
     case bolt(BoltError)
     case journal(JournalError)
     case keyspace(MVCCError)
@@ -52,6 +54,7 @@ extension TransferError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .backend(let error): "\(error)"
+        case .archive(let error): "\(error)"
         case .bolt(let error): "\(error)"
         case .journal(let error): "\(error)"
         case .keyspace(let error): "\(error)"

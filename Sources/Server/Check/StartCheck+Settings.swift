@@ -22,6 +22,11 @@ extension StartCheck {
             guard let reason = obstacle(toWriting: path) else { continue }
             flags.add(.problem, "--\(flag): \(reason). Make its folder, and let this user write there")
         }
+        // A start goes on without its archive.
+        let archive = configuration.archive.directory
+        if !archive.isEmpty, let reason = obstacle(toWriting: archive) {
+            flags.add(.warning, "--archive-dir: \(reason). Make the folder, and let this user write there")
+        }
     }
 
     /// The reason why a file can neither be written nor be created, or nil if it can.

@@ -33,8 +33,9 @@ final class Member: Sendable {
     private let endOfRenewal: Renewal.StopSignal
     private let findings = PeerFindings()
     private let threads = MemberThreads()
+    private let archive: ArchiveLink?
 
-    /// Takes over the state that `Booter` has read. Starts no thread.
+    /// Takes over the state that `Booter` has read. Starts no thread but those of the archive.
     init(
         configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, loopCount: Int,
         log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics,
@@ -60,6 +61,9 @@ final class Member: Sendable {
         links = try MemberLinks(
             store: store, loopCount: loopCount, batchLimit: configuration.storage.batchLimit,
             requestTimeout: configuration.requestTimeout)
+        archive = try ArchiveLink.start(
+            configuration, directory: directory, store: store, state: booted.state, telemetry: telemetry,
+            threads: threads)
     }
 
     private var localID: MemberID { store.membership.localID }
@@ -230,7 +234,8 @@ final class Member: Sendable {
                     warningDuration: configuration.diagnostics.warningApplyDuration,
                     logger: telemetry.logger, switchboard: links.switchboard),
                 log: StateLog(
-                    localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger)))
+                    localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger),
+                archive: archive))
         let thread = ApplyThread(worker: worker, bell: links.switchboard.applyBell, flushing: demand)
         try threads.start("apply") { thread.run() }
         return worker
@@ -292,6 +297,8 @@ final class Member: Sendable {
         threads.join("flush")
         links.switchboard.deliver(.stop, to: links.switchboard.journal)
         threads.join("journal")
+        archive?.stop()
+        threads.join("archive-base")
         telemetry.audit?.flush()
         threads.join("traces")
     }

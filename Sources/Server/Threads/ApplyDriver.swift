@@ -12,6 +12,7 @@ struct ApplyDriver: ~Copyable {
     private let fail: FailureEnd
     private var metrics: ApplyMetrics
     private let log: StateLog
+    private let archive: ArchiveLink?
     private var outbox = Outbox()
     /// When the last entries were applied.
     private var lastApplied = Instant(nanoseconds: 0)
@@ -20,7 +21,7 @@ struct ApplyDriver: ~Copyable {
 
     init(
         _ worker: consuming ApplyWorker, switchboard: Switchboard, status: MemberStatus, fail: FailureEnd,
-        metrics: ApplyMetrics, log: StateLog
+        metrics: ApplyMetrics, log: StateLog, archive: ArchiveLink? = nil
     ) {
         self.worker = worker
         self.switchboard = switchboard
@@ -28,6 +29,7 @@ struct ApplyDriver: ~Copyable {
         self.fail = fail
         self.metrics = metrics
         self.log = log
+        self.archive = archive
     }
 
     /// Drains the mailbox, applies every input, then sends the answers.
@@ -62,6 +64,7 @@ struct ApplyDriver: ~Copyable {
 
     private mutating func report(_ entries: [Entry], since began: Instant) {
         lastApplied = .now()
+        archive?.applied(entries)
         let machine = worker.machine  // the metrics are changed meanwhile, and are a part of self as it is
         let nanoseconds = lastApplied.nanoseconds - began.nanoseconds
         metrics.applied(entries, nanoseconds: nanoseconds, worker.results.replies, &machine.counts)
@@ -81,6 +84,7 @@ struct ApplyDriver: ~Copyable {
 
     private func report(_ metadata: SnapshotMetadata, took time: Duration) {
         metrics.restores(false, after: time)
+        archive?.restored(to: metadata.id.index)
         log.logger.info(
             "applied snapshot",
             metadata: [

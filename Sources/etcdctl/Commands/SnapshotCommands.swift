@@ -96,6 +96,8 @@ extension Etcdctl {
             "initial-advertise-peer-urls", Array("http://localhost:2380".utf8),
             "List of this member's peer URLs to advertise to the rest of the cluster"),
         Flag("bump-revision", [UInt8](), "How much to increase the latest revision after restore"),
+        Flag("to-revision", [UInt8](), "Revision to restore from an archive (default: the newest)"),
+        Flag("to-time", [UInt8](), "Time to restore from an archive, as 2026-11-22T09:05:54Z"),
         Flag("initial-memory-map-size", [UInt8](), "Understood, and without a meaning here").hidden,
     ]
 

@@ -17,6 +17,9 @@ extension Examination {
     private static let watchesMax: Int64 = 50_000
     /// Below this size free pages are no matter.
     private static let sizeMin: Int64 = 100_000_000
+    private static let archiveLagMax = 3.0
+    /// For so long a gap in the archive is mentioned.
+    private static let gapSecondsMax = 86400.0
 
     func findings(leader: Examination?, _ etcdctl: SuggestedCommand) -> [Finding] {
         if endpoint.isEmpty || member.name.isEmpty && status == nil {
@@ -53,7 +56,7 @@ extension Examination {
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
         return findings + space(etcdctl) + disk() + files() + certificates() + elections()
-            + carelessClients(etcdctl)
+            + carelessClients(etcdctl) + archive()
     }
 
     private var journal: String { "journalctl -u etcd -n 50  # on the machine of \(name)" }
@@ -135,6 +138,28 @@ extension Examination {
             if days <= 0 { return .problem(name, "uses a certificate that has expired: \(file)", next: next) }
             return .warning(name, "uses a certificate that expires in \(Int(days)) days: \(file)", next: next)
         }
+    }
+
+    private func archive() -> [Finding] {
+        guard let lag = metrics.value("etcd_archive_lag_seconds") else { return [] }
+        let next = "journalctl -u etcd --grep archive -n 20  # on the machine of \(name)"
+        var findings: [Finding] = []
+        if metrics.value("etcd_archive_failing") == 1 {
+            findings.append(.problem(name, "cannot write its archive", next: next))
+        } else if lag >= Self.archiveLagMax {
+            let text = "has an archive that is \(goNumber(lag.rounded())) seconds behind"
+            findings.append(.problem(name, text, next: next))
+        } else if metrics.value("etcd_archive_has_base") == 0 {
+            findings.append(
+                .warning(
+                    name, "is writing a base of its archive; new writes cannot be restored yet", next: next))
+        }
+        if let gap = metrics.value("etcd_archive_last_gap_timestamp_seconds"),
+            ContinuousClock.wallSeconds - gap < Self.gapSecondsMax
+        {
+            findings.append(.warning(name, "has had a gap in its archive within the last day", next: next))
+        }
+        return findings
     }
 
     private func elections() -> [Finding] {

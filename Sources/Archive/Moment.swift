@@ -1,0 +1,48 @@
+import Raft
+
+/// The store after one entry of the log.
+package struct Moment: Equatable, Sendable {
+    package var index: LogIndex
+    package var revision: Int64
+    /// The compacted revision, or -1.
+    package var compacted: Int64
+    /// When the member that archives had applied the entry, by its own clock.
+    package var time: Timestamp
+
+    package init(index: LogIndex, revision: Int64, compacted: Int64, time: Timestamp) {
+        self.index = index
+        self.revision = revision
+        self.compacted = compacted
+        self.time = time
+    }
+}
+
+/// Entries that were applied together, and the moment after the last of them.
+package struct Batch: Equatable, Sendable {
+    /// Consecutive. A batch without entries stands for a gap that ends at `end`.
+    package var entries: [Entry]
+    package var end: Moment
+
+    package init(_ entries: [Entry], end: Moment) {
+        self.entries = entries
+        self.end = end
+    }
+
+    /// About the bytes of memory that it keeps.
+    package var size: Int { entries.reduce(Limits.overhead) { $0 + $1.data.count + Limits.overhead } }
+
+    /// The batch without its entries up to `index`.
+    func after(_ index: LogIndex) -> Batch {
+        guard let first = entries.first, first.index <= index else { return self }
+        return Batch(Array(entries.drop { $0.index <= index }), end: end)
+    }
+}
+
+/// The moment that a restore asks for.
+package enum Target: Equatable, Sendable {
+    case newest
+    /// The last moment before a further write to the keys, or a compaction, followed this revision.
+    case revision(Int64)
+    /// The last moment that is not later.
+    case time(Timestamp)
+}

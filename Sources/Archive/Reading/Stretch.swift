@@ -1,0 +1,110 @@
+import Raft
+
+/// Moments that can be restored, all from one folder.
+package struct MomentSpan: Equatable, Sendable, CustomStringConvertible {
+    package var folder: String
+    package var first: Moment
+    package var last: Moment
+
+    package var description: String {
+        "revisions \(first.revision) to \(last.revision), from \(first.time) to \(last.time), in \(folder)"
+    }
+}
+
+/// A part of a run in which no entry is missing. A whole run is one stretch.
+struct Stretch {
+    let run: Run
+    let from: Moment
+    var to: Moment
+    /// The oldest first.
+    var bases: [ArchiveFile] = []
+
+    var span: MomentSpan? {
+        guard let base = bases.first else { return nil }
+        // A base has the time at which it was begun, which may be later than that of the last entry.
+        return MomentSpan(folder: run.folder, first: base.end.index == to.index ? to : base.end, last: to)
+    }
+
+    /// The last moment that is not later than `time`, or nil if the stretch begins later.
+    func moment(at time: Timestamp) -> Moment? {
+        guard from.time <= time else { return nil }
+        let inside = run.files.filter {
+            !$0.isBase && from.index <= $0.from.index && $0.end.index <= to.index
+        }
+        guard let file = inside.first(where: { $0.end.time > time }) else { return to }
+        var found = file.from
+        run.forEachBatch(after: found.index) { _, batch in
+            if batch.end.time <= time { found = batch.end }
+            return batch.end.time <= time && batch.end.index < to.index
+        }
+        return found
+    }
+
+    /// Whether two stretches with the same id of the cluster are parts of one log. They need not be: a
+    /// restored cluster has the ids of the lost one if it has its URLs and its token.
+    enum Kinship {
+        case same, different
+        /// Only the times contradict. One is of a member that lagged, or of a later cluster.
+        case unclear
+    }
+
+    func kinship(with other: Stretch) -> Kinship {
+        if run === other.run { return .same }
+        guard to.index <= other.to.index else { return other.kinship(with: self) }
+        if to.index < other.from.index {
+            if to.revision > other.from.revision { return .different }
+            return from.time > other.to.time ? .unclear : .same
+        }
+        if to.index == other.from.index { return to.revision == other.from.revision ? .same : .different }
+        let start = max(from.index, other.from.index, to.index.lowered(by: Limits.comparedEntries))
+        var isInside = false
+        other.run.forEachBatch(after: to.index.lowered(by: 1)) { before, batch in
+            isInside = before.revision <= to.revision && to.revision <= batch.end.revision
+            return false
+        }
+        let (own, others) = (
+            run.entries(after: start, through: to.index), other.run.entries(after: start, through: to.index)
+        )
+        return isInside && own == others ? .same : .different
+    }
+}
+
+extension Run {
+    /// In the order of the log.
+    var stretches: [Stretch] {
+        var stretches: [Stretch] = []
+        for file in files {
+            if stretches.last.map({ $0.to.index < file.from.index }) ?? true {
+                stretches.append(Stretch(run: self, from: file.from, to: file.end))
+            }
+            let last = stretches.count - 1
+            if file.end.index > stretches[last].to.index { stretches[last].to = file.end }
+            if file.isBase { stretches[last].bases.append(file) }
+        }
+        return stretches
+    }
+
+    /// The damage that was met, and the files whose absence shows in the others.
+    var faults: [Damage] {
+        let (stretches, bases, damage) = (stretches, bases, damage)
+        var missing = Set<FileName>()
+        let broken = damage.compactMap { FileName(String($0.path.dropFirst(folder.count + 1))) }
+        for (before, after) in zip(stretches, stretches.dropFirst()) {
+            let (first, last) = (before.to.index + 1, after.from.index)
+            if !broken.contains(where: { $0.last == last }) { missing.insert(.entries(first, last)) }
+        }
+        for file in files {
+            // When a base expires, only entries stay that reach beyond the next one.
+            guard let base = file.header.base, !broken.contains(.base(base)),
+                !bases.contains(where: { base <= $0.end.index && $0.end.index < file.header.to.index })
+            else { continue }
+            missing.insert(.base(base))
+        }
+        return (damage + missing.map { Damage(path($0), .missing) }).sorted { $0.path < $1.path }
+    }
+}
+
+extension LogIndex {
+    /// The index that is `count` lower, or 0.
+    func lowered(by count: UInt64) -> LogIndex { LogIndex(rawValue - min(rawValue, count)) }
+}

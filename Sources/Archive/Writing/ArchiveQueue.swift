@@ -1,0 +1,97 @@
+import Raft
+import Synchronization
+
+/// The batches on their way from the thread that applies them to the one that archives them.
+///
+/// It never makes the former wait. When it is full, it drops all further batches until the archive has taken
+/// those that it holds, and then tells of the gap by a batch without entries. Taking more any earlier would
+/// give a slow archive many short runs, of which none might get its base.
+package final class ArchiveQueue: Sendable {
+    private struct State {
+        var batches: [Batch] = []
+        /// Includes what was taken and is not released yet.
+        var size = 0
+        /// The time of the oldest batch that was taken and is not released yet.
+        var takenSince: Timestamp?
+        var last: Moment
+        var isDropping = false
+
+        mutating func append(_ batch: Batch, size: Int) {
+            batches.append(batch)
+            self.size += size
+        }
+
+        mutating func appendGap() {
+            let gap = Batch([], end: last)
+            append(gap, size: gap.size)
+        }
+    }
+
+    package enum Outcome: Sendable {
+        case kept
+        /// So much is waiting that the archive should not wait for its time.
+        case urgent
+        /// The queue is full, and a gap begins behind this moment.
+        case overflow(after: Moment)
+        case dropped
+    }
+
+    private let state: Mutex<State>
+    private let sizeMax: Int
+
+    /// `start` is the moment of the database with which the member starts.
+    package init(start: Moment, sizeMax: Int) {
+        state = Mutex(State(last: start))
+        self.sizeMax = sizeMax
+    }
+
+    /// Adds what was applied. Entries that were applied before are left out.
+    package func push(_ batch: Batch) -> Outcome {
+        state.withLock { state in
+            let (before, batch) = (state.last, batch.after(state.last.index))
+            if batch.entries.isEmpty { return .kept }
+            state.last = batch.end
+            if state.isDropping { return .dropped }
+            let size = batch.size
+            state.isDropping = state.size > 0 && state.size + size > sizeMax
+            if state.isDropping { return .overflow(after: before) }
+            state.append(batch, size: size)
+            return state.size >= sizeMax / 8 ? .urgent : .kept
+        }
+    }
+
+    /// Notes that the member has reached a moment by a snapshot, without the entries that lead there.
+    /// Returns the moment that it had before.
+    package func skip(to moment: Moment) -> Moment {
+        state.withLock { state in
+            let before = state.last
+            state.last = moment
+            if !state.isDropping { state.appendGap() }
+            return before
+        }
+    }
+
+    /// When the oldest batch was applied that is not in the archive yet.
+    package var waitingSince: Timestamp? { state.withLock { $0.takenSince ?? $0.batches.first?.end.time } }
+
+    /// Hands out all batches. They count until they are released.
+    func take() -> [Batch] {
+        state.withLock { state in
+            var batches: [Batch] = []
+            swap(&batches, &state.batches)
+            state.takenSince = state.takenSince ?? batches.first?.end.time
+            return batches
+        }
+    }
+
+    /// Frees the room of batches that are done with. `next` is the oldest of those taken that is not.
+    func release(size: Int, next: Batch?) {
+        state.withLock { state in
+            state.size -= size
+            state.takenSince = next?.end.time
+            guard state.isDropping, state.size == 0 else { return }
+            state.isDropping = false
+            state.appendGap()
+        }
+    }
+}

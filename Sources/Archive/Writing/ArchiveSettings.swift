@@ -1,0 +1,82 @@
+import Glibc
+import Journal
+import Raft
+
+/// Where a member archives, and who it is.
+package struct ArchiveSettings: Sendable {
+    package var directory: String
+    package var identity: LogMetadata
+    /// Tells the runs of this data directory from those of another one with the same ids.
+    package var tag: String
+    package var retention = Retention()
+    /// The member's log, from which a start takes the entries that the archive lacks.
+    package var logDirectory: String
+    /// The folders whose file systems the archive must not fill.
+    package var sparedDirectories: [String] = []
+
+    package init(directory: String, identity: LogMetadata, tag: String, logDirectory: String) {
+        self.directory = directory
+        self.identity = identity
+        self.tag = tag
+        self.logDirectory = logDirectory
+    }
+
+    /// The tag in the file at `path`. A file that is absent or damaged gets a new, random one.
+    package static func tag(at path: String, on disk: any Disk) throws(DiskError) -> String {
+        var bytes: [UInt8] = []
+        if let old = try? FileHandle(path, .read, on: disk) {
+            try disk.read(old.file, at: 0, count: 16, into: &bytes)
+        }
+        let text = String(decoding: bytes, as: UTF8.self)
+        if UInt64(text, radix: 16).map(hexadecimal) == text { return text }
+        let tag = hexadecimal(UInt64.random(in: .min ... .max))
+        let (new, line) = (
+            try FileHandle(path, .create(permissions: 0o600), on: disk), Array(tag.utf8) + [10]
+        )
+        // The span ends with the call.
+        try unsafe disk.write(new.file, at: 0, line.span.bytes)
+        try disk.sync(new.file)
+        try disk.syncDirectory(parent(of: path))
+        return tag
+    }
+
+    var clusterFolder: String { directory + "/" + String(identity.clusterID, radix: 16) }
+
+    /// How the names of the member's runs end.
+    var suffix: String { "-" + String(identity.memberID.rawValue, radix: 16) + "-" + tag }
+
+    func folder(begunAt time: Timestamp) -> String {
+        clusterFolder + "/" + time.description.filter { $0 != "-" && $0 != ":" } + suffix
+    }
+
+    /// Throws unless `size` more bytes fit into the archive.
+    func checkRoom(for size: UInt64, on disk: any Disk) throws(ArchiveError) {
+        guard let free = disk.freeBytes(at: directory), free < size + Limits.reserveSize else { return }
+        if free < size { throw .disk(DiskError(.write, path: directory, errno: ENOSPC)) }
+        if let own = device(of: directory), sparedDirectories.contains(where: { device(of: $0) == own }) {
+            throw .reserve(directory)
+        }
+    }
+
+    private func device(of path: String) -> dev_t? {
+        var status = stat()
+        return unsafe stat(path, &status) == 0 ? status.st_dev : nil
+    }
+}
+
+extension Disk {
+    /// Makes a folder, and those above it that are missing. Another member may do so at the same time.
+    func makeFolder(_ path: String) throws(DiskError) {
+        let above = parent(of: path)
+        for isLastTry in [above == path, true] {
+            do throws(DiskError) {
+                try createDirectory(path)
+                return try syncDirectory(above)
+            } catch {
+                if error.errno == EEXIST { return }
+                if error.errno != ENOENT || isLastTry { throw error }
+            }
+            try makeFolder(above)
+        }
+    }
+}

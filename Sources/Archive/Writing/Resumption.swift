@@ -1,0 +1,58 @@
+import Journal
+import Raft
+
+/// How a member that starts continues its last run, so that a restart needs no base and leaves no gap.
+///
+/// The run may end before the database, if the member was killed, or behind it, because the database lags.
+/// The member's log has the entries in between, and proves that the run is of the same history.
+struct Resumption {
+    /// The last moment of the run.
+    let end: Moment
+    let base: FileHeader
+    /// The entries from there to the moment of the start.
+    let missing: [Entry]
+
+    /// `start` is the last entry that the database holds. Nil if the run cannot be continued.
+    init?(_ run: Run, start: EntryID, logDirectory: String) {
+        guard let stretch = run.stretches.last, let base = stretch.bases.last,
+            stretch.to.index == run.lastIndex
+        else { return nil }
+        let end = stretch.to.index
+        let from = max(stretch.from.index, end.lowered(by: Limits.comparedEntries))
+        let last = max(end, start.index)
+        let logged = Self.entries(in: logDirectory, after: from, through: last, on: run.disk)
+        guard logged.count == Int(last - from),
+            logged.prefix(Int(end - from)).elementsEqual(run.entries(after: from, through: end))
+        else { return nil }
+        // A log may keep entries that were never committed, if a snapshot has overtaken them.
+        guard start.index <= end || logged.last?.id == start else { return nil }
+        self.end = stretch.to
+        self.base = base.header
+        missing = Array(logged.dropFirst(Int(end - from)))
+    }
+
+    /// The consecutive entries behind `index` up to `last`, or fewer if the log lacks some.
+    private static func entries(
+        in directory: String, after index: LogIndex, through last: LogIndex, on disk: any Disk
+    ) -> [Entry] {
+        var (entries, size) = ([Entry](), 0)
+        guard index < last else { return [] }
+        do throws(JournalError) {
+            var reader = try LogReader(in: directory, from: index + 1, disk: disk)
+            while let record = try reader.next() {
+                guard record.kind == .entry, let entry = reader.withData({ try? Entry(decoding: $0) }) else {
+                    continue
+                }
+                // An entry replaces those at its index and above.
+                while let old = entries.last, old.index >= entry.index { entries.removeLast() }
+                guard entry.index == index + UInt64(entries.count + 1), entry.index <= last else { continue }
+                size += entry.data.count + Limits.overhead
+                if size > Limits.resumeSize { return [] }
+                entries.append(entry)
+            }
+        } catch {
+            // The member writes the log meanwhile, so its end may be torn. The caller checks what was read.
+        }
+        return entries
+    }
+}

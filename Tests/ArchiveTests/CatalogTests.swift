@@ -1,0 +1,110 @@
+import Glibc
+import TestSupport
+import Testing
+
+@testable import Archive
+
+struct CatalogTests {
+    let archive = Scratch()
+
+    @Test func `every revision and every time has its moment`() throws {
+        try Member(archive, start: Member.moment(10)).write(files: 3, each: 4)
+        for index in 10...22 as ClosedRange<UInt64> {
+            #expect(try archive.restored(.revision(Int64(index) + 1)) == "first \(index)")
+            let time = Timestamp(microseconds: Member.time(index).microseconds + 999_999)
+            #expect(try archive.restored(.time(time)) == "first \(index)")
+        }
+        for target in [Target.revision(10), .revision(24), .time(Member.time(9))] {
+            #expect(archive.refusal(target)?.contains("revisions 11 to 23") == true)
+        }
+    }
+
+    @Test(arguments: [0, 2, 3]) func `every changed byte and every cut of a file is named`(place: Int) throws
+    {
+        try Member(archive).write(files: 3, each: 2)
+        let path = archive.files.sorted()[place]
+        let whole = readFile(path)
+        for offset in whole.indices {
+            var changed = whole
+            changed[offset] ^= 1 << (offset % 8)
+            for bytes in [changed, Array(whole[..<offset])] {
+                writeFile(path, bytes)
+                let refusal = try #require(archive.refusal(.newest))
+                #expect(refusal.contains(path) && refusal.contains("offset"))
+                #expect(refusal.contains(place == 0 ? "no whole base" : "revisions 1 to \(2 * place - 1),"))
+            }
+        }
+        if place > 0 { #expect(try archive.restored(.revision(3)) == "first 2") }
+    }
+
+    @Test(arguments: [0, 2]) func `a missing file is named`(place: Int) throws {
+        try Member(archive).write(files: 3)
+        let path = archive.files.sorted()[place]
+        unlink(path)
+        #expect(Catalog(archive.path)?.damage == [Damage(path, .missing)])
+        #expect(archive.refusal(.newest)?.contains(path + " is missing") == true)
+    }
+
+    @Test func `a half-copied file gives the moments of its whole blocks`() throws {
+        try Member(archive).write(files: 64, each: 2)
+        let merged = try #require(archive.files.first { $0.hasSuffix("01-0000000000000080.entries") })
+        let whole = readFile(merged)
+        writeFile(merged, Array(whole[..<(whole.count / 2)]))
+        // The files from before the merge are still there.
+        #expect(try archive.restored(.revision(129)) == "first 128")
+        for path in archive.files where path.hasSuffix(".entries") && path != merged { unlink(path) }
+        let last = try #require(archive.revisions.first?.upperBound)
+        #expect((50...70).contains(last))
+        #expect(try archive.restored(.revision(last)) == "first \(last - 1)")
+        #expect(archive.refusal(.revision(last + 1))?.contains("ends at offset \(whole.count / 2)") == true)
+    }
+
+    @Test func `another member makes up for damage`() throws {
+        for id in 1...2 as ClosedRange<UInt64> { try Member(archive, id: id).write(files: 4) }
+        for path in archive.files {
+            let whole = readFile(path)
+            writeFile(path, whole.dropLast() + [whole[whole.count - 1] ^ 1])
+            #expect(try archive.restored(.newest) == "first 4")
+            #expect(try archive.restored(.revision(4)) == "first 3")
+            writeFile(path, whole)
+        }
+    }
+
+    @Test func `a member that lags or has just joined does not decide`() throws {
+        try Member(archive).write(files: 9)
+        try Member(archive, id: 2, start: Member.moment(0, at: 7)).write(files: 4)
+        try Member(archive, id: 3, start: Member.moment(0, at: 50)).write(files: 0)
+        #expect(try archive.restored(.newest) == "first 9")
+        #expect(try archive.restored(.time(Member.time(8))) == "first 8")
+    }
+
+    @Test func `a restored cluster with the same ids is told from the lost one`() throws {
+        try Member(archive).write(files: 9)
+        try Member(archive, history: "second", start: Member.moment(1, revision: 5, at: 100)).write(files: 2)
+        #expect(try archive.restored(.newest) == "second 3")
+        #expect(try archive.restored(.time(Member.time(50))) == "first 9")
+        #expect(try archive.restored(.revision(5)) == "first 4")
+        #expect(try archive.restored(.revision(10)) == "first 9")
+        #expect(archive.refusal(.revision(6))?.contains("ambiguous") == true)
+    }
+
+    @Test(arguments: [7, 8] as [UInt64])
+    func `of two clusters that ran at the same time none is chosen`(cluster: UInt64) throws {
+        try Member(archive).write(files: 4)
+        try Member(archive, cluster: cluster, history: "second").write(files: 6)
+        for target in [Target.newest, .revision(3), .time(Member.time(2))] {
+            #expect(archive.refusal(target)?.contains("ambiguous") == true)
+        }
+        for run in Catalog(archive.path)?.runs ?? [] { _ = try Catalog(run.folder)?.route(to: .newest) }
+    }
+
+    @Test func `a file of another run is not used`() throws {
+        let other = Scratch()
+        try Member(archive).write(files: 3)
+        try Member(other, history: "second").write(files: 3)
+        let path = archive.files.sorted()[2]
+        writeFile(path, readFile(other.files.sorted()[2]))
+        #expect(Catalog(archive.path)?.damage == [Damage(path, .otherRun)])
+        #expect(archive.revisions == [1...2])
+    }
+}
