@@ -27,6 +27,10 @@ extension Settings {
         if configuration.web.consoleEnabled && !configuration.web.gatewayEnabled {
             throw .invalid("--enable-ui needs the JSON gateway: remove --enable-grpc-gateway=false")
         }
+        if configuration.archive.retention < .zero {
+            let text = configuration.archive.retention.goText
+            throw .invalid("--archive-retention must be >=0 (set to \(text))")
+        }
         try checkTLS()
         try checkTracing()
     }

@@ -34,8 +34,9 @@ final class Member: Sendable {
     private let scrubber: ScrubThread
     private let findings = PeerFindings()
     private let threads = MemberThreads()
+    private let archive: ArchiveLink?
 
-    /// Takes over the state that `Booter` has read. Starts no thread.
+    /// Takes over the state that `Booter` has read. Starts no thread but those of the archive.
     init(
         configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, loopCount: Int,
         log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics,
@@ -65,6 +66,9 @@ final class Member: Sendable {
             directory: directory, environment: booted.environment,
             interval: configuration.diagnostics.scrubInterval, switchboard: links.switchboard,
             metrics: metrics.scrub, logger: log.logger)
+        archive = try ArchiveLink.start(
+            configuration, directory: directory, store: store, state: booted.state, telemetry: telemetry,
+            threads: threads)
     }
 
     private var localID: MemberID { store.membership.localID }
@@ -236,7 +240,8 @@ final class Member: Sendable {
                     warningDuration: configuration.diagnostics.warningApplyDuration,
                     logger: telemetry.logger, switchboard: links.switchboard),
                 log: StateLog(
-                    localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger)))
+                    localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger),
+                archive: archive))
         let thread = ApplyThread(worker: worker, bell: links.switchboard.applyBell, flushing: demand)
         try threads.start("apply") { thread.run() }
         return worker
@@ -301,6 +306,8 @@ final class Member: Sendable {
         threads.join("flush")
         links.switchboard.deliver(.stop, to: links.switchboard.journal)
         threads.join("journal")
+        archive?.stop()
+        threads.join("archive-base")
         telemetry.audit?.flush()
         threads.join("traces")
     }
