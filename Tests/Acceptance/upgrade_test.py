@@ -1,0 +1,51 @@
+"""A cluster of the release with format 1 is upgraded member by member under load.
+
+EARLIER_ETCD names the server of that release; `tools/test upgrade` builds it.
+"""
+
+import os
+
+import pytest
+
+from moving import MovingCluster, MovingMember, under_load
+from servers import OURS, eventually
+
+pytestmark = [pytest.mark.timed, pytest.mark.release]
+
+
+class UpgradedMember(MovingMember):
+    # Both programs are this server.
+    is_ours = True
+
+    def change_program(self):
+        self.binary = OURS
+
+    def format(self):
+        mark = self.data / "d/member/format"
+        return int(mark.read_text()) if mark.exists() else 1
+
+
+class UpgradedCluster(MovingCluster):
+    member_class = UpgradedMember
+
+    def send_snapshot(self, sender, receiver):
+        self.hand_leadership_to(sender)
+        receiver.stop()
+        self.outrun()
+        receiver.start()
+        eventually(receiver.snapshots_received)
+
+
+def test_three_members_are_upgraded_with_snapshots_in_both_directions(tmp_path):
+    with UpgradedCluster(tmp_path, os.environ["EARLIER_ETCD"]) as cluster, under_load(cluster):
+        # So much that a snapshot of this release is more than one block of records.
+        for number in range(12):
+            cluster.call("KV", "Put", key=b"large/%d" % number, value=os.urandom(1 << 19))
+        identities, (first, second, third) = cluster.ids(), cluster.members
+        first.swap()
+        assert [each.format() for each in cluster.members] == [2, 1, 1]
+        cluster.send_snapshot(second, first)
+        cluster.send_snapshot(first, second)
+        second.swap()
+        third.swap()
+        assert [each.format() for each in cluster.members] == [2, 2, 2] and cluster.ids() == identities
