@@ -12,7 +12,7 @@ import json
 import subprocess
 import sys
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import careless
 from clusters import Cluster, Member
@@ -113,7 +113,7 @@ def harm(cluster: Cluster, case: str, setting: Setting) -> Harm:
     own, token = ("" if setting.anonymous else login(client, name) for name in ("victim", "neighbour"))
     victim = Victim(member.endpoint, own)
     rankings: list[list[str]] = []
-    chores = [lambda: login(client, "victim")] if case == "logins" else []
+    chores: list[Callable[[], object]] = [lambda: login(client, "victim")] if case == "logins" else []
     if not setting.anonymous:
         chores.append(lambda: rankings.append(ranking(member)))
 
