@@ -19,6 +19,7 @@ EARLIER = "3.7.1+git20261226.120000.5706f5d"
 def debian(tmp_path_factory):
     """The release of this machine, from its mirror. The shells and man are for what the package has for them."""
     root = tmp_path_factory.mktemp("debian")
+    root.chmod(0o755)
     shell(f"""
         . /etc/os-release
         mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
