@@ -8,6 +8,6 @@ struct Benchmark: ParsableCommand {
             PutCommand.self, RangeCommand.self, TxnPutCommand.self, TxnMixedCommand.self, STMCommand.self,
             LeaseKeepAliveCommand.self, WatchCommand.self, WatchGetCommand.self, WatchLatencyCommand.self,
             CompactionCommand.self, KubernetesCommand.self, MVCCCommand.self, ReplayCommand.self,
-            CompareCommand.self,
+            CompareCommand.self, ValuesCommand.self,
         ])
 }

@@ -132,10 +132,12 @@ struct KubernetesCommand: ParsableCommand {
         name: .customLong("val-size"), parsing: .unconditional,
         help: "Bytes of an object (default: exponential:1500).", transform: SizeDistribution.read)
     var valSize = SizeDistribution.exponential(mean: 1500)
+    @OptionGroup var bytes: ContentOptions
 
     func run() throws {
         let bench = try Bench(common)
-        let load = try KubernetesLoad(bench, cluster, Values(size: valSize, seed: common.seed))
+        let values = Values(size: valSize, content: bytes.content, seed: common.seed)
+        let load = try KubernetesLoad(bench, cluster, values)
         defer { load.finish() }
         let result = bench.run(load.workload, pace.plan(clients: common.clients))
         try bench.report(

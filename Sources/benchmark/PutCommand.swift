@@ -13,6 +13,7 @@ struct KeyOptions: ParsableArguments {
         name: .customLong("val-size"), parsing: .unconditional,
         help: "Bytes of a value, like --key-size (default: 8).", transform: SizeDistribution.read)
     var valSize = SizeDistribution.fixed(8)
+    @OptionGroup var bytes: ContentOptions
     @Option(
         name: .customLong("key-space-size"), parsing: .unconditional, help: "Different keys (default: 1).",
         transform: KeyOptions.readCount)
@@ -42,7 +43,7 @@ struct KeyOptions: ParsableArguments {
         return keys
     }
 
-    func values(seed: UInt64) -> Values { Values(size: valSize, seed: seed) }
+    func values(seed: UInt64) -> Values { Values(size: valSize, content: bytes.content, seed: seed) }
 }
 
 struct PutCommand: ParsableCommand {

@@ -56,29 +56,3 @@ package struct KeySpace {
         return keySize.draw(&chance)
     }
 }
-
-/// The values of a load: pieces of one random text, so that a value costs a copy.
-package struct Values {
-    package var size = SizeDistribution.fixed(8)
-    private let text: [UInt8]
-    private var chance: SeededGenerator
-
-    package init(size: SizeDistribution, seed: UInt64) {
-        self.size = size
-        chance = SeededGenerator(seed: seed &+ 1)
-        let count = size.largest + 4096
-        var text: [UInt8] = []
-        text.reserveCapacity(count + 8)
-        while text.count < count {
-            unsafe withUnsafeBytes(of: chance.next()) { unsafe text.append(contentsOf: $0) }
-        }
-        self.text = text
-    }
-
-    /// A value: a slice of the text.
-    package mutating func draw() -> ArraySlice<UInt8> {
-        let size = size.draw(&chance)
-        let start = Int(chance.below(UInt64(text.count - size)))
-        return text[start..<start + size]
-    }
-}
