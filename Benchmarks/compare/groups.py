@@ -1,6 +1,7 @@
 """The groups of the comparison by name, in the order they run, each under about three minutes."""
 
 import background
+import beside_redis
 import clusters_of_three
 import frontends
 import leases
@@ -9,6 +10,7 @@ import million
 import neighbours
 import one_member
 import operators
+import ordinary
 import ranges
 import secure
 import watches
@@ -24,6 +26,9 @@ GROUPS = {
     "tail": ("Puts of 100 clients while the server tidies up.", background.tail),
     "compaction": ("One client beside a compaction.", background.compaction),
     "cluster": ("Three members of each, all of a kind on one core.", clusters_of_three.throughput),
+    "ordinary": ("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.plain),
+    "ordinary-tls": ("The same with mutual TLS for clients and between the members.", ordinary.secure),
+    "redis": ("One member at saturation, beside etcd and a Redis that syncs every write.", beside_redis.saturated),
     "catch-up": ("Three members, of which one was down.", clusters_of_three.catching_up),
     "fan-out": ("A key that 100 clients watch.", watches.fan_out),
     "watchers": ("Many watchers.", watches.many),

@@ -1,9 +1,12 @@
 """Keys, values, and the calls the groups ask."""
 
 import collections
+import functools
+import subprocess
 
-from loads import Call
+from loads import KUBERNETES_VALUES, Call
 from rpc import Client, message
+from run import BENCHMARK
 
 VALUE = bytes(range(256))
 PREFIX = b"/registry/pods/ns/pod-"
@@ -19,11 +22,20 @@ def key(number):
     return PREFIX + b"%010d" % number
 
 
-def transactions(order, value=VALUE):
-    """The keys of those numbers with that value, 100 to an encoded transaction."""
+@functools.cache
+def text():
+    """A MiB of values of `benchmark`."""
+    return subprocess.run(
+        [BENCHMARK, "values", *KUBERNETES_VALUES, f"--val-size={2**20}"], capture_output=True, check=True).stdout
+
+
+def transactions(order, size=256):
+    """The keys of those numbers, 100 to an encoded transaction. Their values follow each other in `text`."""
     for start in range(0, len(order), 100):
         request = message("TxnRequest")()
-        for number in order[start:start + 100]:
+        for place, number in enumerate(order[start:start + 100], start):
+            offset = place * size % (len(text()) - size - 1)
+            value = text()[offset:offset + size]
             request.success.add(request_put=message("PutRequest")(key=key(number), value=value))
         yield request.SerializeToString()
 

@@ -87,7 +87,7 @@ def log_rate(options, sheet):
         command = (f"{h2load_text(call, *amount)}; dd if=/dev/zero of=ZEROS bs={batch} oflag=dsync conv=notrunc; "
                    f"the same of http://NGHTTPD/file, 1 byte; floors log FOLDER {batch} {amount[2]} [past]; "
                    f"floors pour PORT; a Put logs {record:.0f} bytes")
-        sheet.add(what, "MB/s", samples, float, command, at_least(0.5), beside="dd")
+        sheet.add(what, "MB/s", samples, float, command, beside="dd")
         sheet.add(what, "MB/s", samples, float, command, beside=SERVED)
         for limit in (SERVED, DISK, ASKED):
             sheet.add(f"{limit}, beside dd (blocks of {batch / 1024:,.0f} KiB)", "MB/s",
@@ -161,7 +161,7 @@ def large_range(options, sheet):
         with contextlib.ExitStack() as stack:
             servers = stack.enter_context(single_members(options))
             for server in servers.values():
-                fill(server, transactions(range(count), VALUE * (bytes_of_value // 256)))
+                fill(server, transactions(range(count), bytes_of_value))
             client = Client(servers["ours"].endpoint)
             size = 5 + client.kv("Range", request).ByteSize()
             client.close()

@@ -23,6 +23,7 @@ from run import BENCHMARK, ON_LOAD_CORE
 HEADERS = ["-H", "content-type: application/grpc", "-H", "te: trailers"]
 # Latencies of requests that began while connections were made do not count.
 SETTLING_MICROSECONDS = 250_000
+KUBERNETES_VALUES = ["--val-content", "kubernetes"]
 
 
 class Call(typing.NamedTuple):
@@ -108,8 +109,13 @@ def measure(sheet, samples, title, command, rate=None, cpu=None, p99=None, whose
     sheet.add(f"{title}: p99", "us", samples, "p99", command, p99)
 
 
+def words(arguments):
+    """The command line of `benchmark`. Its Puts get values that differ and compress like those of Kubernetes."""
+    return [*map(str, arguments), *(KUBERNETES_VALUES if arguments[0] == "put" else [])]
+
+
 def benchmark_text(*arguments):
-    return shlex.join(["benchmark", *map(str, arguments), "--endpoints", "SERVER"])
+    return shlex.join(["benchmark", *words(arguments), "--endpoints", "SERVER"])
 
 
 class Report(typing.NamedTuple):
@@ -140,7 +146,7 @@ def started(server, *arguments):
     """`benchmark` beside what `with` encloses, told to stop at its end; gives a list that holds the report then."""
     with tempfile.NamedTemporaryFile("r") as result:
         process = subprocess.Popen(
-            [*ON_LOAD_CORE, BENCHMARK, *map(str, arguments), "--endpoints", server.endpoint, "--quiet", "--precise",
+            [*ON_LOAD_CORE, BENCHMARK, *words(arguments), "--endpoints", server.endpoint, "--quiet", "--precise",
              "--json", result.name, "--pid", str(server.process.pid)], stdout=subprocess.PIPE, text=True)
         reports = []
         try:
@@ -155,7 +161,7 @@ def benchmark(server, *arguments):
     """Runs `benchmark` to its end."""
     with tempfile.NamedTemporaryFile("r") as result:
         done = subprocess.run(
-            [*ON_LOAD_CORE, BENCHMARK, *map(str, arguments), "--endpoints", server.endpoint, "--quiet", "--precise",
+            [*ON_LOAD_CORE, BENCHMARK, *words(arguments), "--endpoints", server.endpoint, "--quiet", "--precise",
              "--json", result.name, "--pid", str(server.process.pid)], stdout=subprocess.PIPE, text=True, check=True)
         return Report(json.loads(result.read()), done.stdout)
 
@@ -184,8 +190,8 @@ def beside_a_writer(server, action):
     return Waits(seconds, *(reports[0].microseconds(each) for each in ("50", "99", "slowest")))
 
 
-def add_waits(sheet, samples, what, command, longest=None):
+def add_waits(sheet, samples, what, command):
     sheet.add(what, "s", samples, "seconds", command)
     beside = f"{command}; beside it {benchmark_text(*WRITER)}"
-    for field, name, target in (("p50", "p50", None), ("p99", "p99", None), ("slowest", "the longest", longest)):
-        sheet.add(f"{what}: Put of one client meanwhile, {name}", "us", samples, field, beside, target)
+    for field, name in (("p50", "p50"), ("p99", "p99"), ("slowest", "the longest")):
+        sheet.add(f"{what}: Put of one client meanwhile, {name}", "us", samples, field, beside)

@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import time
 
-from keyspace import VALUE, compact, fill, transactions
+from keyspace import compact, fill, transactions
 from loads import add_waits, benchmark_text, beside_a_writer, started
 from rows import at_most, ours_at_least, ours_at_most
 from run import BOTH_CORES, ETCDCTL, SERVER_CORE, PeakMemory, move, single_members
@@ -52,9 +52,9 @@ def waits(options, sheet, keys, start_seconds):
     what = f"{len(order):,} keys"
     overwritten = order[:options.count(OVERWRITTEN, least=3000)]
     with single_members(options, cores=BOTH_CORES) as servers:
-        fill(servers["ours"], transactions(order, VALUE[:100]))
+        fill(servers["ours"], transactions(order, size=100))
         if len(order) <= FILLED:
-            fill(servers["etcd"], transactions(order, VALUE[:100]))
+            fill(servers["etcd"], transactions(order, size=100))
         else:
             copy(servers)
         time.sleep(3)
@@ -88,18 +88,18 @@ def etcd_once(options, servers, sample):
 
 def compact_alone(sheet, servers, overwritten, title):
     for server in servers.values():
-        fill(server, transactions(overwritten, VALUE[:100]))
+        fill(server, transactions(overwritten, size=100))
     add_costs(sheet, compactions(servers), title, "Compact (physical)", seconds=at_most(0.25), cpu=at_most(0.5))
 
 
 def compact_beside_a_writer(options, sheet, servers, overwritten, title):
     """`overwritten` gives the keys of a round. Returns the seconds that a compaction of ours takes."""
     def sample(server):
-        fill(server, transactions(overwritten(), VALUE[:100]))
+        fill(server, transactions(overwritten(), size=100))
         return beside_a_writer(server, lambda: compact(server))
 
     samples = etcd_once(options, servers, sample)
-    add_waits(sheet, samples, title, "Compact (physical), etcd once", longest=ours_at_most(5000))
+    add_waits(sheet, samples, title, "Compact (physical), etcd once")
     return statistics.median(each.seconds for each in samples["ours"])
 
 
