@@ -269,7 +269,10 @@ let package = Package(
             "SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["Mutations"]),
         tests(
             "MemberCoreTests",
-            ["MemberCore", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Telemetry"]),
+            [
+                "MemberCore", "Simulation", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
+                "Telemetry",
+            ]),
         tests(
             "ServerTests",
             [

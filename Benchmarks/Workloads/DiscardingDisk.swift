@@ -18,6 +18,8 @@ final class DiscardingDisk: Disk {
     func list(_ directory: String) -> [String]? { nil }
     func createDirectory(_ path: String) {}
     func rename(_ from: String, to: String) {}
+    func link(_ from: String, to: String) {}
+    func identity(_ path: String) -> FileIdentity { FileIdentity(node: 0, nameCount: 1) }
     func remove(_ path: String) {}
     func removeDirectory(_ path: String) {}
     func syncDirectory(_ path: String) {}

@@ -63,6 +63,19 @@ import CPlatform
         return unsafe record
     }
 
+    /// `next` in bucket `key` that does not read the value, which is therefore not verified. The head of the
+    /// block vouches for the key, the size and the checksum.
+    mutating func skim() throws(BackendError) -> StoredRecord? {
+        guard unsafe block != nil else { return try unsafe next() }
+        index += 1
+        while let block = try unsafe verifiedBlock() {
+            if unsafe index < block.count { return unsafe block[index] }
+            index = unsafe block.count
+            guard try unsafe enter(tree.step(MDB_NEXT), above: block.bound) else { break }
+        }
+        return nil
+    }
+
     /// The record before the present one, or the last when it stands nowhere.
     package mutating func previous() throws(BackendError) -> StoredRecord? {
         guard hasBlocks else { return try unsafe record(of: tree.step(MDB_PREV)) }

@@ -58,12 +58,12 @@ import Synchronization
         return statistics.ms_entries
     }
 
-    private borrowing func ledger() throws(BackendError) -> Ledger {
+    borrowing func ledger() throws(BackendError) -> Ledger {
         try unsafe generation.ledger(in: handle.transaction, after: commits)
     }
 
     /// Throws unless these are the totals of all records of the bucket.
-    private borrowing func verify(_ totals: Ledger.Totals, of bucket: Bucket) throws(BackendError) {
+    borrowing func verify(_ totals: Ledger.Totals, of bucket: Bucket) throws(BackendError) {
         if generation.format == .checked, try ledger()[bucket] != totals {
             throw unsafe generation.damage(at: nil)
         }

@@ -41,6 +41,7 @@ package struct SnapshotDump {
             var reader = try SnapshotReader(path: path)
             summary = reader.summary
             show(summary)
+            for id in reader.earlier { output.line("also holds: \(SnapshotDirectory.name(of: id))") }
             output.flush()
             try reader.verify()
         } catch .etcdSnapshot(_, let metadata) {

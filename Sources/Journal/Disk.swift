@@ -12,7 +12,7 @@ import Glibc
 ///    Past the page cache, the device reads whole sectors from memory that is not changed meanwhile.)
 /// 2. A new or changed name is durable once `syncDirectory` of its directory has returned. Before that, after
 ///    a crash the changes of one directory have taken effect in their order up to any point.
-/// 3. `rename` replaces its target atomically.
+/// 3. `rename` replaces its target atomically. If both names are of the same file, it does nothing.
 ///
 /// All methods may be called from several threads, for different files.
 package protocol Disk: AnyObject, Sendable {
@@ -51,7 +51,10 @@ package protocol Disk: AnyObject, Sendable {
     /// Creates one directory with mode 0700.
     func createDirectory(_ path: String) throws(DiskError)
     func rename(_ from: String, to: String) throws(DiskError)
-    /// Removes a file.
+    /// Gives a file a further name, which must be free. Not every file system can.
+    func link(_ from: String, to: String) throws(DiskError)
+    func identity(_ path: String) throws(DiskError) -> FileIdentity
+    /// Removes a name of a file, and with the last one the file.
     func remove(_ path: String) throws(DiskError)
     /// Removes an empty directory.
     func removeDirectory(_ path: String) throws(DiskError)
@@ -93,11 +96,24 @@ package struct OpenFile: Equatable, Sendable {
     }
 }
 
+/// What all names of a file have in common.
+package struct FileIdentity: Equatable, Sendable {
+    /// The number of its inode.
+    package var node: UInt64
+    /// The number of its hard links, in any directory.
+    package var nameCount: Int
+
+    package init(node: UInt64, nameCount: Int) {
+        self.node = node
+        self.nameCount = nameCount
+    }
+}
+
 /// A failed call of the file system.
 package struct DiskError: Error, Equatable, Sendable {
     package enum Operation: String, Sendable {
         case open, size, read, write, allocate, truncate, sync, lock, list, createDirectory, rename, remove
-        case removeDirectory, syncDirectory, thread
+        case removeDirectory, syncDirectory, thread, link, identity
     }
 
     package var operation: Operation

@@ -50,6 +50,19 @@ enum Limits {
     /// After a block that did not shrink by 1/16, so many are stored without trying.
     static let snapshotBlocksStoredUntried = 7
 
+    /// Bytes of the keys and values of a new part. Fewer records at the end of a bucket stay in the list and
+    /// are compressed again by the next snapshot. A part is in memory while it is written, and exceeds the
+    /// upper bound by at most one record.
+    static let partSizes = (256 << 10)...(8 << 20)
+
+    /// The end of a bucket needs this many times the lower bound to become the first part of a file.
+    static let firstPartFactor = 4
+
+    /// A new file is begun when the old one has this many times the bytes that its live records need: as many
+    /// as snapshots are kept, within these bounds. So it takes about the room of whole files, and with n
+    /// times, at most 1 / (n - 1) of what is written is written again, however large the store is.
+    static let snapshotGrowth = 2...5
+
     /// Deflate cannot shrink more than this (1032:1), so a block that promises more is damaged.
     static let inflateRatioMax = 1032
 }

@@ -6,20 +6,37 @@ import Raft
 package struct SnapshotDirectory: Sendable {
     package let path: String
     package let disk: any Disk
+    /// Tests and the simulation make parts small.
+    package var partSizes = Limits.partSizes
+    /// See `Limits.snapshotGrowth`.
+    private(set) var growthMax = Limits.snapshotGrowth.upperBound
 
     package init(_ path: String, disk: any Disk = SystemDisk()) {
         self.path = withoutTrailingSlashes(path)
         self.disk = disk
     }
 
+    /// Lets a file take about the room of `maxSnapshots` whole ones (0: of all).
+    package mutating func limitGrowth(maxSnapshots: Int) {
+        let bounds = Limits.snapshotGrowth
+        growthMax =
+            maxSnapshots > 0 ? min(max(maxSnapshots, bounds.lowerBound), bounds.upperBound) : growthMax
+    }
+
     /// The positions there are files of, newest first; none of them is checked.
     package func snapshots() throws(JournalError) -> [EntryID] {
-        try list().compactMap { name in
-            hexPair(name, suffix: Self.suffix).map { EntryID(term: Term($0), index: LogIndex($1)) }
-        }.sorted(by: >)
+        try list().compactMap(Self.position(of:)).sorted(by: >)
     }
 
     package func path(of snapshot: EntryID) -> String { joined(path, Self.name(of: snapshot)) }
+
+    /// Whether the file has no names but those of snapshots here, so that it may grow. A name that was set
+    /// aside means damage, and a hard link that a user has made must keep its newest snapshot.
+    package func isPrivate(_ file: String) -> Bool {
+        guard let identity = try? disk.identity(file), let snapshots = try? snapshots() else { return false }
+        let names = snapshots.map(path(of:)) + [linkingPath]
+        return names.count { (try? disk.identity($0))?.node == identity.node } == identity.nameCount
+    }
 
     /// Removes the files of unfinished writers (`tmp…`). To be called at start only.
     package func removeTemporaries() throws(JournalError) {
@@ -123,10 +140,25 @@ package struct SnapshotDirectory: Sendable {
         joined(path, Self.temporaryPrefix + "-received-" + String(number) + Self.suffix)
     }
 
+    /// The temporary name of a `SnapshotBase`. No file is ever created under it, which would empty the base.
+    var linkingPath: String { temporaryPath(of: "linked" + Self.suffix) }
+
+    /// The snapshot with whose name that of a file begins, as in `<name>.broken`.
+    static func position(namedBy path: String) -> EntryID? {
+        let name = path.split(separator: "/").last ?? ""
+        return position(of: String(name.prefix(33 + suffix.count)))
+    }
+
+    private static func position(of name: String) -> EntryID? {
+        hexPair(name, suffix: suffix).map { EntryID(term: Term($0), index: LogIndex($1)) }
+    }
+
+    func sync() throws(JournalError) { try onDisk { () throws(DiskError) in try disk.syncDirectory(path) } }
+
     private static let suffix = ".snap"
     private static let temporaryPrefix = "tmp"
 
-    private static func name(of id: EntryID) -> String {
+    package static func name(of id: EntryID) -> String {
         hex16(id.term.rawValue) + "-" + hex16(id.index.rawValue) + suffix
     }
 

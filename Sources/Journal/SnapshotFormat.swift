@@ -2,7 +2,8 @@ import Invariants
 import Raft
 import Wire
 
-/// The `.snap` file: the whole state of a member at one log position, in one stream.
+/// The `.snap` file: the whole state of a member at one log position, in one stream. This is version 1,
+/// which small states have and which members send each other; `SnapshotSection` describes version 2.
 ///
 /// All numbers little-endian, all checksums CRC-32C from 0.
 ///
@@ -42,6 +43,7 @@ import Wire
 enum SnapshotFormat {
     static let magic: [UInt8] = [0x89, 0x53, 0x4e, 0x41, 0x50, 0x0d, 0x0a, 0x1a]
     static let version: UInt32 = 1
+    static let versionWithParts: UInt32 = 2
     static let fixedHeaderSize = 16
     static let blockHeaderSize = 12
     static let footerSize = 76
@@ -52,6 +54,8 @@ enum SnapshotFormat {
     enum Item {
         static let bucket: UInt8 = 1
         static let record: UInt8 = 2
+        /// Only in a list, and in blocks of their own (`SnapshotPart`).
+        static let part: UInt8 = 3
     }
 
     static func header(_ metadata: SnapshotMetadata) -> [UInt8] {
@@ -112,24 +116,37 @@ struct SnapshotFooter: Equatable {
 
 extension SnapshotFault: Error {}
 
-/// A complete `.snap` file.
+/// A complete snapshot. Counts and sizes include its parts.
 package struct SnapshotSummary: Equatable, Sendable {
     package var path: String
     package var metadata: SnapshotMetadata
     package var recordCount: UInt64
-    /// Bytes before compression, and of the file.
+    /// Bytes before compression, and in the file.
     package var rawSize: UInt64
     package var fileSize: UInt64
     /// SHA-256, as `SnapshotFormat` defines it.
     package var digest: [UInt8]
+    package var parts: [SnapshotPart]
 
-    init(path: String, metadata: SnapshotMetadata, footer: SnapshotFooter) {
+    init(path: String, metadata: SnapshotMetadata, footer: SnapshotFooter, parts: [SnapshotPart]) {
         self.path = path
         self.metadata = metadata
-        recordCount = footer.recordCount
-        rawSize = footer.rawSize
-        fileSize = footer.fileSize
+        self.parts = parts
+        // The sums wrap only for a file that no member wrote, whose numbers reading then refuses.
+        recordCount = parts.reduce(footer.recordCount) { $0 &+ UInt64($1.liveCount) }
+        rawSize = parts.reduce(footer.rawSize) { $0 &+ UInt64($1.liveSize) }
+        fileSize = parts.reduce(footer.fileSize) { $0 &+ UInt64($1.outlineSize + $1.storedSize) }
         digest = footer.digest
+    }
+}
+
+extension Disk {
+    /// Whether the `.snap` file has version 2, so that its bytes are not what a member is sent.
+    package func hasParts(at path: String) throws(JournalError) -> Bool {
+        let file = try onDisk { () throws(DiskError) in try open(path, .read) }
+        defer { close(file) }
+        let count = Int(SnapshotSection.newestLabelOffset)
+        return try bytes(of: file, at: 0, count: count)[...] == SnapshotSection.beginning[..<count]
     }
 }
 

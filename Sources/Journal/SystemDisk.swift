@@ -163,6 +163,16 @@ package final class SystemDisk: Disk {
         }
     }
 
+    package func link(_ from: String, to: String) throws(DiskError) {
+        guard unsafe Glibc.link(from, to) == 0 else { throw DiskError(.link, path: from, errno: errno) }
+    }
+
+    package func identity(_ path: String) throws(DiskError) -> FileIdentity {
+        var status = stat()
+        guard unsafe stat(path, &status) == 0 else { throw DiskError(.identity, path: path, errno: errno) }
+        return FileIdentity(node: UInt64(status.st_ino), nameCount: Int(status.st_nlink))
+    }
+
     package func remove(_ path: String) throws(DiskError) {
         guard unsafe unlink(path) == 0 else { throw DiskError(.remove, path: path, errno: errno) }
     }

@@ -279,6 +279,7 @@ def test_what_a_released_version_stored_opens_whole(archive, tmp_path):
         database(server).unlink()
         server.start()
         assert json.loads(json.dumps(seen(server))) == expected
+        assert "snapshot cannot be used" not in server.log_text()
 
 
 def test_a_later_format_is_refused_and_left(tmp_path):

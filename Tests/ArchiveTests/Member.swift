@@ -41,6 +41,8 @@ final class QuickDisk: Disk {
     func syncDirectory(_ path: String) throws(DiskError) { try change(path) }
     func freeBytes(at path: String) -> UInt64? { free.withLock { $0 } }
 
+    func link(_ from: String, to: String) throws(DiskError) { try real.link(from, to: to) }
+    func identity(_ path: String) throws(DiskError) -> FileIdentity { try real.identity(path) }
     func close(_ file: OpenFile) { real.close(file) }
     func size(_ file: OpenFile) throws(DiskError) -> UInt64 { try real.size(file) }
     func read(_ file: OpenFile, at offset: UInt64, count: Int, into buffer: inout [UInt8]) throws(DiskError) {

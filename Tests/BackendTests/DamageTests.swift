@@ -36,6 +36,27 @@ import Testing
         try #require(readFile(path).ranges(of: text).last).lowerBound
     }
 
+    @Test func `a walk over the keys alone reads no value, and adds up to the totals`() throws {
+        let scratch = Scratch()
+        let environment = try Environment(path: scratch.database)
+        _ = try fill(environment)
+        overwrite(environment.path, at: try place(of: bytes("value 170;"), in: environment.path), with: [0])
+        let transaction = try environment.read()
+        var (count, sum): (Int, UInt64) = (0, 0)
+        try transaction.skimRevisions(above: nil) { _, _, checksum in
+            (count, sum) = (count + 1, sum + UInt64(checksum))
+        }
+        let totals = (try transaction.count(.key), try transaction.checksumSum(.key))
+        #expect((count, sum) == totals)
+        count = 0
+        try transaction.forEachRevision(above: revision(170)) { _, _, _ in count += 1 }
+        #expect(count == 9)
+        do {
+            try transaction.forEachRevision(above: revision(160)) { _, _, _ in }
+            Issue.record("the damaged value was read")
+        } catch BackendError.corrupted {}
+    }
+
     @Test(arguments: 1...4 as ClosedRange<UInt64>)
     func `a damaged file gives the state of one of its commits, or an error`(seed: UInt64) throws {
         let scratch = Scratch()

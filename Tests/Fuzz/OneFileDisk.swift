@@ -39,6 +39,8 @@ final class OneFileDisk: Disk {
     func lock(_ file: OpenFile) throws(DiskError) -> Bool { refuse() }
     func createDirectory(_ path: String) throws(DiskError) { refuse() }
     func rename(_ from: String, to: String) throws(DiskError) { refuse() }
+    func link(_ from: String, to: String) throws(DiskError) { refuse() }
+    func identity(_ path: String) throws(DiskError) -> FileIdentity { refuse() }
     func remove(_ path: String) throws(DiskError) { refuse() }
     func removeDirectory(_ path: String) throws(DiskError) { refuse() }
     func syncDirectory(_ path: String) throws(DiskError) { refuse() }

@@ -7,6 +7,8 @@ package struct HTTP1Request: Sendable {
         case bytes([UInt8])
         /// So many bytes, which `HTTPExchange.produceBody` brings.
         case stream(length: Int)
+        /// The bytes that `HTTPExchange.produceBody` brings until `isBodyAtEnd`.
+        case chunked
     }
 
     package var method: String
@@ -14,7 +16,7 @@ package struct HTTP1Request: Sendable {
     package var target: String
     /// The authority, `10.0.0.1:2380`.
     package var host: String
-    /// Content-Length is added.
+    /// Content-Length or Transfer-Encoding is added.
     package var headers: [WebHeader]
     package var body: Body
 
@@ -41,6 +43,7 @@ package struct HTTP1Request: Sendable {
         case .none: break
         case .bytes(let bytes): text += "Content-Length: \(bytes.count)\r\n"
         case .stream(let length): text += "Content-Length: \(length)\r\n"
+        case .chunked: text += "Transfer-Encoding: chunked\r\n"
         }
         return Array((text + "\r\n").utf8)
     }

@@ -6,6 +6,8 @@ package protocol HTTPExchange: AnyObject {
     /// Appends bytes of a streamed request body, stopping as soon as `output` holds `limit` bytes.
     /// Nothing means nothing now: `HTTPClientConnection.requestFlush` asks again.
     func produceBody(into output: inout [UInt8], limit: Int)
+    /// Read after `produceBody` of a chunked body: whether that has brought the last bytes.
+    var isBodyAtEnd: Bool { get }
     /// The head of the answer; it may come before all of the request is sent.
     func began(_ head: HTTP1ResponseHead)
     /// Bytes of the answer's body, valid during the call.
@@ -18,6 +20,7 @@ package protocol HTTPExchange: AnyObject {
 
 extension HTTPExchange {
     package func produceBody(into output: inout [UInt8], limit: Int) {}
+    package var isBodyAtEnd: Bool { true }
 }
 
 /// Why a request got no whole answer.
@@ -40,6 +43,8 @@ package final class HTTPClientConnection: ByteMachine {
     private var exchange: (any HTTPExchange)?
     /// Bytes of a streamed body still to be asked for.
     private var bodyRemaining = 0
+    /// Whether a chunked body has not ended yet.
+    private var isChunking = false
     private var keepsAlive = true
     /// We closed it, perhaps from within a call of the connection, which then lives on until that returns.
     private var isCut = false
@@ -71,6 +76,7 @@ package final class HTTPClientConnection: ByteMachine {
         case .stream(let length):
             invariant(length >= 0, "The length of a request's body is negative.")
             bodyRemaining = length
+        case .chunked: isChunking = true
         }
         connection.requestFlush()
     }
@@ -109,7 +115,7 @@ package final class HTTPClientConnection: ByteMachine {
     private func finish(_ exchange: any HTTPExchange) {
         self.exchange = nil
         // An answer before the end of its request: the rest would be taken for the next request.
-        if bodyRemaining > 0 || outputStart < output.count { keepsAlive = false }
+        if bodyRemaining > 0 || isChunking || outputStart < output.count { keepsAlive = false }
         if !keepsAlive { close() }
         exchange.ended()
     }
@@ -146,14 +152,30 @@ package final class HTTPClientConnection: ByteMachine {
                 bodyRemaining >= 0,
                 "The source of a request's body gave more bytes than the Content-Length says.")
         }
+        if isChunking, output.count < buffer.count, let exchange {
+            addChunk(of: exchange, limit: buffer.count - output.count)
+        }
         let count = min(buffer.count, output.count)
         unsafe output.withUnsafeBytes { unsafe buffer.copyMemory(from: .init(rebasing: $0[..<count])) }
         outputStart = count
         if outputStart == output.count {
-            output.removeAll(keepingCapacity: bodyRemaining > 0)
+            output.removeAll(keepingCapacity: bodyRemaining > 0 || isChunking)
             outputStart = 0
         }
         return count
+    }
+
+    /// RFC 9112 §7.1.
+    private func addChunk(of exchange: any HTTPExchange, limit: Int) {
+        var chunk: [UInt8] = []
+        exchange.produceBody(into: &chunk, limit: limit)
+        if !chunk.isEmpty {
+            output += "\(String(chunk.count, radix: 16))\r\n".utf8
+            output += chunk
+            output += "\r\n".utf8
+        }
+        isChunking = !exchange.isBodyAtEnd
+        if !isChunking { output += "0\r\n\r\n".utf8 }
     }
 
     package func closed() {

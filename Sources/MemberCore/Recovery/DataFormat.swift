@@ -10,7 +10,7 @@ import Transfer
 /// 1.
 ///
 /// 2: every record of the database has a checksum, and those of bucket `key` lie in blocks
-/// (`DatabaseFormat.checked`).
+/// (`DatabaseFormat.checked`); `.snap` files may have version 2.
 ///
 /// A release that stores anything so that an earlier one would misread it raises `newest`, and converts what
 /// it finds of a lower number at start. `member/format` has the number; without that file it is 1. Every

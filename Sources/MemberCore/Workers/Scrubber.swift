@@ -54,8 +54,14 @@ package struct Scrubber {
         let folder = SnapshotDirectory(directory.snapshots, disk: disk)
         guard let snapshots = try? folder.snapshots() else { return nil }
         var damages: [Damage] = []
+        // For each file the parts that were found sound: it has several names, which share them.
+        var verified: [UInt64?: Set<Int>] = [:]
         for id in snapshots {
-            let found = findings { () throws(JournalError) in try readSnapshot(at: folder.path(of: id)) }
+            let path = folder.path(of: id)
+            let node = try? disk.identity(path).node
+            let found = findings { () throws(JournalError) in
+                try readSnapshot(at: path, verified: &verified[node, default: []])
+            }
             // It may have been purged meanwhile.
             if (try? folder.snapshots().contains(id)) == false { continue }
             guard let found else { return nil }
@@ -64,16 +70,13 @@ package struct Scrubber {
         return damages
     }
 
-    private func readSnapshot(at path: String) throws(JournalError) -> Bool {
+    private func readSnapshot(at path: String, verified: inout Set<Int>) throws(JournalError) -> Bool {
         do throws(JournalError) {
-            var reader = try SnapshotReader(path: path, disk: disk)
-            while try reader.next() {
-                guard goesOn(reader.withRecord { $0.byteCount + $1.byteCount }) else { return false }
-            }
+            return try SnapshotContents(path: path, disk: disk).scrub(verified: &verified, goesOn: goesOn)
         } catch .etcdSnapshot {
             // It has been read whole, and is sound.
+            return true
         }
-        return true
     }
 
     /// Reads the segments that exist now, as far as they are not purged before it comes to them.

@@ -17,7 +17,7 @@ package struct SnapshotWorker {
     /// The largest share of one processor core that snapshots may use while nothing waits for them.
     package static let processorShare = 0.1
 
-    package let directory: SnapshotDirectory
+    package private(set) var directory: SnapshotDirectory
     private let snapshotsMax: Int
     private let logger: Logger
     private var peers: PeerSnapshots
@@ -30,12 +30,16 @@ package struct SnapshotWorker {
     /// `newest` is the newest file the log has recorded. `snapshotsMax` files are kept; 0 keeps all.
     package init(directory: SnapshotDirectory, newest: SnapshotMetadata?, snapshotsMax: Int, logger: Logger) {
         self.directory = directory
+        self.directory.limitGrowth(maxSnapshots: snapshotsMax)
         self.snapshotsMax = snapshotsMax
         self.logger = logger
         peers = PeerSnapshots(newest: newest)
     }
 
     package var isFileDue: Bool { filesDue > 0 && !isStopping }
+
+    /// The snapshot to whose file the next one may be appended.
+    package var base: EntryID? { peers.newest?.id }
 
     /// Whether another member waits for the next file.
     package var isAwaited: Bool { peers.isAwaited }
@@ -64,14 +68,20 @@ package struct SnapshotWorker {
     }
 
     /// The file that was due is complete on disk.
-    package mutating func saved(_ summary: SnapshotSummary, into outbox: inout Outbox) {
+    package mutating func saved(_ summary: SnapshotSummary, cost: SnapshotCost, into outbox: inout Outbox) {
         filesDue -= 1
+        if let damage = cost.damage {
+            logger.warning(
+                "the last snapshot cannot be used; a whole one was written",
+                metadata: ["error": "\(describe(damage))"])
+        }
         logger.info(
             "saved snapshot",
             metadata: [
                 "snapshot-index": .stringConvertible(summary.metadata.id.index.rawValue),
                 "records": .stringConvertible(summary.recordCount),
                 "bytes": .stringConvertible(summary.fileSize), "path": "\(summary.path)",
+                "written-bytes": .stringConvertible(cost.writtenSize),
             ])
         outbox.send(.replica(.record(summary.metadata)))
     }
@@ -106,12 +116,13 @@ package struct SnapshotWorker {
         outbox.send(.replica(.event(.snapshotDemanded)))
     }
 
-    /// Has a new snapshot made if the damaged one is the newest, so that the database can be rebuilt.
+    /// Has a new snapshot made if the damaged one is the newest or shares its file, so that the database can
+    /// be rebuilt.
     private mutating func setAside(_ file: EntryID, into outbox: inout Outbox) {
         do throws(JournalError) { try directory.setAside(file) } catch {
             logger.error("failed to set a snapshot aside", metadata: ["error": "\(describe(error))"])
         }
-        guard peers.newest?.id == file else { return }
+        guard let base, base == file || !directory.isPrivate(directory.path(of: base)) else { return }
         peers.forgetNewest()
         outbox.send(.replica(.event(.snapshotDemanded)))
     }

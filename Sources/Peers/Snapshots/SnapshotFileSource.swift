@@ -12,18 +12,27 @@ struct SnapshotFileSource: Sendable {
 
     private static let pieceBytes = 128 << 10
 
-    /// The number of bytes to send; nil when the file cannot be read.
-    var size: Int? {
-        if let forEtcd { return Int(forEtcd.size) }
-        let disk = SystemDisk()
-        guard let file = try? disk.open(path, .read) else { return nil }
-        defer { disk.close(file) }
-        return try? Int(disk.size(file))
+    /// What is sent.
+    enum Content: Sendable {
+        /// So many bytes, of the file as it is or of etcd's form.
+        case bytes(Int)
+        /// A snapshot with parts as a file of version 1, whose size is not known before.
+        case joined
     }
 
-    /// Reads all of the `size` bytes into `pipe`, and returns the reason if it fails. It blocks, and needs a
+    /// Nil when the file cannot be read.
+    var content: Content? {
+        if let forEtcd { return .bytes(Int(forEtcd.size)) }
+        let disk = SystemDisk()
+        if (try? disk.hasParts(at: path)) == true { return .joined }
+        guard let file = try? disk.open(path, .read) else { return nil }
+        defer { disk.close(file) }
+        return try? .bytes(Int(disk.size(file)))
+    }
+
+    /// Reads all of `content` into `pipe`, and returns the reason if it fails. It blocks, and needs a
     /// thread of its own.
-    func read(_ size: Int, into pipe: BytePipe) -> String? {
+    func read(_ content: Content, into pipe: BytePipe) -> String? {
         let start = MonotonicTime.now()
         var offset = 0
         func pass(_ piece: [UInt8]) throws(DiskError) {
@@ -42,6 +51,10 @@ struct SnapshotFileSource: Sendable {
                 return nil
             }
             let disk = SystemDisk()
+            guard case .bytes(let size) = content else {
+                try SnapshotContents(path: path, disk: disk).join(pieceSize: Self.pieceBytes, to: pass)
+                return nil
+            }
             let file = try disk.open(path, .read)
             defer { disk.close(file) }
             while offset < size {

@@ -183,9 +183,14 @@ final class SnapshotUpload: HTTPExchange {
         guard let connection, connection.isIdle else { return fail("connection lost") }
         let file = SnapshotFileSource(
             path: path, forEtcd: forEtcd, bytesPerSecond: context.settings.snapshotBytesPerSecond)
-        guard let size = file.size else { return fail("cannot read \(path)") }
+        guard let content = file.content else { return fail("cannot read \(path)") }
         left = SnapshotEnvelope.encode(message, tree: forEtcd?.tree ?? [])
-        run { file.read(size, into: $0) }
+        run {
+            file.read(content, into: $0)
+        } succeeded: { [weak self] in
+            self?.isRead = true
+            self?.connection?.requestFlush()
+        }
         guard over != nil else { return }
         var headers = PeerHeaders.ofRequest(context.identity)
         headers.append(WebHeader("Content-Type", "application/octet-stream"))
@@ -193,9 +198,10 @@ final class SnapshotUpload: HTTPExchange {
             headers.append(WebHeader(PeerHeaders.snapshotFormat, PeerHeaders.ownSnapshotFormat))
         }
         // etcd verifies nothing. Only by the announced length does it notice a body that was cut.
+        let body: HTTP1Request.Body =
+            if case .bytes(let size) = content { .stream(length: left.count + size) } else { .chunked }
         let request = HTTP1Request(
-            method: "POST", target: "/raft/snapshot", host: url.authority, headers: headers,
-            body: .stream(length: left.count + size))
+            method: "POST", target: "/raft/snapshot", host: url.authority, headers: headers, body: body)
         connection.send(request, self)
     }
 
@@ -217,11 +223,17 @@ final class SnapshotUpload: HTTPExchange {
 
     /// The rest of a piece that the socket did not take.
     private var left: [UInt8] = []
+    /// Whether the thread has put the last piece into the pipe.
+    private var isRead = false
+    private(set) var isBodyAtEnd = false
 
     func produceBody(into output: inout [UInt8], limit: Int) {
         while output.count < limit {
             if left.isEmpty {
-                guard let piece = pipe?.readFromLoop() else { break }
+                guard let piece = pipe?.readFromLoop() else {
+                    isBodyAtEnd = isRead
+                    break
+                }
                 left = piece
             }
             let count = min(left.count, limit - output.count)

@@ -116,6 +116,10 @@ final class MeasuringDisk: Disk {
 
     func rename(_ from: String, to: String) throws(DiskError) { try disk.rename(from, to: to) }
 
+    func link(_ from: String, to: String) throws(DiskError) { try disk.link(from, to: to) }
+
+    func identity(_ path: String) throws(DiskError) -> FileIdentity { try disk.identity(path) }
+
     func remove(_ path: String) throws(DiskError) { try disk.remove(path) }
 
     func removeDirectory(_ path: String) throws(DiskError) { try disk.removeDirectory(path) }

@@ -6,7 +6,7 @@ import Net
 import Telemetry
 
 /// The thread of the `SnapshotWorker`. It writes `.snap` files: the whole state as of one commit of the
-/// database, at most a tenth of one core's time, one file at a time.
+/// database, most of it shared with the one before; at most a tenth of one core's time, one at a time.
 struct SnapshotThread {
     private var worker: SnapshotWorker
     private let keyspace: Keyspace
@@ -55,11 +55,12 @@ struct SnapshotThread {
         defer { keyspace.endDump() }
         do {
             let began = MonotonicTime.now()
-            guard let summary = try writeFile() else { return }
+            var cost = SnapshotCost()
+            guard let summary = try writeFile(&cost) else { return }
             let time = MonotonicTime.now() - began
             metrics.saveDuration.observe(time)
             metrics.marshalDuration.observe(time - rested)
-            worker.saved(summary, into: &outbox)
+            worker.saved(summary, cost: cost, into: &outbox)
         } catch {
             worker.failed(error, into: &outbox)
         }
@@ -67,12 +68,12 @@ struct SnapshotThread {
     }
 
     /// Returns nil when the member stops before the file is complete.
-    private mutating func writeFile() throws -> SnapshotSummary? {
+    private mutating func writeFile(_ cost: inout SnapshotCost) throws -> SnapshotSummary? {
         rested = .zero
         var throttle = Throttle(share: SnapshotWorker.processorShare)
         _ = throttle.pause()
-        let (environment, directory) = (keyspace.environment, worker.directory)
-        let writer = try SnapshotWriter.dump(environment, into: directory) {
+        let (environment, directory, base) = (keyspace.environment, worker.directory, worker.base)
+        let writer = try SnapshotWriter.dump(environment, into: directory, base: base, cost: &cost) {
             let isUrgent = worker.isAwaited || keyspace.isWaitingForDumps
             throttle.share = isUrgent ? Self.urgentShare : SnapshotWorker.processorShare
             rest(throttle.pause())

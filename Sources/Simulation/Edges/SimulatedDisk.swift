@@ -264,7 +264,27 @@ package final class SimulatedDisk: Disk {
             {
                 throw DiskError(.rename, path: from, errno: ENOTEMPTY)
             }
+            if state.directories[directory]?.current[target.name] == node { return }
             Self.change([(name, nil), (target.name, node)], in: directory, &state)
+        }
+    }
+
+    package func link(_ from: String, to: String) throws(DiskError) {
+        try step(.link, from)
+        try with(to, .link) { state, directory, name throws(DiskError) in
+            guard let node = Self.node(from, state) else { throw DiskError(.link, path: from, errno: ENOENT) }
+            guard Self.node(to, state) == nil else { throw DiskError(.link, path: from, errno: EEXIST) }
+            Self.change([(name, node)], in: directory, &state)
+        }
+    }
+
+    package func identity(_ path: String) throws(DiskError) -> FileIdentity {
+        try with(path, .identity) { state, _, _ throws(DiskError) in
+            guard let node = Self.node(path, state) else {
+                throw DiskError(.identity, path: path, errno: ENOENT)
+            }
+            let names = state.directories.values.flatMap(\.current.values).count { $0 == node }
+            return FileIdentity(node: UInt64(node), nameCount: names)
         }
     }
 

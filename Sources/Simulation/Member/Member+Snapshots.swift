@@ -29,9 +29,13 @@ extension Member {
     private func draft(_ running: Running) {
         while !running.isDrafting, running.snapshotWorker.isFileDue {
             do {
-                running.draft = try SnapshotWriter.dump(running.keyspace.environment, into: snapshots) {
-                    true
-                }
+                var cost = SnapshotCost()
+                let worker = running.snapshotWorker
+                running.draft = try SnapshotWriter.dump(
+                    running.keyspace.environment, into: worker.directory, base: worker.base, cost: &cost
+                ) { true }
+                running.draftCost = cost
+                if cost.isAppended { cluster.note("member \(place) appends a snapshot to the last one") }
                 running.isDrafting = true
                 plan(.snapshotDrafted(running.boot), in: chance.skewed(100, cluster.scenario.snapshotTime))
             } catch {
@@ -46,7 +50,8 @@ extension Member {
             fatalError("A snapshot file was finished, but none was begun.")
         }
         do {
-            running.snapshotWorker.saved(try writer.finish(), into: &running.outbox)
+            let summary = try writer.finish()
+            running.snapshotWorker.saved(summary, cost: running.draftCost, into: &running.outbox)
         } catch {
             running.snapshotWorker.failed(error, into: &running.outbox)
         }
@@ -80,7 +85,11 @@ extension Member {
         }
         let file = try disk.open(path, .read)
         defer { disk.close(file) }
-        disk.read(file, at: 0, count: Int(disk.size(file)), into: &bytes)
+        if try disk.hasParts(at: path) {
+            try SnapshotContents(path: path, disk: disk).join(pieceSize: 1) { bytes += $0 }
+        } else {
+            disk.read(file, at: 0, count: Int(disk.size(file)), into: &bytes)
+        }
         return (bytes, nil)
     }
 

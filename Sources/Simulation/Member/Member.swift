@@ -78,7 +78,13 @@ final class Member {
     /// The time that the workers are told.
     var now: Instant { Instant(nanoseconds: Int64(clock(at: cluster.now)) * 1000) }
 
-    var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
+    var snapshots: SnapshotDirectory {
+        var snapshots = SnapshotDirectory(directory.snapshots, disk: disk)
+        // The states are small, and so must parts be for there to be any.
+        let sizeMin = Int(cluster.scenario.segmentSize) / 16
+        snapshots.partSizes = sizeMin...4 * sizeMin
+        return snapshots
+    }
 
     /// The time at which this kind of work goes on, or nil if it does not hang.
     func endOfHang(_ work: Impediment) -> Moment? { hangs[work].flatMap { cluster.now < $0 ? $0 : nil } }

@@ -40,6 +40,7 @@ final class Running {
     var isSnapshotPlanned = false
     /// The snapshot file that is being written.
     var draft: SnapshotWriter?
+    var draftCost = SnapshotCost()
     var isDrafting = false
 
     // Clients, and requests of its own.
