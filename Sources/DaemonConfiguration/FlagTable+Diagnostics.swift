@@ -70,6 +70,9 @@ extension FlagTable {
             "scrub-interval", .duration(\.configuration.diagnostics.scrubInterval),
             "Pause between readings of all stored files for damage (0: none)."),
         Flag(
+            "self-healing", .boolean(\.configuration.diagnostics.isSelfHealing),
+            "A damaged member gets its data back from the others; false: it ends."),
+        Flag(
             "corrupt-check-time", .duration(\.configuration.diagnostics.corruptCheckTime),
             "Time between comparisons of the members' data (0: none).", experimental: true),
         Flag(

@@ -53,6 +53,8 @@ extension ServerConfiguration {
         package var watchProgressNotifyInterval = Duration.zero
         /// `--scrub-interval`, zero = off.
         package var scrubInterval = Duration.seconds(600)
+        /// `--self-healing`.
+        package var isSelfHealing = true
         /// `--corrupt-check-time`, zero = off.
         package var corruptCheckTime = Duration.zero
         /// `--compact-hash-check-time`, > 0; used when the feature CompactHashCheck is on.

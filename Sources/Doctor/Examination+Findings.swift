@@ -29,6 +29,11 @@ extension Examination {
                         + etcdctl("member remove \(String(member.id, radix: 16))"))
             ]
         }
+        if isHealing {
+            return [
+                .problem(name, "is healing from damage, and answers no clients until then", next: healingLog)
+            ]
+        }
         guard let status else {
             return [
                 .problem(
@@ -53,10 +58,25 @@ extension Examination {
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
         return findings + space(etcdctl) + disk() + files() + certificates() + elections()
-            + carelessClients(etcdctl) + archive()
+            + carelessClients(etcdctl) + archive() + damage()
     }
 
     private var journal: String { "journalctl -u etcd -n 50  # on the machine of \(name)" }
+
+    private var healingLog: String {
+        "journalctl -u etcd --grep 'damage|heal' -n 20  # on the machine of \(name)"
+    }
+
+    private func damage() -> [Finding] {
+        var texts: [String] = []
+        if metrics.values("etcd_disk_scrub_damages_total", by: "files").contains(where: { $0.value > 0 }) {
+            texts.append("has found damaged files since its start: check its disk")
+        }
+        if let count = metrics.value("etcd_disk_broken_copies"), count > 0 {
+            texts.append("has healed from damage: check its disk, then delete wal.broken and db.broken")
+        }
+        return texts.map { .warning(name, $0, next: healingLog) }
+    }
 
     private func carelessClients(_ etcdctl: SuggestedCommand) -> [Finding] {
         var texts: [String] = []

@@ -25,6 +25,7 @@ struct Examination: Sendable {
     /// How people call it. Anybody may have chosen the name, so it is quoted where a shell would act on it.
     var name: String { member.name.isEmpty ? String(member.id, radix: 16) : member.name.oneLine.shellWord }
     var isVoter: Bool { !member.isLearner }
+    var isHealing: Bool { status == nil && metrics.value("etcd_server_is_healing") == 1 }
 
     /// In bytes. Before 3.6 only the metrics tell it.
     var quota: Double? {
@@ -100,8 +101,11 @@ struct ClusterExamination: Sendable {
     ) async -> Examination {
         var examination = Examination(member: member, endpoint: endpoint)
         if endpoint.isEmpty { return examination }
-        var own = configuration
-        own.endpoints = [endpoint]
+        var single = configuration
+        single.endpoints = [endpoint]
+        let own = single
+        // Beside the status, because a member that is healing refuses all calls and says why in its metrics.
+        async let metrics = try? await Client(own).page("/metrics")
         do throws(EtcdError) {
             let client = try Client(own)
             examination.status = try await client.ask(.status, StatusRequest())
@@ -113,13 +117,12 @@ struct ClusterExamination: Sendable {
                 if page.status != 200 { examination.complaint = page.text }
                 examination.clock = page.date.flatMap(seconds).map { $0 - asked }
             }
-            if let page = try? await client.page("/metrics"), page.status == 200 {
-                examination.metrics = Metrics(page.text)
-            }
         } catch {
             examination.failure = error.connectionFailure ?? "\(error)"
             examination.isSlow = error.code == .deadlineExceeded && error.connectionFailure == nil
         }
+        if let page = await metrics, page.status == 200 { examination.metrics = Metrics(page.text) }
+        if examination.isHealing { examination.isSlow = false }
         return examination
     }
 

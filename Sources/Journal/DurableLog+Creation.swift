@@ -82,7 +82,7 @@ func withoutTrailingSlashes(_ path: String) -> String {
 }
 
 /// Removes a directory of files, if there is one.
-private func removeFlatDirectory(_ path: String, disk: any Disk) throws(DiskError) {
+func removeFlatDirectory(_ path: String, disk: any Disk) throws(DiskError) {
     guard let names = try disk.list(path) else { return }
     for name in names { try disk.remove(joined(path, name)) }
     try disk.removeDirectory(path)

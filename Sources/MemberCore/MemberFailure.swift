@@ -7,6 +7,8 @@ import Store
 package enum MemberFailure: Error {
     /// The log lacks entries that this member has acknowledged.
     case logLost(LogLoss)
+    /// The answer to `ReplicaInput.logDamaged`. The member promises nothing more after this.
+    case logDamaged(reason: String, Promises?)
     /// What is on the disk is unknown after this, so nothing may be acknowledged any more.
     case logNotWritten(JournalError)
     case logNotClosed(JournalError)

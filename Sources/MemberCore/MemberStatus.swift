@@ -14,6 +14,7 @@ package final class MemberStatus: Sendable {
         /// When this member first heard of this leader; nil while it knows none.
         package fileprivate(set) var leaderSince: Instant?
         package fileprivate(set) var hasOfferedLeadership = false
+        package fileprivate(set) var healing: HealingStage?
     }
 
     private struct State {
@@ -74,6 +75,7 @@ package final class MemberStatus: Sendable {
             state.standing.term = status.term
             state.standing.committed = status.committed
             state.standing.hasOfferedLeadership = status.hasOfferedLeadership
+            state.standing.healing = status.healing
             state.isSoleLeader = isAlone && status.isSoleVoter && status.role == .leader
             look(at: state)
             return isChanged

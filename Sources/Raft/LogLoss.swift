@@ -1,5 +1,6 @@
 /// Proof that this member acknowledged entries which its log does not hold: its disk was emptied, or its data
-/// directory is an older copy. From then on it takes no part, and its driver ends it.
+/// directory is an older copy. From then on it takes no part, and its driver ends it or starts it
+/// again with `Amnesia`.
 ///
 /// Only a heartbeat proves it: its commit index is at most what this member acknowledged to that very leader.
 /// An append proves nothing, as it may run ahead of any log.
@@ -10,8 +11,7 @@
 /// 2. B forgets its log. A is lost.
 /// 3. C, which never had entry 7, asks B for its vote and gets it: entry 7 is gone.
 ///
-/// B must not vote again in a term in which it has voted, either. Nobody can tell it how it voted, so a new
-/// member with another id takes its place.
+/// B must not vote again in a term in which it has voted, either. Nobody can tell it how it voted.
 ///
 /// If the leader has changed since the loss, nothing proves it, because the member has acknowledged nothing
 /// to the new one. Once the new leader has sent its log, the member again has every committed entry that it

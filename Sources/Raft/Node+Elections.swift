@@ -23,7 +23,7 @@ extension Node {
     /// 1. {A, B} is changed to {A, B, C} and on to {A, C}: committed, not applied by B.
     /// 2. B campaigns in the configuration it knows and wins with A's vote, while A and C elect A.
     var canCampaign: Bool {
-        roster.configuration.isVoter(settings.id) && !isKeptFromLeading && loss == nil
+        roster.configuration.isVoter(settings.id) && !isKeptFromLeading && loss == nil && healing == nil
             && applying.restore == nil && !log.hasChange(after: log.applied, through: log.committed)
     }
 
@@ -94,7 +94,7 @@ extension Node {
 
     mutating func answerVote(_ message: Message, last: EntryID, isTransfer: Bool) {
         let isFree = vote == message.from || (vote == nil && leader == nil)
-        let isGranted = isFree && last >= log.lastID
+        let isGranted = isFree && coversPromises(last)
         if isGranted {
             vote = message.from
             clock.sinceContact = 0
@@ -104,7 +104,7 @@ extension Node {
 
     mutating func answerPreVote(_ message: Message, last: EntryID) {
         let isFree = message.term > term || vote == message.from || (vote == nil && leader == nil)
-        let isGranted = isFree && last >= log.lastID
+        let isGranted = isFree && coversPromises(last)
         // A refusal has the term of this member, so that a candidate of an earlier term learns of it.
         send(
             .preVoteResponse(isGranted: isGranted), to: message.from,

@@ -10,8 +10,12 @@ extension Node {
         } else {
             becomeFollower(term: term, leader: message.from)
         }
+        if healing != nil, distrusts(message) { return }
         switch message.payload {
         case .append(let append): take(append, from: message.from)
+        case .heartbeat where healing?.amnesia == .everything:
+            // Its commit index may rest on forgotten entries, and its context would confirm a read.
+            send(.heartbeatResponse(context: []), to: message.from, revealing: .ballot)
         case .heartbeat(let commit, _) where commit > log.last:
             loss = LogLoss(leader: message.from, acknowledged: commit, last: log.last)
         case .heartbeat(let commit, let context):

@@ -83,6 +83,8 @@ extension Node {
         /// The oldest and the newest entry in memory; `first` is one above `last` when there is none.
         package var first: LogIndex
         package var last: LogIndex
+        /// Nil unless this member has `Amnesia`.
+        package var healing: HealingStage?
     }
 
     /// Brings `status` up to date; kept as a stored property because reading it must not copy a node
@@ -92,6 +94,7 @@ extension Node {
             term: term, role: role, leader: leader, committed: log.committed, applied: log.applied,
             transferee: leading.transferee, hasOfferedLeadership: leading.hasOfferedLeadership,
             isSoleVoter: isSoleVoter, first: log.first, last: log.last)
+        if healing != nil { status.healing = healingStage }
     }
 
     package var configuration: ConfigurationState { roster.configuration }

@@ -2,6 +2,7 @@ extension Node {
     /// Takes a message of another member. A message that no rule expects is ignored, because it is old or
     /// comes from no member.
     package mutating func step(_ message: Message, into effects: inout Effects) {
+        if healing != nil, message.to == settings.id { noteAnswer(message) }
         if loss == nil, message.to == settings.id, message.from != settings.id { receive(message) }
         settle(into: &effects)
     }
@@ -110,6 +111,7 @@ extension Node {
         _ payload: Message.Payload, to member: MemberID, term: Term? = nil,
         revealing revealed: Outbox.Revealed
     ) {
+        let payload = healing == nil ? payload : withoutPromise(payload)
         let message = Message(from: settings.id, to: member, term: term ?? self.term, payload: payload)
         outbox.stage(message, revealing: revealed)
     }

@@ -1,7 +1,7 @@
 /// One member of a Raft group as a value. Every call returns effects and does nothing else.
 ///
 /// Order of reading: this file (state, time, settling), `Node+Receiving` (the term rules), `Node+Elections`,
-/// `Node+Following`, `Node+Leading`, `Node+Replicating`, `Node+Reading`, `Node+Membership`.
+/// `Node+Following`, `Node+Leading`, `Node+Replicating`, `Node+Reading`, `Node+Membership`, `Node+Healing`.
 ///
 /// Invariants:
 /// 1. No message leaves before the term, vote or entries it reveals are durable (`Outbox`).
@@ -30,6 +30,8 @@ package struct Node: Sendable {
     var applying = Applying()
     /// Once this is set, all messages are ignored.
     var loss: LogLoss?
+    /// Set while this member may lack something that it has promised.
+    var healing: Healing?
     /// What keeps this member from the work of a leader.
     var impediment: Impediment?
     /// The hard state in the newest write that the driver was given.
@@ -54,7 +56,11 @@ package struct Node: Sendable {
             applied: origin.log.applied, transferee: nil, hasOfferedLeadership: false,
             isSoleVoter: origin.configuration.isSoleVoter(settings.id), first: origin.log.first,
             last: origin.log.last)
-        if case .restart = start { clock.quietTicks = settings.quietTicks }
+        if case .restart(let restart) = start {
+            clock.quietTicks = settings.quietTicks
+            healing = restart.amnesia.map(Healing.init)
+            status.healing = healingStage
+        }
         clock.redraw(electionTicks: settings.electionTicks, isAlone: isSoleVoter)
         // A member that is the only voter disturbs nobody, so it does not wait before its election.
         if isSoleVoter { clock.sinceContact = settings.electionTicks - 1 }
@@ -64,6 +70,7 @@ package struct Node: Sendable {
     package mutating func tick(into effects: inout Effects) {
         clock.sinceContact += 1
         if clock.quietTicks > 0 { clock.quietTicks -= 1 }
+        if healing != nil { tickHealing() }
         if role == .leader {
             tickLeader()
         } else if clock.sinceContact >= clock.timeout, canCampaign {
@@ -132,6 +139,7 @@ package struct Node: Sendable {
     /// Turns what the call has changed into effects. Every call ends with this.
     mutating func settle(into effects: inout Effects) {
         if let loss { effects.loss = loss }
+        if healing != nil { endHealingIfWhole() }
         if role == .leader { startReadRound() }
         stageWrite(into: &effects.write)
         outbox.flush(into: &effects.messages)

@@ -83,6 +83,8 @@ extension Node {
         /// What the state machine holds, at or after `compacted`, and the configuration at that position.
         /// Committed entries after it are handed out again.
         package var applied: SnapshotMetadata
+        /// Set if this is less than the member once had.
+        package var amnesia: Amnesia?
 
         package init(
             hardState: HardState, compacted: EntryID, entries: [Entry], applied: SnapshotMetadata

@@ -81,6 +81,7 @@ package struct Replica: Sendable {
     /// The status of the Raft node.
     package var status: Node.Status { node.status }
     package var configuration: ConfigurationState { node.configuration }
+    package var promises: Promises? { node.promises }
     /// How far the log of each member is, as this leader knows it.
     package var progress: [Node.MemberProgress] { node.progress }
 

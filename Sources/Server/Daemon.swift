@@ -104,9 +104,8 @@ package enum Daemon {
         try StartCheck.beforeTakeover(configuration, security, logger)
         let booted = try booter.boot()
         signals.started()
-        // A second start with --force-new-cluster would remove the members that were added since the first.
         let healing = try Healing(
-            directory: directory, mayRestart: !configuration.cluster.forceNewCluster,
+            directory: directory, identity: booted.metadata, mayRestart: configuration.mayHeal,
             fatal: FatalError(log: log))
         try healing.watch(booted.environment)
         let budget = try connectionBudget()
@@ -115,9 +114,10 @@ package enum Daemon {
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
             security: security)
         try member.startLoops(sockets: sockets, budget: budget)
-        try member.start(booted, peerSockets: sockets.peer, budget: budget) {
+        try member.progress.watch()
+        try member.start(booted, peerSockets: sockets.peer, budget: budget, healing: healing) {
             member.ending.serves()
-            member.links.switchboard.tellLoops(.serve)
+            member.progress.published()
             logger.info("ready to serve client requests")
             for url in configuration.listeners.clientURLs {
                 logger.info("serving client traffic", metadata: ["address": "\(url)"])

@@ -10,12 +10,17 @@ final class LoopHealth: HealthSource {
     private let status: MemberStatus
     private let alarms: Alarms
     private let probe: HealthProbe
+    private let healing: HealingProgress?
 
-    init(membership: Membership, status: MemberStatus, alarms: Alarms, probe: HealthProbe) {
+    init(
+        membership: Membership, status: MemberStatus, alarms: Alarms, probe: HealthProbe,
+        healing: HealingProgress?
+    ) {
         self.membership = membership
         self.status = status
         self.alarms = alarms
         self.probe = probe
+        self.healing = healing
     }
 
     var isLeaderKnown: Bool { status.engineStatus.leader != nil }
@@ -46,6 +51,7 @@ final class LoopHealth: HealthSource {
     func readSerializable() -> String? { probe.readSerializable() }
 
     func readLinearizable(_ completion: @escaping (String?) -> Void) {
+        if healing?.isUnderWay == true { return completion("member is healing from damage") }
         probe.readLinearizable(completion)
     }
 }

@@ -22,10 +22,13 @@ struct LoopSetup: Sendable {
     private let sockets: Sockets
     private let budget: ConnectionBudget
     private let log: CallLog
+    /// Nil unless the member heals after this start.
+    private let healing: HealingProgress?
 
     init(
         configuration: ServerConfiguration, store: MemberStore, links: MemberLinks,
-        telemetry: MemberTelemetry, security: MemberSecurity, sockets: Sockets, budget: ConnectionBudget
+        telemetry: MemberTelemetry, security: MemberSecurity, sockets: Sockets, budget: ConnectionBudget,
+        healing: HealingProgress?
     ) {
         self.configuration = configuration
         self.store = store
@@ -34,6 +37,7 @@ struct LoopSetup: Sendable {
         self.security = security
         self.sockets = sockets
         self.budget = budget
+        self.healing = healing
         let diagnostics = configuration.diagnostics
         log = CallLog(
             thresholds: CallLog.Thresholds(
@@ -83,6 +87,7 @@ struct LoopSetup: Sendable {
             let timed = telemetry.metrics.grpc.methods.map(\.handling)
             context.observeHandling = { timed[$0.rawValue]?.observe($1) }
         }
+        if let healing { context.isHealing = { healing.isUnderWay } }
         context.log = log
         context.audit = telemetry.audit
         if let tracer = telemetry.tracer { context.trace = { tracer.trace($0) } }
@@ -112,7 +117,7 @@ struct LoopSetup: Sendable {
             )
             let health = LoopHealth(
                 membership: store.membership, status: links.status, alarms: store.alarms,
-                probe: services.probe)
+                probe: services.probe, healing: healing)
             let access = AccessControl(
                 hosts: configuration.web.allowedHosts, origins: configuration.web.allowedOrigins)
             let gateway = makeGateway(loop, services, http)

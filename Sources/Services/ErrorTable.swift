@@ -101,6 +101,7 @@ extension GRPCStatus {
     static let applyTooSlow = etcd(
         .unavailable, "request timed out, waiting for the applied index took too long")
     static let notSupportedForLearner = etcd(.unavailable, "rpc not supported for learner")
+    static let healing = etcd(.unavailable, "member is healing from damage; ask another member")
     static let serverStopped = etcd(.unavailable, "server stopped")
     static let noLeader = etcd(.unavailable, "no leader")
     static let leaderChanged = etcd(.unavailable, "leader changed")

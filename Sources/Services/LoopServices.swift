@@ -96,6 +96,7 @@ package final class LoopServices: GRPCApplication {
             return responder.finish(call, method, .invalidClientVersion)
         }
         if isStopping { return responder.finish(call, method, .serverStopped) }
+        if context.isHealing?() == true { return responder.finish(call, method, .healing) }
         if !method.isForLearners, context.membership.localRole == .learner {
             return responder.finish(call, method, .notSupportedForLearner)
         }

@@ -78,6 +78,8 @@ package struct ServicesContext: Sendable {
     package var trace: (@Sendable (EndedCallReport) -> Void)?
     /// --audit-log.
     package var audit: AuditTrail?
+    /// While it returns true, every call is refused. Nil unless the member has started damaged.
+    package var isHealing: (@Sendable () -> Bool)?
     let sortRoom = SortRoom()
 
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }

@@ -24,6 +24,7 @@ final class Cluster {
     /// Where the scenario has one.
     var chase: LeaderChase?
     var operating: Operator
+    var damage: DiskDamage
     var steadiness = SteadinessChecker()
     var hungLeader = HungLeaderChecker()
     private(set) var phase = Phase.beginning
@@ -45,6 +46,7 @@ final class Cluster {
         let clientChance = chance.fork()
         self.chance = chance.fork()
         if scenario.chasesLeaders { chase = LeaderChase(scenario, chance: chance.fork()) }
+        damage = DiskDamage(chance: chance.fork())
         try found(memberChance)
         invite(clientChance)
         plan()
@@ -224,6 +226,7 @@ final class Cluster {
     private func takeOutside(_ event: Event) -> Bool {
         switch event {
         case .torment: tormentor.act(on: self)
+        case .damage: damage.act(on: self)
         case .chase(let turn):
             guard turn == chase?.turn else { return false }
             chase?.act(on: self)
@@ -268,6 +271,7 @@ final class Cluster {
         case .wild:
             queue.add(.torment, at: now)
             queue.add(.chase(turn: 0), at: now)
+            if scenario.damageInterval > 0 { queue.add(.damage, at: now + 300_000) }
             if scenario.changeInterval > 0 { queue.add(.operatorActs, at: now + 500_000) }
         case .calm:
             network.heal()

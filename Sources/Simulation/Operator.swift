@@ -122,6 +122,7 @@ struct Operator {
         }
         let voters = cluster.referee.model.members.filter { !$0.value }.keys.sorted()
         let others = voters.filter { $0 != id }.compactMap { cluster.member($0) }
+        guard !others.contains(where: \.isHealing) else { return }
         guard proposed.isEmpty, voters.count > 2, let member = cluster.member(id),
             others.allSatisfy({ $0.running?.replica.configuration.voters.sorted() == voters })
         else { return }

@@ -71,6 +71,10 @@ struct Scenario {
     var isPreVoting: Bool
     /// The share of starts after which a member plays etcd: it takes and sends only etcd's form of snapshot.
     var etcdPermille = 0
+    /// The longest time between two damages of stored files; 0: there are none.
+    var damageInterval: UInt64 = 0
+    /// Towards the end of the faults, any number of members may be damaged at once.
+    var damagesMajority = false
 
     // Limits of the members.
     /// Each start of a member takes one of these, because flags may differ between members and between
@@ -123,6 +127,10 @@ struct Scenario {
         if chance.happens(300) { makeTurbulent(&chance) } else if chance.happens(300) { makeOrderly(&chance) }
         drawLimits(&chance)
         if chasesLeaders { makeChase() } else { etcdPermille = chance.pick([0, 0, 0, 0, 300, 700]) }
+        if chance.happens(300) {
+            damageInterval = chance.pick([1_000_000, 4_000_000])
+            damagesMajority = chance.happens(250)
+        }
     }
 
     /// A run with few requests and many terms, for bugs that only a certain order of leaders shows.

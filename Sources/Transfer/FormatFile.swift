@@ -9,14 +9,6 @@ package enum FormatFile {
 
     /// Returns when the file says `newest` durably. After a crash it says that, or what it said before.
     package static func write(inMember folder: String, on disk: any Disk) throws(DiskError) {
-        let (path, bytes) = (Self.path(inMember: folder), Array("\(newest)\n".utf8))
-        let temporary = path + ".tmp"
-        let file = try disk.open(temporary, .create(permissions: 0o600))
-        defer { disk.close(file) }
-        // The span does not outlive the bytes.
-        try unsafe disk.write(file, at: 0, bytes.span.bytes)
-        try disk.sync(file)
-        try disk.rename(temporary, to: path)
-        try disk.syncDirectory(folder)
+        try disk.replace(path(inMember: folder), by: Array("\(newest)\n".utf8))
     }
 }

@@ -15,6 +15,7 @@ from servers import ETCDCTL, OURS, REAL, Server, eventually
 from tools import PROGRAMS, run
 
 KEYS = 30
+NO_HEALING = "--self-healing=false"
 
 
 def refusal(server):
@@ -90,8 +91,8 @@ def replace(cluster, victim, text):
     (3, cut_log), (3, delete_log), (3, damage_log), (3, damage_log_and_delete_database), (3, empty_disk),
     (2, delete_log), (2, empty_disk),
 ])
-def test_a_member_with_peers_is_told_to_be_replaced(size, harm):
-    with Cluster(size=size) as cluster:
+def test_a_member_that_cannot_heal_is_told_to_be_replaced(size, harm):
+    with Cluster(*[NO_HEALING] * (size == 3 and harm is not empty_disk), size=size) as cluster:
         put_many(cluster.leader(), KEYS)
         cluster.assert_equal_hashes()
         victim = cluster.followers()[0]
@@ -101,7 +102,7 @@ def test_a_member_with_peers_is_told_to_be_replaced(size, harm):
 
 
 def test_a_founder_whose_flags_name_no_peers_is_replaced_too():
-    with Cluster("--strict-reconfig-check=false", size=1) as cluster:
+    with Cluster("--strict-reconfig-check=false", NO_HEALING, size=1) as cluster:
         founder = cluster.members[0]
         for name in ("m2", "m3"):
             cluster.add(name).start()
@@ -113,7 +114,7 @@ def test_a_founder_whose_flags_name_no_peers_is_replaced_too():
 
 
 def test_a_learner_is_added_as_a_learner_again():
-    with Cluster("--strict-reconfig-check=false", size=1) as cluster:
+    with Cluster("--strict-reconfig-check=false", NO_HEALING, size=1) as cluster:
         put_many(cluster.members[0], KEYS)
         learner = cluster.add("m2", learner=True)
         learner.start()
@@ -125,7 +126,7 @@ def test_a_learner_is_added_as_a_learner_again():
 
 
 def test_no_restore_is_suggested_while_the_peers_are_down():
-    with Cluster() as cluster:
+    with Cluster(NO_HEALING) as cluster:
         put_many(cluster.leader(), KEYS)
         for each in cluster.members:
             each.stop()

@@ -1,22 +1,15 @@
-"""A damaged database never gives a wrong answer, and is rebuilt without an operator; the scrubber finds damage.
+"""A damaged database never gives a wrong answer, and is rebuilt without an operator; the scrubber finds damage."""
 
-DAMAGE_ROUNDS and DAMAGE_SEED set the length and the seed of the random run.
-"""
-
-import os
-import random
 import re
 from functools import partial
 
 import grpc
 import pytest
 
-from clusters import Cluster
 from damage import PUT, count_keys, flip, put_many, segments
 from rpc import Client, message
 from servers import OURS, Server, eventually
 
-PAGE = 4096
 QUICK = ["--heartbeat-interval=10", "--election-timeout=100"]
 RECONNECTING = [("grpc.initial_reconnect_backoff_ms", 100), ("grpc.max_reconnect_backoff_ms", 100)]
 EVERYTHING = message("RangeRequest")(key=b"\0", range_end=b"\0", serializable=True)
@@ -140,67 +133,3 @@ def test_the_scrubber_finds_damage_that_nobody_reads():
         flip_all(segments(server)[0], VALUE)
         assert "offset" in server.logged(segments(server)[0].name)[-1]
         eventually(lambda: scrubbed(server, "damages_total", "log"))
-
-
-def damage(path, chance):
-    """Damages the file in place, and says how."""
-    pages = path.stat().st_size // PAGE
-    kind = chance.choice(["bit", "bit", "bit in a header", "zeros", "misplaced", "misplaced", "cut"])
-    page, other = chance.randrange(pages), chance.randrange(pages)
-    with open(path, "r+b", buffering=0) as file:
-        if kind.startswith("bit"):
-            flip(path, page * PAGE + chance.randrange(PAGE if kind == "bit" else 64), chance.randrange(8))
-        elif kind == "cut":
-            file.truncate(max(page, 2) * PAGE)
-        else:
-            content = bytes(PAGE) if kind == "zeros" else os.pread(file.fileno(), PAGE, other * PAGE)
-            os.pwrite(file.fileno(), content, page * PAGE)
-    return kind, page, other
-
-
-def test_no_damage_of_one_members_database_gives_a_wrong_answer():
-    chance = random.Random(int(os.environ.get("DAMAGE_SEED", "1")))
-    with Cluster("--snapshot-count=30", "--backend-batch-interval=5ms") as cluster:
-        leader = cluster.leader()
-        victim = next(each for each in cluster.members if each is not leader)
-        sound, client, model = leader.client(), Client(victim.endpoint, *RECONNECTING), {}
-
-        def write(count):
-            changes = {b"k%d" % chance.randrange(150): chance.randbytes(chance.choice([30, 300, 300, 5000]))
-                       for _ in range(count)}
-            model.update(changes)
-            puts = [{"request_put": {"key": key, "value": value}} for key, value in changes.items()]
-            return answer_of(sound.kv, "Txn", message("TxnRequest")(success=puts)).header.revision
-
-        def check(revision):
-            eventually(lambda: answer_of(client.kv, "Range", EVERYTHING).header.revision >= revision, seconds=60)
-            answer = answer_of(client.kv, "Range", EVERYTHING)
-            # After a rebuild it may be applying its log again.
-            if answer.header.revision == revision:
-                assert {each.key: each.value for each in answer.kvs} == model
-            return answer.header.revision == revision
-
-        def hash_of(member):
-            answer = answer_of(member.maintenance, "HashKV", message("HashKVRequest")())
-            return answer.hash, answer.compact_revision, answer.header.revision
-
-        write(120)
-        for number in range(int(os.environ.get("DAMAGE_ROUNDS", "6"))):
-            revision = write(20)
-            eventually(partial(check, revision))
-            # What was written last is also in memory, until a start.
-            victim.stop()
-            is_running = chance.random() < 0.6
-            if is_running:
-                victim.start()
-            print(number, "running" if is_running else "stopped", damage(database(victim), chance))
-            if not is_running:
-                victim.start()
-            if chance.random() < 0.5:
-                eventually(partial(check, revision))
-            revision = write(20)
-            sound.compact(revision, physical=True)
-            eventually(partial(check, revision))
-            eventually(lambda: hash_of(client) == hash_of(sound), seconds=60)
-        print("rebuilt", victim.log_text().count("is being rebuilt"), "while running",
-              victim.log_text().count("starts again"))

@@ -141,8 +141,8 @@ def test_a_voter_on_an_emptied_disk_is_told_to_be_replaced():
         assert_joined(cluster, victim)
 
 
-def test_a_member_on_an_old_copy_of_its_data_ends_with_what_to_do():
-    with Cluster(*FLAGS) as cluster:
+def test_a_member_on_an_old_copy_of_its_data_ends_with_what_to_do_unless_it_may_heal():
+    with Cluster(*FLAGS, "--self-healing=false") as cluster:
         victim = cluster.followers()[0]
         identity = cluster.ids()[victim.name]
         victim.stop()
@@ -155,3 +155,6 @@ def test_a_member_on_an_old_copy_of_its_data_ends_with_what_to_do():
         victim.start(wait=False)
         assert victim.process.wait(timeout=30) == 1
         assert "has acknowledged entries" in victim.log_text() and remedy(victim, identity) in victim.log_text()
+        victim.flags.pop()
+        victim.start().logged("the member has healed")
+        cluster.assert_equal_hashes()

@@ -81,15 +81,18 @@ final class MemberHome {
         try log.saveSnapshot(SnapshotMetadata(id: id, configuration: voters))
     }
 
+    func recovery(_ other: DataDirectory? = nil) -> DirectoryRecovery {
+        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        return DirectoryRecovery(directory: other ?? directory, disk: SystemDisk(), logger: logger) {
+            Newcomer(localID: MemberID(1), clusterID: 7, start: .join, members: [])
+        }
+    }
+
     /// Boots, and tells what came of it.
     func boot(_ other: DataDirectory? = nil) throws -> (
         version: String?, restart: Node.Restart, newest: EntryID?
     ) {
-        let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        let recovery = DirectoryRecovery(directory: other ?? directory, disk: SystemDisk(), logger: logger) {
-            Newcomer(localID: MemberID(1), clusterID: 7, start: .join, members: [])
-        }
-        let boot = try recovery.run()
+        let boot = try recovery(other).run()
         guard case .restart(let restart) = boot.start else { throw BootError.cluster("founded") }
         return (boot.state.clusterVersion?.text, restart, boot.newestFile?.id)
     }

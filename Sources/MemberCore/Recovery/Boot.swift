@@ -19,6 +19,11 @@ package struct Boot: ~Copyable {
     /// The other members as they are known before the log names them.
     package let founders: [ClusterMember]
 
+    /// Whether the member has to get something back from the others before it is whole.
+    package var isHealing: Bool {
+        if case .restart(let restart) = start { restart.amnesia != nil } else { false }
+    }
+
     /// Returns the log. New records are appended to it.
     package consuming func intoLog() -> DurableLog { log }
 }

@@ -31,6 +31,8 @@ package enum BootError: Error, Equatable {
     case logOfAnother(MemberID, DataDirectory)
     /// The member was removed from its cluster.
     case removed(DataDirectory)
+    /// The member has not got back yet what it has lost, and is to be used without the others.
+    case healing(DataDirectory)
     /// A part of the member's state is lost. The daemon adds what its operator can do.
     case lost(Loss, advice: String? = nil)
 
@@ -42,6 +44,8 @@ package enum BootError: Error, Equatable {
         /// The log ends at `last`, before a snapshot that was made from it.
         case logBehindSnapshot(DataDirectory, last: LogIndex, snapshot: EntryID)
         case logBehindDatabase(DataDirectory, last: LogIndex, database: LogIndex)
+        /// The log has less than it had when the member stopped.
+        case logCut(DataDirectory, last: LogIndex)
         /// Neither the log nor a snapshot can replace the database. `recorded` is the newest one in the log.
         case database(DataDirectory, reason: String, recorded: EntryID?)
         case etcdDatabase(reason: String)
@@ -91,13 +95,16 @@ extension BootError: CustomStringConvertible {
             "the member has been permanently removed from the cluster; "
                 + "the data-dir \(directory.root) used by this member must be removed. To use this machine "
                 + "again, add it with `etcdctl member add` first, and start it with what that prints"
+        case .healing(let directory):
+            "the member in \(directory.root) has lost data, and has not got it back from the others yet. "
+                + "Start it as usual beside them until it has healed, or use another member"
         case .lost(let loss, let advice): loss.text + (advice.map { ". " + $0 } ?? "")
         }
     }
 }
 
 extension BootError.Loss {
-    fileprivate var text: String {
+    package var text: String {
         switch self {
         case .logDamaged(let error): return error.description
         case .logMissing(let directory, let trace):
@@ -110,6 +117,9 @@ extension BootError.Loss {
         case .logBehindDatabase(let directory, let last, let index):
             return "database \(directory.database) is at index \(index.rawValue), ahead of the log in "
                 + "\(directory.wal), which ends at \(last.rawValue)"
+        case .logCut(let directory, let last):
+            return "the log in \(directory.wal) ends at index \(last.rawValue), and has lost records that it "
+                + "had when the member stopped"
         case .database(let directory, let reason, let recorded):
             let path = recorded.map(SnapshotDirectory(directory.snapshots).path(of:))
             let newest = path.map { " (the newest one recorded is \($0))" } ?? ""

@@ -10,7 +10,8 @@ import Store
 /// The log is the truth. The database may lag behind it: then the missing entries are applied again. A lost
 /// or damaged database is rebuilt (`DatabaseRebuilder`), and that of a real etcd is converted
 /// (`EtcdTakeover`). The database must not be ahead of the log. If some file of the directory proves that
-/// there was a later state than the one found, the member does not start.
+/// there was a later state than the one found, the member does not start, unless its caller lets it heal
+/// (`beginHealing`).
 package struct DirectoryRecovery {
     package typealias OutlineReading = @Sendable () throws(JournalError) -> LogOutline
 
@@ -28,6 +29,8 @@ package struct DirectoryRecovery {
     package var isFounder = true
     /// False leaves a sound database of an earlier format as it is, for a caller that only reads it.
     var isConverting = true
+    /// False refuses a member that is healing, for a caller that would not keep it from voting.
+    var isHealable = true
     /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
     package var forcedPeerURL: String?
     /// Begins to read the log beside the database, and returns what waits for the result. Without a second
@@ -54,18 +57,21 @@ package struct DirectoryRecovery {
         let format = try DataFormat(of: directory, on: disk)
         // The lock comes before anything is read or removed, because another process may be using the
         // directory.
-        let lock = try backend { () throws(BackendError) in try ProcessLock(database: directory.database) }
+        let lock = try lock()
         let found = try DatabaseFile(at: directory.database)
         let claim = found == .etcd ? try EtcdClaim(directory.database) : nil
         defer { withExtendedLifetime(claim) {} }
         try journal { () throws(JournalError) in try snapshots.removeTemporaries() }
         try backend { () throws(BackendError) in try removeLeftovers(of: directory.database) }
+        let opener = DatabaseOpener(
+            path: directory.database, options: databaseOptions, lock: lock, progress: loadProgress)
+        let amnesia = try continueHealing(opener, found)
         let isInitialised = try journal { () throws(JournalError) in
             try DurableLog.exists(in: directory.wal, disk: disk)
         }
-        let opener = DatabaseOpener(
-            path: directory.database, options: databaseOptions, lock: lock, progress: loadProgress)
-        let boot = isInitialised ? try restart(opener, found) : try self.found(opener, found)
+        if amnesia != nil, !isInitialised { throw logMissing(beside: healingMark.path) }
+        let boot = isInitialised ? try restart(opener, found, amnesia) : try self.found(opener, found)
+        try stopMark.remove()
         // This comes last, so that a start which is refused leaves the files to the release that wrote them.
         switch boot.environment.format {
         case .checked: try format.declareNewest()
@@ -74,16 +80,20 @@ package struct DirectoryRecovery {
         return boot
     }
 
+    func lock() throws(BootError) -> ProcessLock {
+        try backend { () throws(BackendError) in try ProcessLock(database: directory.database) }
+    }
+
     // A new member.
 
     private func found(_ opener: DatabaseOpener, _ file: DatabaseFile) throws(BootError) -> Boot {
         try refuseTraces()
         if file == .etcd { try setEmptyDatabaseAside() }
+        if file == .own { try refuseUsedDatabase(opener) }
         let newcomer = try newcomer()
         if file != .own { try directory.space.requireMinimum() }
         let database = try opener.openAsIs()
         let state = database.state
-        guard state.consistentIndex == LogIndex(0) else { throw logMissing(beside: directory.database) }
         let metadata = LogMetadata(memberID: newcomer.localID, clusterID: newcomer.clusterID)
         let log = try journal { () throws(JournalError) in
             try DurableLog.create(in: directory.wal, metadata: metadata, options: logOptions, disk: disk)
@@ -102,10 +112,13 @@ package struct DirectoryRecovery {
 
     // A member that ran before.
 
-    private func restart(_ opener: DatabaseOpener, _ file: DatabaseFile) throws(BootError) -> Boot {
+    private func restart(
+        _ opener: DatabaseOpener, _ file: DatabaseFile, _ amnesia: Amnesia?
+    ) throws(BootError) -> Boot {
         let (database, outline) = try database(opener, file)
         let state = database.state
         try refuseLostEnd(outline, state)
+        try refuseCut(outline)
         // The database contains everything up to its consistent index. So the log is read from the newest
         // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
         let base = outline.snapshots.map(\.id).filter { $0.index <= state.consistentIndex }.max() ?? .zero
@@ -123,27 +136,28 @@ package struct DirectoryRecovery {
         // database was committed.
         var hardState = recovery.hardState
         hardState.commit = max(hardState.commit, state.consistentIndex)
-        let applied = SnapshotMetadata(
-            id: EntryID(term: state.consistentTerm, index: state.consistentIndex),
-            configuration: state.configuration ?? ConfigurationState())
+        let applied = state.applied
         let metadata = recovery.metadata
         try refuseIfRemoved(metadata.memberID, state)
         let compacted = recovery.compacted
         var entries = recovery.entries
         let isPristine = entries.isEmpty && recovery.hardState == HardState() && base == .zero
         var log = recovery.intoLog()
-        if isPristine, isFounder {
+        if isPristine, isFounder, amnesia == nil {
             return try foundAgain(log, metadata, database)
         }
         if let forcedPeerURL {
+            if amnesia != nil, hardState.commit == LogIndex(0) { throw .healing(directory) }
             let forced = try ForcedCluster(
                 localID: metadata.memberID, peerURL: forcedPeerURL, base: compacted, entries: entries,
                 hardState: hardState,
                 configuration: applied.configuration, applied: state.consistentIndex)
             try force(forced, &entries, &hardState, &log)
+            if amnesia != nil { try healingMark.remove() }
         }
-        let start = Node.Restart(
+        var start = Node.Restart(
             hardState: hardState, compacted: compacted, entries: entries, applied: applied)
+        if forcedPeerURL == nil { start.amnesia = amnesia }
         announce(metadata, hardState, state)
         return Boot(
             log: log, metadata: metadata, start: .restart(start), lastSnapshot: base.index,

@@ -70,6 +70,7 @@ package struct Reversion {
         }
         recovery.isFounder = false
         recovery.isConverting = false
+        recovery.isHealable = false
         recovery.appliedMax = 0
         recovery.logOptions.preparation = .onTheSpot
         let boot = try recovery.run()

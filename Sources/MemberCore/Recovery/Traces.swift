@@ -24,6 +24,16 @@ extension DirectoryRecovery {
         }
     }
 
+    /// Throws when there is no log, but a database to which entries were applied, or may have been.
+    func refuseUsedDatabase(_ opener: DatabaseOpener) throws(BootError) {
+        do throws(DatabaseOpener.Failure) {
+            if try opener.open().state.consistentIndex == LogIndex(0) { return }
+        } catch {
+            if case .other = error { throw error.bootError }
+        }
+        throw logMissing(beside: directory.database)
+    }
+
     /// Moves the empty database of an etcd that was stopped before it created its log out of the way.
     func setEmptyDatabaseAside() throws(BootError) {
         do throws(DiskError) {

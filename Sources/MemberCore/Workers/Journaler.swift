@@ -12,6 +12,10 @@ package struct Journaler: ~Copyable, Sendable {
     /// Counts the bytes of records. The disk only sees whole blocks.
     private let written: Gauge
     private var counted: UInt64 = 0
+    /// The end of the log, once something was added to it.
+    private var last: EntryID?
+    /// Is told what the log has when it is closed.
+    package var closed: (@Sendable (LogMetadata, Promises) -> Void)?
 
     /// `walsMax` is the number of segments that are kept; 0 keeps all.
     package init(log: consuming DurableLog, walsMax: Int, written: Gauge) {
@@ -30,6 +34,7 @@ package struct Journaler: ~Copyable, Sendable {
         } catch {
             throw .logNotWritten(error)
         }
+        last = write.entries.last?.id ?? write.snapshot?.id ?? last
         count()
     }
 
@@ -61,6 +66,9 @@ package struct Journaler: ~Copyable, Sendable {
 
     /// Syncs the log and closes its segments.
     consuming func close() throws(MemberFailure) {
+        let (identity, state, closed) = (log.metadata, log.hardState, closed)
+        let last = log.failure == nil ? last : nil
         do throws(JournalError) { try log.close() } catch { throw .logNotClosed(error) }
+        if let last { closed?(identity, Promises(term: state.term, vote: state.vote, last: last)) }
     }
 }

@@ -178,6 +178,7 @@ package struct ReplicaWorker: ~Copyable {
             } else {
                 outbox.send(.journal(.snapshot(metadata)))
             }
+        case .logDamaged(let reason): throw .logDamaged(reason: reason, replica.promises)
         case .stop: isStopping = true
         }
     }

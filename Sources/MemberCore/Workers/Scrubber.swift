@@ -24,6 +24,8 @@ package struct Scrubber {
     private let environment: Environment
     private let disk: any Disk
     private let goesOn: (Int) -> Bool
+    /// An index that the log has durably. A log that ends before it was cut.
+    package var durable: () -> LogIndex = { LogIndex(0) }
 
     package init(
         directory: DataDirectory, environment: Environment, disk: any Disk = SystemDisk(),
@@ -81,12 +83,19 @@ package struct Scrubber {
 
     /// Reads the segments that exist now, as far as they are not purged before it comes to them.
     private func readLog() throws(JournalError) -> Bool {
+        let durable = durable()
+        var reached = LogIndex(0)
         var reader = try LogReader(in: directory.wal, disk: disk)
         let last = reader.segments[reader.segments.count - 1].sequence
         while reader.segments[reader.segment].sequence <= last {
             do throws(JournalError) {
                 guard let record = try reader.next() else { break }
                 guard goesOn(record.dataSize) else { return false }
+                switch try? reader.withData({ try LogContent(record.kind, decoding: $0) }) {
+                case .entry(let id, _, _): reached = max(reached, id.index)
+                case .snapshot(let snapshot): reached = max(reached, snapshot.id.index)
+                default: break
+                }
             } catch .torn {
                 // The record is being written.
                 break
@@ -95,6 +104,10 @@ package struct Scrubber {
                 reader = try LogReader(in: directory.wal, disk: disk)
                 if reader.segments[0].sequence <= failed { throw error }
             }
+        }
+        // The name of a segment tells how far those before it go, which may have been purged.
+        guard reached >= durable || reader.segments[reader.segment].firstIndex > durable else {
+            throw .malformed(path: reader.path, offset: reader.offset, .truncated)
         }
         return true
     }

@@ -4,6 +4,8 @@ import Journal
 import Logging
 import MVCC
 import MemberCore
+import Raft
+import Store
 import TLS
 import Transfer
 import Wire
@@ -25,11 +27,28 @@ struct Booter {
     func boot() throws(BootError) -> Boot {
         try refuseFoundingBesideEtcd()
         try directory.prepare()
-        do throws(BootError) { return try recovery.run() } catch {
+        do throws(BootError) { return try recoverOrHeal() } catch {
             guard case .lost(let loss, _) = error else { throw error }
-            // The database is closed by now, so the advice can read it.
-            let advice = LossAdvice(configuration: configuration, directory: directory, security: security)
             throw .lost(loss, advice: advice.text)
+        }
+    }
+
+    /// It reads the database, which therefore must be closed.
+    private var advice: LossAdvice {
+        LossAdvice(configuration: configuration, directory: directory, security: security)
+    }
+
+    /// The directory of an etcd is not healed, because a takeover that fails must leave it as it was.
+    private func recoverOrHeal() throws(BootError) -> Boot {
+        do throws(BootError) { return try recovery.run() } catch {
+            guard case .lost(let loss, _) = error, configuration.mayHeal, !recovery.findsEtcd,
+                let identity = advice.identityForHealing(logger: logger)
+            else { throw error }
+            logger.error(
+                "the member has lost data, and heals from the others",
+                metadata: ["local-member-id": "\(identity.memberID.hex)", "error": "\(loss.text)"])
+            try recovery.beginHealing(loss, as: identity)
+            return try recovery.run()
         }
     }
 
@@ -71,6 +90,11 @@ struct Booter {
                     + "If it is no longer wanted, move it away first: `mv -T \(member) \(member).old`")
         }
     }
+}
+
+extension ServerConfiguration {
+    /// A second start with --force-new-cluster would remove the members that were added since the first.
+    var mayHeal: Bool { diagnostics.isSelfHealing && !cluster.forceNewCluster }
 }
 
 extension DataDirectory {

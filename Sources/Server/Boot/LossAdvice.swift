@@ -77,12 +77,12 @@ struct LossAdvice {
     private var ownURLs: [String] { configuration.cluster.advertisePeerURLs.map(\.description) }
 
     /// The peer URLs of the other members in --initial-cluster.
-    private var namedPeers: [String] {
+    var namedPeers: [String] {
         let named = (try? InitialCluster.parse(configuration.cluster.initialCluster))?.members ?? []
         return named.filter { $0.name != configuration.member.name }.flatMap(\.peerURLs).map(\.description)
     }
 
-    private func identity(among members: [ClusterMember]) -> MemberID? {
+    func identity(among members: [ClusterMember]) -> MemberID? {
         let own =
             members.first { !Set($0.peerURLs).isDisjoint(with: ownURLs) }
             ?? members.first { $0.name == configuration.member.name }
@@ -91,10 +91,17 @@ struct LossAdvice {
 
     /// The members as a running one knows them, which is newer than any file here.
     private func askOthers(besides known: [ClusterMember]) -> [ClusterMember]? {
-        let urls = (known.flatMap(\.peerURLs) + namedPeers).filter { !ownURLs.contains($0) }
-        return ClusterInquiry.views(of: urls, security: security).map(\.members)
-            .first { identity(among: $0) != nil }
+        views(besides: known).map(\.members).first { identity(among: $0) != nil }
     }
+
+    /// What the members in `known` and in --initial-cluster say of their cluster.
+    func views(besides known: [ClusterMember]) -> [ClusterInquiry.View] {
+        let urls = (known.flatMap(\.peerURLs) + namedPeers).filter { !ownURLs.contains($0) }
+        return ClusterInquiry.views(of: urls, security: security)
+    }
+
+    /// The members as the newest sound file knows them.
+    var storedMembers: [ClusterMember] { newestRemnant()?.members ?? [] }
 
     private func newestRemnant() -> Remnant? {
         let snapshots = SnapshotDirectory(DataDirectory(root: directory.absoluteRoot, wal: "").snapshots)

@@ -25,7 +25,10 @@ extension StartCheck {
             }
         }
         if case .lost(let loss, _) = failure {
-            let advice = "Put the file back, or replace the member (docs/operating/members.md)"
+            var advice = "Put the file back, or replace the member (docs/operating/members.md)"
+            if configuration.mayHeal, !booter().recovery.findsEtcd {
+                advice += ". In a cluster of three or more voters, a start heals it from the others instead"
+            }
             failure = .lost(loss, advice: advice)
         }
         if let failure { data.add(.problem, "\(failure)") }

@@ -1,28 +1,47 @@
 import Backend
 import Glibc
+import Journal
 import Logging
 import MemberCore
 import Net
+import Raft
+import Store
 import Synchronization
 
-/// What a running member does when its database is found damaged: it marks the file and starts again in the
-/// same process. That start rebuilds the database (`DatabaseRebuilder`).
+/// What a running member does when its database or its log is found damaged: it leaves a mark and starts
+/// again in the same process. That start rebuilds the database (`DatabaseRebuilder`), or replaces the log
+/// (`PromiseFile`).
 ///
 /// To the files, the clients and the other members this is a crash, which loses nothing. The thread that has
 /// found the damage never goes on, so nothing that depends on it is answered, stored or sent.
 final class Healing: Sendable {
+    enum Damage {
+        case database(BackendError)
+        case log(reason: String, Promises?)
+    }
+
     private let directory: DataDirectory
+    private let identity: LogMetadata
     private let fatal: FatalError
     private let bell: Doorbell
-    private let damage = Mutex<BackendError?>(nil)
+    private let damage = Mutex<Damage?>(nil)
     private let mayRestart: Atomic<Bool>
 
     /// Unless it `mayRestart` the member ends instead, with status 1.
-    init(directory: DataDirectory, mayRestart: Bool, fatal: FatalError) throws(NetError) {
+    init(directory: DataDirectory, identity: LogMetadata, mayRestart: Bool, fatal: FatalError)
+        throws(NetError)
+    {
         self.directory = directory
+        self.identity = identity
         self.fatal = fatal
         self.mayRestart = Atomic(mayRestart)
         bell = try Doorbell()
+    }
+
+    /// Whether the others can elect a leader and commit while `member` heals.
+    static func canSpare(_ member: MemberID, among members: [ClusterMember]) -> Bool {
+        let voters = members.filter { !$0.isLearner }
+        return voters.count { $0.id != member } > voters.count / 2
     }
 
     /// Has a thread of its own, because the new program would inherit the low priority of some others.
@@ -34,30 +53,44 @@ final class Healing: Sendable {
             }
         }
         thread.detach()
-        environment.onDamage { [self] error in
-            damage.withLock { $0 = $0 ?? error }
-            bell.ring()
-            while true { pause() }
-        }
+        environment.onDamage { [self] error in found(.database(error)) }
+    }
+
+    func found(_ found: Damage) -> Never {
+        damage.withLock { $0 = $0 ?? found }
+        bell.ring()
+        while true { pause() }
     }
 
     /// Has to be called when the member begins to stop.
     func forbidRestart() { mayRestart.store(false, ordering: .releasing) }
 
-    private func heal(_ damage: BackendError) -> Never {
-        DamageMark(in: directory).set(reason: "\(damage)")
-        if mayRestart.load(ordering: .acquiring) {
-            fatal.log.logger.error(
+    private func heal(_ damage: Damage) -> Never {
+        switch damage {
+        case .database(let error):
+            DamageMark(in: directory).set(reason: "\(error)")
+            restart(
                 "the database is damaged; the member starts again to rebuild it",
-                metadata: ["path": "\(directory.database)", "error": "\(damage)"])
-            fatal.log.flush()
-            restart()
+                ["path": "\(directory.database)", "error": "\(error)"])
+            fatal("\(error). Start the member again, which rebuilds the database")
+        case .log(let reason, let promises):
+            do throws(BootError) {
+                try PromiseFile.markLog(in: directory, of: identity, promises: promises, on: SystemDisk())
+            } catch {
+                fatal("\(reason). The member cannot heal: \(error)")
+            }
+            restart(
+                "the log is damaged; the member starts again to heal from the others",
+                ["path": "\(directory.wal)", "error": "\(reason)"])
+            fatal("\(reason). Start the member again, which heals from the others")
         }
-        fatal("\(damage). Start the member again, which rebuilds the database")
     }
 
-    /// Returns only if the program is no longer in its place.
-    private func restart() {
+    /// Returns only if that is forbidden, or the program is no longer in its place.
+    private func restart(_ message: Logger.Message, _ metadata: Logger.Metadata) {
+        guard mayRestart.load(ordering: .acquiring) else { return }
+        fatal.log.logger.error(message, metadata: metadata)
+        fatal.log.flush()
         // By its own name, which the process would lose otherwise.
         guard let program = unsafe realpath("/proc/self/exe", nil) else { return }
         unsafe execv(program, CommandLine.unsafeArgv)

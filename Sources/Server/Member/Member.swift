@@ -25,6 +25,7 @@ final class Member: Sendable {
     let links: MemberLinks
     let telemetry: MemberTelemetry
     let ending: Ending
+    let progress: HealingProgress
     private let configuration: ServerConfiguration
     private let directory: DataDirectory
     private let loopCount: Int
@@ -62,10 +63,11 @@ final class Member: Sendable {
         links = try MemberLinks(
             store: store, loopCount: loopCount, batchLimit: configuration.storage.batchLimit,
             requestTimeout: configuration.requestTimeout)
+        progress = HealingProgress(
+            isHealing: booted.isHealing, directory: directory, links: links, telemetry: telemetry)
         scrubber = try ScrubThread(
-            directory: directory, environment: booted.environment,
-            interval: configuration.diagnostics.scrubInterval, switchboard: links.switchboard,
-            metrics: metrics.scrub, logger: log.logger)
+            directory: directory, environment: booted.environment, configuration: configuration,
+            membership: store.membership, links: links, telemetry: telemetry)
         archive = try ArchiveLink.start(
             configuration, directory: directory, store: store, state: booted.state, telemetry: telemetry,
             threads: threads)
@@ -79,7 +81,8 @@ final class Member: Sendable {
         telemetry.registry.beforeText { feed.update() }
         let setup = LoopSetup(
             configuration: configuration, store: store, links: links, telemetry: telemetry,
-            security: security, sockets: sockets, budget: budget)
+            security: security, sockets: sockets, budget: budget,
+            healing: progress.isUnderWay ? progress : nil)
         for index in 0..<loopCount { try threads.start("loop-\(index)") { setup.runLoop(index) } }
     }
 
@@ -89,7 +92,7 @@ final class Member: Sendable {
     /// `peerSockets` are bound already. `budget` limits all connections together.
     func start(
         _ booted: consuming Boot, peerSockets: [Sockets.Port], budget: ConnectionBudget,
-        published: @escaping @Sendable () -> Void
+        healing: Healing? = nil, published: @escaping @Sendable () -> Void
     ) throws {
         let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
         try startPeers(sockets: peerSockets, founders: founders, budget: budget)
@@ -98,11 +101,8 @@ final class Member: Sendable {
         let state = booted.state
         let (environment, newestFile) = (booted.environment, booted.newestFile)
         let snapshotsMax = Int(configuration.consensus.snapshotsMax)
-        let fail = FailureEnd(
-            localID: localID, fatal: telemetry.fatal, replacement: Replacement(of: localID, configuration))
-        let journaler = Journaler(
-            log: booted.intoLog(), walsMax: Int(configuration.consensus.walsMax),
-            written: telemetry.metrics.disk.walWriteBytes)
+        let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
+        let journaler = journaler(of: booted.intoLog())
         let replicaWorker = SharedWorker(
             ReplicaDriver(
                 ReplicaWorker(
@@ -140,6 +140,19 @@ final class Member: Sendable {
             try threads.start("traces") { [telemetry] in tracer.export(telemetry.logger) }
         }
         try startHousekeeping(published)
+    }
+
+    private func journaler(of log: consuming DurableLog) -> Journaler {
+        var journaler = Journaler(
+            log: log, walsMax: Int(configuration.consensus.walsMax),
+            written: telemetry.metrics.disk.walWriteBytes)
+        guard configuration.mayHeal else { return journaler }
+        journaler.closed = { [directory, store] identity, promises in
+            guard Healing.canSpare(identity.memberID, among: store.membership.members) else { return }
+            // Without the file the next start is like one after a crash.
+            try? PromiseFile(.stopped, in: directory, on: SystemDisk()).write(identity, promises)
+        }
+        return journaler
     }
 
     /// Starts the threads that do slow work for the event loops.

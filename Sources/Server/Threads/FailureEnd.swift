@@ -1,16 +1,47 @@
+import DaemonConfiguration
 import Journal
 import MemberCore
 import Raft
 import Store
 
-/// Ends the process when a worker fails, and tells the operator what to do.
+/// Ends the process when a worker fails, and tells the operator what to do. A member whose log has failed it
+/// heals instead, where it can.
 struct FailureEnd: Sendable {
-    let localID: MemberID
-    let fatal: FatalError
+    private let membership: Membership
+    private let fatal: FatalError
     /// Says how to replace this member.
-    let replacement: Replacement
+    private let replacement: Replacement
+    private let healing: Healing?
+    /// False after a start with an empty data directory, which may be a mistake in the flags.
+    private let hadLog: Bool
 
-    func callAsFunction(_ failure: MemberFailure) -> Never { fatal(text(of: failure)) }
+    init(
+        _ start: Node.Start, _ membership: Membership, _ configuration: ServerConfiguration,
+        _ fatal: FatalError, _ healing: Healing?
+    ) {
+        self.membership = membership
+        self.fatal = fatal
+        replacement = Replacement(of: membership.localID, configuration)
+        self.healing = configuration.mayHeal ? healing : nil
+        hadLog = if case .restart = start { true } else { false }
+    }
+
+    private var localID: MemberID { membership.localID }
+
+    func callAsFunction(_ failure: MemberFailure) -> Never {
+        switch failure {
+        case .logLost(let loss) where hadLog && Healing.canSpare(localID, among: membership.members):
+            healing?.found(.log(reason: proof(of: loss), nil))
+        case .logDamaged(let reason, let promises): healing?.found(.log(reason: reason, promises))
+        default: break
+        }
+        fatal(text(of: failure))
+    }
+
+    private func proof(of loss: LogLoss) -> String {
+        "member \(localID.hex) has acknowledged entries up to index \(loss.acknowledged.rawValue) to "
+            + "the leader \(loss.leader.hex), but its log ends at \(loss.last.rawValue)"
+    }
 
     private func reason(_ error: JournalError) -> String {
         if case .disk(let failure) = error { Space.describe(failure) } else { describe(error) }
@@ -19,9 +50,9 @@ struct FailureEnd: Sendable {
     private func text(of failure: MemberFailure) -> String {
         switch failure {
         case .logLost(let loss):
-            "member \(localID.hex) has acknowledged entries up to index \(loss.acknowledged.rawValue) to "
-                + "the leader \(loss.leader.hex), but its log ends at \(loss.last.rawValue): its --data-dir "
-                + "was emptied or is an old copy. It must not vote any more; \(replacement.text)"
+            "\(proof(of: loss)): its --data-dir was emptied or is an old copy. It must not vote any more; "
+                + replacement.text
+        case .logDamaged(let reason, _): "\(reason); \(replacement.text)"
         case .logNotWritten(let error):
             "the log could not be written: \(reason(error)). What is on the disk is unknown now, so "
                 + "the member ends. Check the disk and its free space, and start the member again, which "

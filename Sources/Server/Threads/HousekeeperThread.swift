@@ -97,6 +97,8 @@ struct HousekeeperThread {
         if !isPublished {
             // Until it has applied its own addition, a member cannot tell which form the others can apply.
             guard store.membership.member(member.id) != nil else { return }
+            // Clients are served after this, which they must not be by a member that is healing.
+            guard links.status.standing.healing == nil else { return }
             let attributes = Announcement.attributes(
                 member.id, name: member.name, clientURLs: member.clientURLs)
             return announce(.publish, attributes, at: now)

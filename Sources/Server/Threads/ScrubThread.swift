@@ -1,8 +1,11 @@
 import Backend
 import CPlatform
+import DaemonConfiguration
 import Logging
 import MemberCore
 import Net
+import Services
+import Store
 import Synchronization
 import Telemetry
 
@@ -17,22 +20,26 @@ final class ScrubThread: Sendable {
     private let directory: DataDirectory
     private let environment: Environment
     private let interval: Duration
-    private let switchboard: Switchboard
+    private let mayHeal: Bool
+    private let membership: Membership
+    private let links: MemberLinks
     private let metrics: ScrubMetrics
     private let logger: Logger
     private let bell: Doorbell
     private let isStopping = Atomic(false)
 
     init(
-        directory: DataDirectory, environment: Environment, interval: Duration, switchboard: Switchboard,
-        metrics: ScrubMetrics, logger: Logger
+        directory: DataDirectory, environment: Environment, configuration: ServerConfiguration,
+        membership: Membership, links: MemberLinks, telemetry: MemberTelemetry
     ) throws(NetError) {
         self.directory = directory
         self.environment = environment
-        self.interval = interval
-        self.switchboard = switchboard
-        self.metrics = metrics
-        self.logger = logger
+        interval = configuration.diagnostics.scrubInterval
+        mayHeal = configuration.mayHeal
+        self.membership = membership
+        self.links = links
+        metrics = telemetry.metrics.scrub
+        logger = telemetry.logger
         bell = try Doorbell()
     }
 
@@ -40,13 +47,14 @@ final class ScrubThread: Sendable {
     func run() {
         platform_thread_stand_back(Self.niceness)
         var unpaid = 0
-        let scrubber = Scrubber(directory: directory, environment: environment) { [self] size in
+        var scrubber = Scrubber(directory: directory, environment: environment) { [self] size in
             unpaid += size
             guard unpaid >= Self.portion else { return true }
             defer { unpaid = 0 }
             metrics.readBytes.add(unpaid)
             return rest(.seconds(Double(unpaid) / Double(Self.rate)))
         }
+        scrubber.durable = { [links] in links.status.appliedIndex }
         while interval > .zero, rest(interval) {
             for subject in Scrubber.Subject.allCases where !isStopping.load(ordering: .acquiring) {
                 if let damages = scrubber.read(subject) { report(damages, in: subject) }
@@ -70,13 +78,23 @@ final class ScrubThread: Sendable {
         return false
     }
 
+    /// A running member has its entries in memory. So it goes on with a damaged log until the others can
+    /// do without it.
+    private var canBeSpared: Bool {
+        let (members, active) = (membership.members, links.engine.activePeers)
+        let present = members.count { !$0.isLearner && active[$0.id] != nil }
+        return links.status.standing.leader != nil && present > members.count { !$0.isLearner } / 2
+    }
+
     private func report(_ damages: [Scrubber.Damage], in subject: Scrubber.Subject) {
         for damage in damages {
             logger.error(
                 "a stored file is damaged",
                 metadata: ["files": "\(subject.rawValue)", "error": "\(damage.text)"])
             if let snapshot = damage.snapshot {
-                switchboard.deliver(.damaged(snapshot), to: switchboard.snapshot)
+                links.switchboard.deliver(.damaged(snapshot), to: links.switchboard.snapshot)
+            } else if subject == .log, mayHeal, canBeSpared {
+                links.switchboard.deliver(.logDamaged(reason: damage.text), to: links.switchboard.replica)
             }
         }
         metrics.damages.with(subject.rawValue).add(damages.count)

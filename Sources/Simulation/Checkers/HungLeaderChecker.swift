@@ -17,7 +17,8 @@ struct HungLeaderChecker {
     mutating func begin(_ cluster: Cluster) {
         guard let member = cluster.members.first(where: { $0.running?.leads == true }),
             let voters = member.running?.replica.configuration.voters, voters.count >= 3,
-            voters.allSatisfy({ cluster.member($0)?.running != nil })
+            voters.allSatisfy({ cluster.member($0)?.running != nil }),
+            voters.allSatisfy({ cluster.member($0)?.isHealing == false })
         else { return }
         leader = member.id
         work = cluster.chance.pick(Impediment.allCases)

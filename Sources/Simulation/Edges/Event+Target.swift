@@ -16,8 +16,7 @@ extension Event {
         case .snapshotArrives(let stream): cluster.member(stream.message.to)?.place
         case .request(let request): request.member
         case .answer, .clientActs, .clientLooks, .watcherActs, .torment, .chase, .operatorActs, .crash,
-            .start,
-            .leaderHangs, .leaderHung, .phase:
+            .start, .damage, .leaderHangs, .leaderHung, .phase:
             nil
         }
     }

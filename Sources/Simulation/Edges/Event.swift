@@ -48,6 +48,8 @@ enum Event {
     case watcherActs(Int)
     /// A fault begins or ends.
     case torment
+    /// Files of some members are damaged, or that is prepared.
+    case damage
     /// The chase of leaders goes on, if it is still at this stage.
     case chase(turn: Int)
     /// The operator changes the membership.

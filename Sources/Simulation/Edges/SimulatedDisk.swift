@@ -70,6 +70,15 @@ package final class SimulatedDisk: Disk {
     /// Plans what happens at a step that is still to come.
     package func arm(_ fault: Fault) { state.withLock { $0.fault = fault } }
 
+    /// Changes what a file holds, as a bad disk does.
+    func damage(_ path: String, _ change: (inout [UInt8]) -> Void) {
+        state.withLock { state in
+            guard let node = Self.node(path, state), var bytes = state.files[node]?.bytes else { return }
+            change(&bytes)
+            state.files[node] = SimulatedFile(durable: bytes)
+        }
+    }
+
     /// The same disk after power returned.
     package func afterCrash(seed: UInt64) -> SimulatedDisk {
         var random = Chance(seed: seed)

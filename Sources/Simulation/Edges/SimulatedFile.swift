@@ -13,7 +13,7 @@ struct SimulatedFile {
 
     init() {}
 
-    private init(durable bytes: [UInt8]) {
+    init(durable bytes: [UInt8]) {
         self.bytes = bytes
         durableSize = bytes.count
     }

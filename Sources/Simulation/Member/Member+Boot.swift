@@ -17,8 +17,9 @@ extension Member {
         invariant(running == nil && !isRetired, "A member was started that is running or was removed.")
         boots += 1
         do {
-            try verifySnapshotFiles()
-            let booted = try recovery.run()
+            if !wasDamaged { try verifySnapshotFiles() }
+            let booted = try recoverOrHeal()
+            isHealing = booted.isHealing
             let settings = settings(lastSnapshot: booted.lastSnapshot)
             let running = try Running(self, booted, settings)
             self.running = running
@@ -45,7 +46,7 @@ extension Member {
         }
     }
 
-    private var recovery: DirectoryRecovery {
+    var recovery: DirectoryRecovery {
         var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: Member.logger) { [self] in
             Newcomer(
                 localID: id, clusterID: Member.clusterID,

@@ -25,6 +25,7 @@ extension Member {
     func tick(_ running: Running) {
         plan(.tick(running.boot), in: tickInterval)
         searchExpiredLeases(running)
+        if isHealing { endHealingIfWhole(running) }
         running.tickDue = running.tickDue ?? now
         decide(running)
     }

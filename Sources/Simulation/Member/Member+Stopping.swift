@@ -33,8 +33,10 @@ extension Member {
     }
 
     /// The daemon ends itself, because it is unknown what is on its disk. Any other failure is a bug: no disk
-    /// of a run loses data and works on.
+    /// of a run loses data unnoticed.
     func end(for failure: MemberFailure) {
+        if case .logDamaged(_, let promises) = failure { return healLog(keeping: promises) }
+        if case .logLost = failure, wasDamaged { return healLog(keeping: nil) }
         guard case .logNotWritten = failure else {
             return cluster.referee.fail("member \(place): \(failure)")
         }

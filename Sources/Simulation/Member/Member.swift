@@ -31,6 +31,10 @@ final class Member {
     var isLost = false
     /// True when another member has its machine.
     var isReplaced = false
+    /// True once one of its files was damaged.
+    var wasDamaged = false
+    /// True from a damage until the member runs and is whole.
+    var isHealing = false
     var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost }
 
     /// The time until which the disk is slow.

@@ -84,9 +84,12 @@ final class Running {
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
             logger: Member.logger)
+        var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
+        journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
+            try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
+        }
         replicaWorker = ReplicaWorker(
-            settings, replica: replica,
-            journaler: Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge()),
+            settings, replica: replica, journaler: journaler,
             lessor: store.lessor, status: status, logger: Member.logger, lateHeartbeats: Counter(),
             at: member.now)
         flusher = Flusher(store.keyspace)

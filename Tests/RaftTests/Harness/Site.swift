@@ -27,6 +27,7 @@ struct Site {
         var snapshot: SnapshotMetadata
         /// The entries after `snapshot`.
         var entries: [Entry] = []
+        var amnesia: Amnesia?
 
         var last: EntryID { entries.last?.id ?? snapshot.id }
 
@@ -65,8 +66,9 @@ struct Site {
     /// Starts the member from its disk.
     mutating func boot(_ settings: Node.Settings) throws {
         precondition(node == nil)
-        let restart = Node.Restart(
+        var restart = Node.Restart(
             hardState: disk.hardState, entries: disk.entries, snapshot: disk.snapshot)
+        restart.amnesia = disk.amnesia
         node = try Node(settings, start: .restart(restart))
         applied = disk.snapshot.id.index
         configuration = disk.snapshot.configuration
