@@ -1,6 +1,7 @@
 import Journal
 import MemberCore
 import Raft
+import Store
 
 /// Damages the stored files of members, several at once and in different parts.
 ///
