@@ -70,6 +70,15 @@ package final class SimulatedDisk: Disk {
     /// Plans what happens at a step that is still to come.
     package func arm(_ fault: Fault) { state.withLock { $0.fault = fault } }
 
+    /// Changes what a file holds, as a bad disk does.
+    func damage(_ path: String, _ change: (inout [UInt8]) -> Void) {
+        state.withLock { state in
+            guard let node = Self.node(path, state), var bytes = state.files[node]?.bytes else { return }
+            change(&bytes)
+            state.files[node] = SimulatedFile(durable: bytes)
+        }
+    }
+
     /// The same disk after power returned.
     package func afterCrash(seed: UInt64) -> SimulatedDisk {
         var random = Chance(seed: seed)
@@ -264,7 +273,27 @@ package final class SimulatedDisk: Disk {
             {
                 throw DiskError(.rename, path: from, errno: ENOTEMPTY)
             }
+            if state.directories[directory]?.current[target.name] == node { return }
             Self.change([(name, nil), (target.name, node)], in: directory, &state)
+        }
+    }
+
+    package func link(_ from: String, to: String) throws(DiskError) {
+        try step(.link, from)
+        try with(to, .link) { state, directory, name throws(DiskError) in
+            guard let node = Self.node(from, state) else { throw DiskError(.link, path: from, errno: ENOENT) }
+            guard Self.node(to, state) == nil else { throw DiskError(.link, path: from, errno: EEXIST) }
+            Self.change([(name, node)], in: directory, &state)
+        }
+    }
+
+    package func identity(_ path: String) throws(DiskError) -> FileIdentity {
+        try with(path, .identity) { state, _, _ throws(DiskError) in
+            guard let node = Self.node(path, state) else {
+                throw DiskError(.identity, path: path, errno: ENOENT)
+            }
+            let names = state.directories.values.flatMap(\.current.values).count { $0 == node }
+            return FileIdentity(node: UInt64(node), nameCount: names)
         }
     }
 

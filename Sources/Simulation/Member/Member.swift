@@ -31,6 +31,10 @@ final class Member {
     var isLost = false
     /// True when another member has its machine.
     var isReplaced = false
+    /// True once one of its files was damaged.
+    var wasDamaged = false
+    /// True from a damage until the member runs and is whole.
+    var isHealing = false
     var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost }
 
     /// The time until which the disk is slow.
@@ -78,7 +82,13 @@ final class Member {
     /// The time that the workers are told.
     var now: Instant { Instant(nanoseconds: Int64(clock(at: cluster.now)) * 1000) }
 
-    var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
+    var snapshots: SnapshotDirectory {
+        var snapshots = SnapshotDirectory(directory.snapshots, disk: disk)
+        // The states are small, and so must parts be for there to be any.
+        let sizeMin = Int(cluster.scenario.segmentSize) / 16
+        snapshots.partSizes = sizeMin...4 * sizeMin
+        return snapshots
+    }
 
     /// The time at which this kind of work goes on, or nil if it does not hang.
     func endOfHang(_ work: Impediment) -> Moment? { hangs[work].flatMap { cluster.now < $0 ? $0 : nil } }
