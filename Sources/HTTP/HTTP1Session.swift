@@ -60,6 +60,7 @@ final class HTTP1Session: WebCarrier {
     package var observer: (any WebClientObserver)?
     private var output: [UInt8] = []
     private var outputStart = 0
+    private var inserts = BodyInserts()
     private var isDraining = false
     private var hasInputEnded = false
     /// Why this side ends the connection, if it does.
@@ -253,10 +254,7 @@ final class HTTP1Session: WebCarrier {
     func produce(into buffer: UnsafeMutableRawBufferPointer) -> Int {
         if takesInput { advance() }
         if case .streaming(let streaming) = state { append(streaming, room: buffer.count) }
-        let count = min(buffer.count, output.count - outputStart)
-        let range = outputStart..<outputStart + count
-        unsafe output.withUnsafeBytes { unsafe buffer.copyMemory(from: .init(rebasing: $0[range])) }
-        outputStart += count
+        let count = unsafe inserts.write(output, from: &outputStart, into: buffer)
         if outputStart == output.count { forgetOutput() }
         return count
     }
@@ -272,11 +270,11 @@ final class HTTP1Session: WebCarrier {
 
     /// Appends the next bytes of the source, as one chunk if the answer is chunked.
     private func append(_ streaming: Streaming, room: Int) {
+        guard inserts.byteCount == 0, output.count - outputStart + Self.chunkHeadBytes < room else { return }
         if outputStart > 0 {
             output.removeFirst(outputStart)  // a large piece of the last flush was written only in part
             outputStart = 0
         }
-        guard output.count + Self.chunkHeadBytes < room else { return }
         if streaming.framing == .chunks {
             appendChunk(streaming.source, room)
         } else {
@@ -288,8 +286,8 @@ final class HTTP1Session: WebCarrier {
     private func appendChunk(_ source: any WebStreamSource, _ room: Int) {
         let start = output.count
         output.append(contentsOf: "00000000\r\n".utf8)
-        source.produce(into: &output, limit: room)
-        let size = output.count - start - Self.chunkHeadBytes
+        source.produce(into: &output, inserts: &inserts, limit: room)
+        let size = output.count + inserts.byteCount - start - Self.chunkHeadBytes
         invariant(size >= 0, "The source of a body removed bytes of the output that were not its own.")
         if size == 0 { return output.removeLast(Self.chunkHeadBytes) }
         for digit in 0..<8 {

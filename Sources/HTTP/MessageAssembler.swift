@@ -53,7 +53,7 @@ struct MessageAssembler {
         let missing = length - partial.count
         let available = chunk.count - offset
         if available < missing {
-            if partial.isEmpty { partial.reserveCapacity(min(length, 2 * available)) }
+            if partial.isEmpty { partial.reserveCapacity(min(length, 3 * available)) }
             unsafe partial.append(contentsOf: chunk[offset...])
             offset = chunk.count
             return .needsMore

@@ -32,6 +32,8 @@ package protocol WebStreamSource: AnyObject {
     /// `limit` bytes. If it appends nothing, it is called again after `WebStream.requestFlush`. It must not
     /// call `WebStream.finish`.
     func produce(into output: inout [UInt8], limit: Int)
+    /// The same where large parts may be added to `inserts` instead. They count towards `limit`.
+    func produce(into output: inout [UInt8], inserts: inout BodyInserts, limit: Int)
     /// Read after `produce`. True if the body is complete.
     var isFinished: Bool { get }
     /// True if the body is useful after any piece. When the server stops, it then ends the answer where it
@@ -42,6 +44,10 @@ package protocol WebStreamSource: AnyObject {
 }
 
 extension WebStreamSource {
+    package func produce(into output: inout [UInt8], inserts: inout BodyInserts, limit: Int) {
+        produce(into: &output, limit: limit)
+    }
+
     package var isFinished: Bool { false }
     package var mayEndAnywhere: Bool { true }
 }

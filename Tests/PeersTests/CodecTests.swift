@@ -1,3 +1,4 @@
+import HTTP
 import Journal
 import Raft
 import TestSupport
@@ -167,15 +168,18 @@ private func decode(_ bytes: [UInt8]) throws -> Message? { try unsafe Message.re
         append(1, 2, after: 5, term: 2, [[9]]),  // back: kind 2
         append(1, 2, after: 6, term: 3, [[7], [8]]),  // logTerm is 3 as well: kind 2, then 1
         append(1, 2, after: 8, term: 3, [[UInt8](repeating: 1, count: 500)]),
+        append(
+            1, 2, after: 9, term: 3, [(0..<AppendStreamEncoder.insertBytesMin).map { UInt8($0 % 251) }, [5]]),
     ]
 
     private func encoded(_ messages: [Message]) -> [UInt8] {
         var encoder = AppendStreamEncoder()
-        var bytes: [UInt8] = []
+        var (bytes, inserts): ([UInt8], BodyInserts) = ([], BodyInserts())
         for message in messages {
-            encoder.append(message, to: &bytes)
+            encoder.append(message, to: &bytes, inserts: &inserts)
             AppendStreamEncoder.appendHeartbeat(to: &bytes)
         }
+        inserts.flatten(into: &bytes)
         return bytes
     }
 
@@ -187,11 +191,11 @@ private func decode(_ bytes: [UInt8]) throws -> Message? { try unsafe Message.re
         var encoder = AppendStreamEncoder()
         var kinds: [UInt8] = []
         for message in flow {
-            var bytes: [UInt8] = []
-            encoder.append(message, to: &bytes)
+            var (bytes, inserts): ([UInt8], BodyInserts) = ([], BodyInserts())
+            encoder.append(message, to: &bytes, inserts: &inserts)
             kinds.append(bytes[0])
         }
-        #expect(kinds == [2, 1, 1, 1, 2, 2, 1])
+        #expect(kinds == [2, 1, 1, 1, 2, 2, 1, 1])
     }
 
     @Test func `appends are read wherever the bytes are split`() throws {

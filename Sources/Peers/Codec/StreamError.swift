@@ -39,7 +39,7 @@ struct FrameRest {
 }
 
 extension [UInt8] {
-    fileprivate mutating func append(copying bytes: borrowing RawSpan) {
+    mutating func append(copying bytes: borrowing RawSpan) {
         // Safe: the buffer does not leave the closure; append copies it.
         unsafe bytes.withUnsafeBytes { unsafe append(contentsOf: $0) }
     }

@@ -69,8 +69,14 @@ final class OutgoingStream: WebStreamSource {
     func cut() { stream?.close() }
 
     func produce(into output: inout [UInt8], limit: Int) {
+        var inserts = BodyInserts()
+        produce(into: &output, inserts: &inserts, limit: limit)
+        inserts.flatten(into: &output)
+    }
+
+    func produce(into output: inout [UInt8], inserts: inout BodyInserts, limit: Int) {
         lastProgress = loop.now
-        let start = output.count
+        let start = output.count + inserts.byteCount
         if owesHeartbeat {
             owesHeartbeat = false
             switch kind {
@@ -78,13 +84,14 @@ final class OutgoingStream: WebStreamSource {
             case .messages: MessageStream.appendHeartbeat(to: &output)
             }
         }
-        while output.count < limit, let message = queue.popFirst() {
+        while output.count + inserts.byteCount < limit, let message = queue.popFirst() {
             switch kind {
-            case .appends: encoder.append(message, to: &output)
+            case .appends: encoder.append(message, to: &output, inserts: &inserts)
             case .messages: MessageStream.append(message, to: &output)
             }
         }
-        if output.count > start { sent(output.count - start) }
+        let size = output.count + inserts.byteCount - start
+        if size > 0 { sent(size) }
     }
 
     func closed() {
