@@ -4,6 +4,10 @@ package struct Instant: Sendable {
 
     package init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
+    package static func + (time: Instant, duration: Duration) -> Instant {
+        Instant(nanoseconds: time.nanoseconds + Int64(duration.attoseconds / 1_000_000_000))
+    }
+
     package static func - (later: Instant, earlier: Instant) -> Duration {
         .nanoseconds(later.nanoseconds - earlier.nanoseconds)
     }

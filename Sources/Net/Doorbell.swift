@@ -54,6 +54,12 @@ import Synchronization
         return endSleep()
     }
 
+    /// Whether the owner sleeps, and nobody has rung yet. That may change at any time.
+    package var isAsleep: Bool {
+        let now = state.load(ordering: .relaxed)
+        return now == State.polling || now == State.waiting
+    }
+
     /// Says that an event loop is about to sleep in epoll; false when it was rung and must not.
     func beginSleep() -> Bool { fallAsleep(as: State.polling) }
 

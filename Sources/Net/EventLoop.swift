@@ -20,8 +20,8 @@ struct Readiness: OptionSet {
 /// clients that took 3 to 4 % of the loop's time on a busy host, and less on an idle one.
 ///
 /// The loop, its connections and all its hooks belong to the thread that calls `run`. Other threads reach it
-/// only through the doorbell and mailboxes. To stop it from outside, send a message to a mailbox whose hook
-/// calls `stop`.
+/// only through the doorbell and mailboxes, or by a `LoopLoan`. To stop it from outside, send a message to a
+/// mailbox whose hook calls `stop`.
 @safe package final class EventLoop {
     /// The doorbell of the mailboxes that this loop reads.
     package let doorbell: Doorbell
@@ -54,6 +54,7 @@ struct Readiness: OptionSet {
     private var isStopping = false
     /// The time given to `beginPass(by:)`.
     private var alarm: MonotonicTime?
+    private var loan: LoopLoan?
     private var events: [platform_event]
     private var loneConnection = LoneConnectionDetector()
     /// True if the doorbell was rung before this pass.
@@ -103,6 +104,20 @@ struct Readiness: OptionSet {
     /// Adds a hook that runs at the end of every pass, before output is written.
     package func atEndOfPass(_ hook: @escaping () -> Void) { passHooks.append(hook) }
 
+    /// Lets other threads run `work` through `loan` while this loop sleeps. The output that it requests is
+    /// written at once. No other hook runs for it.
+    package func lend(by loan: LoopLoan, for work: @escaping () -> Void) {
+        self.loan = loan
+        loan.visit = { [unowned self] in
+            let due = timers.nextDue
+            now = MonotonicTime.now()
+            work()
+            flush()
+            // The sleeping thread has chosen its timeout without this.
+            if !unflushed.isEmpty || !unread.isEmpty || timers.nextDue != due { doorbell.ring() }
+        }
+    }
+
     /// Runs `action` once, in the first pass at or after `due` (millisecond precision).
     @discardableResult
     package func schedule(at due: MonotonicTime, _ action: @escaping () -> Void) -> Timer {
@@ -149,9 +164,12 @@ struct Readiness: OptionSet {
             timeout = millisecondsToNextTimer()
             if let alarm = alarm.take() { return poll(until: alarm, or: timeout) }
         }
+        let loan = timeout == 0 ? nil : self.loan
+        loan?.offer()
         let count = unsafe events.withUnsafeMutableBufferPointer { buffer in
             unsafe platform_epoll_wait(epoll, buffer.baseAddress, Int32(buffer.count), timeout)
         }
+        loan?.reclaim()
         invariant(
             count >= 0, "epoll_wait failed, so the descriptor of the event loop was closed or replaced.")
         return Int(count)

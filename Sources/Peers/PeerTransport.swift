@@ -10,7 +10,7 @@ import Telemetry
 /// Raft's messages and snapshots between this member and the others, over HTTP/1.1 (docs/protocol/peers.md).
 ///
 /// One per member, on an event loop that does nothing slow: heartbeats go through it. Every call comes on
-/// that loop's thread; only `links` may be read from others.
+/// the thread that has that loop (`LoopLoan`); only `links` may be read from others.
 ///
 ///     to a member     appends on the stream it dialled for them, the rest on its other stream; without
 ///                     streams one POST per message

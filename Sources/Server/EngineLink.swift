@@ -30,6 +30,7 @@ final class EngineLink: Engine {
         var applied: AppliedBatch?
     }
 
+    let guests: GuestTurns
     private let switchboard: Switchboard
     private let memberStatus: MemberStatus
     private let sizes: BackendSizes
@@ -45,8 +46,10 @@ final class EngineLink: Engine {
 
     /// `passwordTimeout` is the time for which a call waits until its password is hashed or checked.
     init(
-        switchboard: Switchboard, status: MemberStatus, sizes: BackendSizes, passwordTimeout: Duration
+        switchboard: Switchboard, guests: GuestTurns, status: MemberStatus, sizes: BackendSizes,
+        passwordTimeout: Duration
     ) {
+        self.guests = guests
         self.switchboard = switchboard
         self.passwordTimeout = passwordTimeout
         memberStatus = status
@@ -69,8 +72,11 @@ final class EngineLink: Engine {
     /// Sets the connections to the other members.
     func connect(_ links: PeerLinks) { self.links.withLock { $0 = links } }
 
-    /// Sets the short path.
-    func connect(_ path: ShortPathDriver) { shortPath.withLock { $0 = path } }
+    /// Sets the workers, for the short path and for guests.
+    func connect(_ path: ShortPathDriver) {
+        shortPath.withLock { $0 = path }
+        guests.connect(path)
+    }
 
     func propose(_ id: UInt64, _ data: [UInt8], isBrief: Bool) {
         gathered[RequestIDs.loop(of: id)].gathered.withLock {
@@ -136,7 +142,10 @@ final class EngineLink: Engine {
         if mayWait, pass.isBrief, pass.readableNow.isEmpty, let shortPath = shortPath.withLock({ $0 }) {
             outcome.applied = shortPath.take(pass.proposals, for: loop)
         }
-        if outcome.applied == nil, !switchboard.replica.push(.proposals(pass.proposals)) {
+        guard outcome.applied == nil else { return outcome }
+        let input = ReplicaInput.proposals(pass.proposals)
+        let isTaken = decidesAlone ? switchboard.replica.push(input) : guests.give(input, as: .loop)
+        if !isTaken {
             switchboard.tell(waiterOf: first.tag, .dropped(pass.proposals.map(\.tag), .tooManyRequests))
         }
         return outcome

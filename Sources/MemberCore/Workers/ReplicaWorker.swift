@@ -37,6 +37,7 @@ package struct ReplicaWorker: ~Copyable {
     /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
     private var snapshotsAsked: [MemberID: Message] = [:]
     private var etcdPeers: EtcdPeers
+    private var notices = CommitNotices()
     package var shortPath = ShortPath()
     package private(set) var isStopping = false
 
@@ -115,6 +116,12 @@ package struct ReplicaWorker: ~Copyable {
         shortPath.end(isApplied: isApplied, into: &outbox)
     }
 
+    /// When the driver has to make a turn even without an input.
+    package var noticesDue: Instant? { notices.due }
+
+    /// Whether this worker leaves the log to the journal worker, so that no turn waits for a disk.
+    package var hasJournal: Bool { journaler == nil }
+
     /// Whether this worker owns the log and has something to write. It takes no other call until it has.
     package var isWriteDue: Bool { journaler != nil && !effects.node.write.isEmpty }
 
@@ -163,11 +170,7 @@ package struct ReplicaWorker: ~Copyable {
             default: break
             }
             replica.handle(event, into: &effects)
-        case .messages(let messages):
-            for message in messages {
-                leadership.received(message)
-                replica.handle(.message(message), into: &effects)
-            }
+        case .messages(let messages): for message in messages { take(message) }
         case .met(let member, let version):
             etcdPeers.met(member, etcd: version)
             replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
@@ -180,6 +183,21 @@ package struct ReplicaWorker: ~Copyable {
             }
         case .logDamaged(let reason): throw .logDamaged(reason: reason, replica.promises)
         case .stop: isStopping = true
+        }
+    }
+
+    private mutating func take(_ message: Message) {
+        leadership.received(message)
+        let (committed, place) = (replica.status.committed, effects.node.messages.count)
+        replica.handle(.message(message), into: &effects)
+        if case .proposal = message.payload {
+            notices.proposed(by: message.from, through: replica.status.last)
+        } else if place < effects.node.messages.count,
+            CommitNotices.isNeedless(effects.node.messages[place], to: message, committed: committed),
+            !etcdPeers.contains(message.from), replica.status.healing == nil
+        {
+            // A member that heals does answer, because it acknowledges an entry only once that is committed.
+            effects.node.messages.remove(at: place)
         }
     }
 
@@ -196,7 +214,7 @@ package struct ReplicaWorker: ~Copyable {
             for refusal in effects.refused { outbox.send(.refused(refusal)) }
             effects.refused.removeAll(keepingCapacity: true)
         }
-        sendMessages(into: &outbox)
+        sendMessages(at: now, into: &outbox)
         handOn(at: now, into: &outbox)
         if journaler == nil { startWrite(into: &outbox) }
         if let index = effects.snapshotWanted {
@@ -252,8 +270,8 @@ package struct ReplicaWorker: ~Copyable {
 
     /// Sends messages at once, while the write goes on. The node holds back those that reveal something not
     /// yet durable. For a snapshot the snapshot thread is asked for a file first.
-    private mutating func sendMessages(into outbox: inout Outbox) {
-        if effects.node.messages.isEmpty { return }
+    private mutating func sendMessages(at now: Instant, into outbox: inout Outbox) {
+        if effects.node.messages.isEmpty, notices.due == nil { return }
         var messages = effects.node.messages
         effects.node.messages.removeAll(keepingCapacity: true)
         if let index = etcdPeers.withhold(from: &messages) { replica.forget(through: index) }
@@ -267,6 +285,7 @@ package struct ReplicaWorker: ~Copyable {
             outbox.send(.snapshot(.wantedForPeer(want)))
         }
         messages.removeAll(where: \.isSnapshot)
+        notices.hold(from: &messages, at: now)
         if !messages.isEmpty { outbox.send(.messages(messages)) }
     }
 

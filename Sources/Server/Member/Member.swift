@@ -111,7 +111,7 @@ final class Member: Sendable {
                     lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures, at: .now()),
                 switchboard: links.switchboard, fail: fail))
         try threads.start("journal") { [links] in
-            JournalThread(switchboard: links.switchboard, fail: fail).run()
+            JournalThread(switchboard: links.switchboard, guests: links.guests, fail: fail).run()
         }
         let applyWorker = try startApplying(settings, state: state, environment: environment, fail: fail)
         links.engine.connect(

@@ -5,6 +5,7 @@ import Store
 /// How a thread of a member reaches the others: their mailboxes, and the values that they publish.
 struct MemberLinks: Sendable {
     let switchboard: Switchboard
+    let guests: GuestTurns
     let status = MemberStatus()
     let sizes = BackendSizes()
     let engine: EngineLink
@@ -15,8 +16,10 @@ struct MemberLinks: Sendable {
         switchboard = try Switchboard(
             loopCount: loopCount, passwordThreads: Processors.passwordThreads, keyspace: store.keyspace,
             batchLimit: batchLimit)
-        engine = EngineLink(
-            switchboard: switchboard, status: status, sizes: sizes, passwordTimeout: requestTimeout)
         boot = RequestIDs.Boot(member: store.membership.localID, microseconds: WallTime.microseconds())
+        guests = GuestTurns(switchboard: switchboard, keyspace: store.keyspace, boot: boot)
+        engine = EngineLink(
+            switchboard: switchboard, guests: guests, status: status, sizes: sizes,
+            passwordTimeout: requestTimeout)
     }
 }

@@ -5,17 +5,20 @@ import Raft
 import Replication
 import Store
 
-/// Collects the messages of other members during a pass of the peers thread, and sends them to the replica as
-/// one batch.
+/// Collects the messages of other members during a pass of the peers thread, and gives them to the replica as
+/// one batch. It also has the timer of the `NoticeAlarm`.
 final class PeerMail: PeerHost {
     private let switchboard: Switchboard
+    private let guests: GuestTurns
     private let ending: Ending
     private let loop: EventLoop
     private var messages: [Message] = []
+    private var alarm: (time: MonotonicTime, timer: Timer)?
     /// What the replica was told last of each member.
     private var etcdVersions: [MemberID: ClusterVersion?] = [:]
 
-    init(loop: EventLoop, switchboard: Switchboard, ending: Ending) {
+    init(loop: EventLoop, switchboard: Switchboard, guests: GuestTurns, ending: Ending) {
+        self.guests = guests
         self.loop = loop
         self.switchboard = switchboard
         self.ending = ending
@@ -44,8 +47,22 @@ final class PeerMail: PeerHost {
 
     /// Sends the messages of this pass. If the replica is too far behind they are dropped, which Raft allows.
     func endOfPass() {
-        if messages.isEmpty { return }
-        _ = switchboard.replica.push(.messages(messages))
-        messages.removeAll(keepingCapacity: true)
+        if !messages.isEmpty {
+            _ = guests.give(.messages(messages), as: .peers)
+            messages.removeAll(keepingCapacity: true)
+        }
+        keepAlarm()
+    }
+
+    private func keepAlarm() {
+        if let time = switchboard.noticeAlarm.time, time <= loop.now {
+            switchboard.noticeAlarm.clear()
+            if !guests.turnReplica(as: .peers) { switchboard.replicaBell.ring() }
+        }
+        let time = switchboard.noticeAlarm.time
+        if time == alarm?.time { return }
+        if let alarm { loop.cancel(alarm.timer) }
+        // The timer only begins a pass.
+        alarm = time.map { ($0, loop.schedule(at: $0) {}) }
     }
 }

@@ -53,7 +53,7 @@ final class PeersThread {
         queries = LeaderQueryHandler(
             configuration: configuration, store: store, links: links, metrics: telemetry.metrics, loop: loop)
         pages = ActionPages(store: store, engine: links.engine, queries: queries)
-        mail = PeerMail(loop: loop, switchboard: links.switchboard, ending: ending)
+        mail = PeerMail(loop: loop, switchboard: links.switchboard, guests: links.guests, ending: ending)
         transport = PeerTransport(
             loop: loop,
             identity: PeerIdentity(
@@ -112,8 +112,10 @@ final class PeersThread {
     /// Runs until `stop` arrives.
     func run() {
         loop.onWake { [unowned self] in takeInboxes() }
+        loop.lend(by: links.switchboard.peersLoan) { [unowned self] in sendLeft() }
         loop.atEndOfPass { [unowned self] in
             mail.endOfPass()
+            sendLeft()
             requests.endOfPass()
             queries.endOfPass()
             earlyElection.look(at: loop.now)
@@ -140,6 +142,13 @@ final class PeersThread {
         links.switchboard.peersAnswers.drain(into: &answers)
         for input in answers { take(input) }
         answers.removeAll(keepingCapacity: true)
+    }
+
+    /// Sends the messages of turns that guests have made. This may run on the thread of a guest.
+    private func sendLeft() {
+        links.switchboard.peers.drainLeft(into: &batch)
+        for input in batch { take(input) }
+        batch.removeAll(keepingCapacity: true)
     }
 
     private func take(_ input: PeersInput) {

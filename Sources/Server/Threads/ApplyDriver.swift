@@ -35,10 +35,23 @@ struct ApplyDriver: ~Copyable {
     /// Drains the mailbox, applies every input, then sends the answers.
     mutating func turn() {
         switchboard.apply.drain(into: &inputs)
+        _ = takeInputs(answering: nil)
+    }
+
+    /// A turn for the entries that were left (`GuestTurns`). The message for the given event loop is
+    /// returned, not sent.
+    mutating func turnAsGuest(answering loop: Int?) -> AppliedBatch {
+        switchboard.apply.drainLeft(into: &inputs)
+        return takeInputs(answering: loop)
+    }
+
+    private mutating func takeInputs(answering loop: Int?) -> AppliedBatch {
         for input in inputs { take(input) }
         inputs.removeAll(keepingCapacity: true)
+        if let loop { return turn(for: [], answering: loop) }
         worker.endTurn(applied: lastApplied, into: &outbox)
         switchboard.deliver(&outbox)
+        return AppliedBatch()
     }
 
     /// Applies these inputs directly, without the mailbox. The message for the given event loop is returned;

@@ -4,6 +4,7 @@ import Net
 /// The thread of the `JournalWorker`.
 struct JournalThread {
     let switchboard: Switchboard
+    let guests: GuestTurns
     let fail: FailureEnd
 
     /// Runs until `stop` arrives. Closes the log if the worker has got it.
@@ -15,9 +16,10 @@ struct JournalThread {
             while !worker.isStopping {
                 switchboard.journalBell.wait()
                 switchboard.journal.drain(into: &batch)
+                guests.applyLeft()
                 for input in batch {
                     try worker.take(input, into: &outbox)
-                    switchboard.deliver(&outbox)
+                    deliver(&outbox)
                 }
                 batch.removeAll(keepingCapacity: true)
             }
@@ -25,5 +27,14 @@ struct JournalThread {
         } catch {
             fail(error)
         }
+    }
+
+    private func deliver(_ outbox: inout Outbox) {
+        for letter in outbox.letters {
+            if case .replica(let input) = letter, guests.give(input, as: .journal) { continue }
+            switchboard.deliver(letter)
+        }
+        outbox.removeAll()
+        guests.applyLeft()
     }
 }

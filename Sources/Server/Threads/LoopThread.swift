@@ -94,9 +94,11 @@ final class LoopThread {
     }
 
     private func takeInbox() {
+        let applied = link.guests.applyLeft(for: index)
         inbox.drain(into: &batch)
         for input in batch { take(input) }
         batch.removeAll(keepingCapacity: true)
+        if let applied { take(applied) }
     }
 
     private func take(_ batch: AppliedBatch) {

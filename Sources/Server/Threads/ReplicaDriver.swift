@@ -26,10 +26,30 @@ struct ReplicaDriver: ~Copyable {
     mutating func turn(tickLate: Duration?) {
         switchboard.replica.drain(into: &batch)
         let now = Instant.now()
-        if let tickLate { worker.tick(late: tickLate, at: now) }
+        if let tickLate {
+            worker.tick(late: tickLate, at: now)
+            // The guest that entries were left to may hang.
+            switchboard.apply.announce()
+        }
+        turn(at: now)
+        deliverAndWrite()
+    }
+
+    /// A turn for the inputs that were left (`GuestTurns`). Does nothing and returns false if it might wait
+    /// for the disk.
+    mutating func turnAsGuest(deliver: ([Letter]) -> Void) -> Bool {
+        guard worker.hasJournal, !worker.isStopping else { return false }
+        switchboard.replica.drainLeft(into: &batch)
+        turn(at: .now())
+        deliver(outbox.letters)
+        outbox.removeAll()
+        return true
+    }
+
+    private mutating func turn(at now: Instant) {
         do throws(MemberFailure) { try worker.turn(batch, at: now, into: &outbox) } catch { fail(error) }
         batch.removeAll(keepingCapacity: true)
-        deliverAndWrite()
+        if let due = worker.noticesDue { switchboard.noticeAlarm.set(due.monotonic) }
     }
 
     /// Returns false when the proposals have to go through the mailbox. Otherwise they are in the log.

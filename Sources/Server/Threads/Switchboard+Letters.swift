@@ -13,7 +13,7 @@ extension Switchboard {
         outbox.removeAll()
     }
 
-    private func deliver(_ letter: Letter) {
+    func deliver(_ letter: Letter) {
         switch letter {
         case .replica(let input): deliver(input, to: replica)
         case .wakeReplica: replicaBell.ring()

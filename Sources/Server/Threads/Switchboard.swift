@@ -95,6 +95,9 @@ final class Switchboard: Sendable {
     let peersAnswers: Mailbox<LoopInput>
 
     let flushDemand: FlushDemand
+    /// Lets other threads send what they have left in `peers`.
+    let peersLoan = LoopLoan()
+    let noticeAlarm: NoticeAlarm
 
     /// `batchLimit` is --backend-batch-limit.
     init(loopCount: Int, passwordThreads: Int, keyspace: Keyspace, batchLimit: Int) throws(NetError) {
@@ -110,6 +113,7 @@ final class Switchboard: Sendable {
         maintenanceBell = try Doorbell()
         housekeeperBell = try Doorbell()
         peersBell = try Doorbell()
+        noticeAlarm = NoticeAlarm(bell: peersBell)
         var workerBells: [Doorbell] = []
         for _ in 0..<passwordThreads { workerBells.append(try Doorbell()) }
         var bells: [Doorbell] = []

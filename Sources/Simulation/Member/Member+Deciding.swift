@@ -60,6 +60,11 @@ extension Member {
         do { try call() } catch { return end(for: error) }
         observeLeadership(running)
         deliver(running)
+        if let due = running.replicaWorker.noticesDue, due.nanoseconds != running.noticesPlanned?.nanoseconds
+        {
+            running.noticesPlanned = due
+            plan(.turn(running.boot), in: UInt64(max(0, due.nanoseconds - now.nanoseconds)) / 1000)
+        }
         if running.replicaWorker.isWriteDue {
             running.ownWriteBegan = now
             plan(.written(running.boot), in: syncTime())

@@ -1,0 +1,107 @@
+import Raft
+import Store
+
+/// Saves the messages that would only tell a follower the commit index (a *notice*: an append without
+/// entries), and their answers. They are half of all messages of a Put.
+///
+/// While appends follow each other within `window`, the leader holds a notice back, and the next append
+/// replaces it. It is sent when `window` has passed without an append, and at once to a follower that waits
+/// for it: one that has proposed the entry, or was given its index as a read point. Only entries that change
+/// keys are told late, so nothing but a watch or a serializable read on a follower can notice.
+///
+/// To Raft this is a network that delays or loses a message.
+struct CommitNotices {
+    static let window: Duration = .milliseconds(2)
+
+    private struct Follower {
+        let id: MemberID
+        /// The highest commit index that it was sent.
+        var told = LogIndex(0)
+        /// It is told every commit index at once until it knows this one.
+        var awaited = LogIndex(0)
+        var held: Message?
+    }
+
+    private var followers: [Follower] = []
+    /// When entries were last sent, and whether that was within `window` of the time before.
+    private var lastAppend: Instant?
+    private var isFlowing = false
+    /// When `hold` has to be called again. Nil while no notice is held.
+    private(set) var due: Instant?
+
+    /// The entries up to `index` include a proposal of this member.
+    mutating func proposed(by member: MemberID, through index: LogIndex) {
+        let place = place(of: member)
+        followers[place].awaited = max(followers[place].awaited, index)
+    }
+
+    /// Takes the notices that may wait out of the messages that are about to be sent, and adds those that may
+    /// wait no longer.
+    mutating func hold(from messages: inout [Message], at now: Instant) {
+        var hasEntries = false
+        messages.removeAll { message in
+            if case .append(let append) = message.payload, !append.entries.isEmpty { hasEntries = true }
+            return take(message)
+        }
+        let isRecent = lastAppend.map { now - $0 < Self.window } ?? false
+        isFlowing = isRecent && (isFlowing || hasEntries)
+        if hasEntries { lastAppend = now }
+        due = nil
+        for place in followers.indices {
+            guard let notice = followers[place].held, case .append(let append) = notice.payload else {
+                continue
+            }
+            if isFlowing, followers[place].told >= followers[place].awaited {
+                due = lastAppend.map { $0 + Self.window }
+            } else {
+                messages.append(notice)
+                sent(append, at: place)
+            }
+        }
+    }
+
+    /// Notes what the message tells its receiver. Returns true if it is a notice, which is then held.
+    private mutating func take(_ message: Message) -> Bool {
+        switch message.payload {
+        case .append(let append) where append.entries.isEmpty:
+            let place = place(of: message.to)
+            followers[place].held = message
+            return true
+        case .append(let append): sent(append, at: place(of: message.to))
+        case .heartbeat(let commit, _):
+            let place = place(of: message.to)
+            followers[place].told = max(followers[place].told, commit)
+        case .readIndexResponse(let index, _):
+            let place = place(of: message.to)
+            followers[place].awaited = max(followers[place].awaited, index)
+        default: break
+        }
+        return false
+    }
+
+    private mutating func sent(_ append: Message.Append, at place: Int) {
+        let last = append.entries.last?.index ?? append.previous.index
+        followers[place].told = max(followers[place].told, min(append.commit, last))
+        followers[place].held = nil
+        if let entry = append.entries.last(where: { !$0.concernsKeysOnly }) {
+            followers[place].awaited = max(followers[place].awaited, entry.index)
+        }
+    }
+
+    private mutating func place(of member: MemberID) -> Int {
+        if let place = followers.firstIndex(where: { $0.id == member }) { return place }
+        followers.append(Follower(id: member))
+        return followers.count - 1
+    }
+
+    /// Whether a follower that has sent `answer` to `message` would only repeat itself. `committed` is its
+    /// commit index before that message.
+    ///
+    /// It has the leader's own entry, so it has acknowledged that before. If that answer was lost, the leader
+    /// asks again after the next heartbeat. Then the commit index is no news, and the follower answers.
+    static func isNeedless(_ answer: Message, to message: Message, committed: LogIndex) -> Bool {
+        guard case .append(let append) = message.payload, append.entries.isEmpty else { return false }
+        return append.previous.term == message.term && min(append.commit, append.previous.index) > committed
+            && answer.payload == .appendAccepted(append.previous.index)
+    }
+}
