@@ -34,12 +34,14 @@ struct DiskDamage {
         cluster.queue.add(.damage, at: cluster.now + chance.between(1_000, scenario.damageInterval))
         guard voters.count >= 3 else { return }
         let isReckless = scenario.damagesMajority && cluster.now + 3_000_000 > cluster.calmBegins
+        // Beside a laggard, the damage hits those that have what it lacks, and the leader keeps a whole copy.
+        let targets = voters.filter { lagging == nil || ($0 !== lagging && $0 !== leader) }
+        let parts = lagging == nil ? Part.allCases : [.everything, .everything, .state, .log]
         for _ in 0...chance.below(3) {
-            let victim = chance.pick(voters.filter { $0 !== lagging })
+            let victim = chance.pick(targets)
             let whole = voters.count { $0 !== victim && !$0.isHealing && !$0.isLost }
             guard victim.boots > 0, !victim.isRetired, !victim.isLost else { continue }
-            damage(
-                isReckless || whole > voters.count / 2 ? chance.pick(Part.allCases) : .snapshots, of: victim)
+            damage(isReckless || whole > voters.count / 2 ? chance.pick(parts) : .snapshots, of: victim)
         }
         // The laggard may now be elected by those that have forgotten what it lacks.
         guard lagging != nil else { return }
