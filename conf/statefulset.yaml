@@ -66,7 +66,7 @@ spec:
                   matchLabels: {app.kubernetes.io/name: etcd}
       containers:
         - name: etcd
-          image: localhost/swift-etcd/etcd:1.0.0
+          image: localhost/swift-etcd/etcd:1.1.0
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
