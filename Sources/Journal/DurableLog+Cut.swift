@@ -12,6 +12,7 @@ extension DurableLog {
             throw .disk(error)
         }
         bytesWritten += UInt64(buffer.newsSize)
+        preparation?.follow(saveOf: buffer.newsSize)
     }
 
     func sync(_ file: OpenFile) throws(JournalError) {

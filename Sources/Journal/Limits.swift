@@ -1,13 +1,14 @@
 /// The journal's bounds, and what happens at each.
 enum Limits {
-    /// A segment filled to this share (1/n) has its successor prepared in the background. Preparing takes
-    /// about 0.5 s at the throttle below; at 100 MB/s of log the other three quarters last about as long,
-    /// and a cut that comes earlier tells the filler to hurry and waits for it.
+    /// A segment filled to this share (1/n) has its successor prepared in the background.
     static let prepareAtOneIn: UInt64 = 4
 
-    /// Zeros written between two pauses of the filler, and the pause. Together at most 250 MB/s.
+    /// The zeros that the filler writes at once.
     static let fillChunkSize = 512 << 10
-    static let fillPauseNanoseconds = 2_000_000
+
+    /// The zeros that the filler may write for one save: enough to be done shortly before the cut. Large saves
+    /// earn less, because the time that zeros save them is less than the time for writing these.
+    static func zeros(forSaveOf size: Int) -> Int { min(size, 256 << 10) * 3 / 2 }
 
     /// `Disk.backlog` beyond which a background writer syncs its file. Without it the first Put after a quiet
     /// moment waited 80 ms for the zeros of the next segment.

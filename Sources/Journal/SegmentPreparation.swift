@@ -4,17 +4,22 @@ import Synchronization
 /// Prepares the next segment: reserves its blocks, fills them with zeros, syncs and locks the file.
 ///
 /// A write into blocks that are only reserved makes the file system commit its journal at each sync, which
-/// takes 198 us instead of 120 us per batch of 35 KB. A separate thread writes the zeros in small chunks with
-/// pauses, so that no save waits for them. If the segment is needed early, the thread makes no more pauses.
-/// Without a thread (`PreparationStyle.onTheSpot`) the segment is filled when it is needed.
+/// takes 198 us instead of 120 us per batch of 35 KB. A separate thread writes the zeros in small chunks, at
+/// the pace at which the log grows: a burst of them would hold up the syncs on a disk of limited throughput.
+/// What is not filled when the segment is needed stays reserved, and reads as zeros too. Without a thread
+/// (`PreparationStyle.onTheSpot`) the segment is filled when it is needed.
 ///
-/// The object belongs to the thread of the log. The other thread uses only `hurries`, `isCancelled` and
-/// `outcome`.
-final class SegmentPreparation: Sendable {
+/// The object belongs to the thread of the log. The other thread uses only `chunks`, `isNeeded`,
+/// `isCancelled` and `outcome`.
+@safe final class SegmentPreparation: Sendable {
     private let disk: any Disk
     private let path: String
     private let options: LogOptions
-    private let hurries = Atomic<Bool>(false)
+    /// Counts the chunks that the thread may write. A semaphore may be used by any thread.
+    nonisolated(unsafe) private let chunks = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
+    /// The bytes of zeros that saves have earned, and that make no whole chunk yet.
+    private let earned = Atomic<Int>(0)
+    private let isNeeded = Atomic<Bool>(false)
     private let isCancelled = Atomic<Bool>(false)
     /// Set once by the thread at its end, and emptied by the thread that has joined it.
     private let outcome = Mutex<Result<OpenFile, DiskError>?>(nil)
@@ -26,6 +31,7 @@ final class SegmentPreparation: Sendable {
         self.disk = disk
         self.path = path
         self.options = options
+        unsafe sem_init(chunks, 0, 0)
         var id = pthread_t()
         let context = unsafe Unmanaged.passRetained(self).toOpaque()
         let failure = unsafe pthread_create(
@@ -43,10 +49,21 @@ final class SegmentPreparation: Sendable {
         }
     }
 
-    /// Waits for the filler and returns its segment, which the caller now owns. A preparation that failed
+    deinit {
+        unsafe sem_destroy(chunks)
+        unsafe chunks.deallocate()
+    }
+
+    /// Lets the thread write the zeros that belong to a save of so many bytes.
+    func follow(saveOf size: Int) {
+        let sum = earned.load(ordering: .relaxed) + Limits.zeros(forSaveOf: size)
+        earned.store(sum % Limits.fillChunkSize, ordering: .relaxed)
+        for _ in 0..<sum / Limits.fillChunkSize { unsafe sem_post(chunks) }
+    }
+
+    /// Stops the filler and returns its segment, which the caller now owns. A preparation that failed
     /// (or could not start) is done again here, so that the failure reported is the present one.
     func finish() throws(DiskError) -> OpenFile {
-        hurries.store(true, ordering: .relaxed)
         if case .success(let file)? = join() { return file }
         return try Self.prepare(disk: disk, path: path, options: options)
     }
@@ -54,7 +71,6 @@ final class SegmentPreparation: Sendable {
     /// Stops the filler and removes what it made.
     func cancel() {
         isCancelled.store(true, ordering: .relaxed)
-        hurries.store(true, ordering: .relaxed)
         if case .success(let file)? = join() { disk.close(file) }
         // Left behind, it would be removed by the next recovery.
         try? disk.remove(path)
@@ -62,6 +78,8 @@ final class SegmentPreparation: Sendable {
 
     private func join() -> Result<OpenFile, DiskError>? {
         guard let id = thread.withLock({ $0.take() }) else { return nil }
+        isNeeded.store(true, ordering: .relaxed)
+        unsafe sem_post(chunks)
         _ = pthread_join(id, nil)
         return outcome.withLock { $0.take() }
     }
@@ -71,13 +89,12 @@ final class SegmentPreparation: Sendable {
         do throws(DiskError) {
             result = .success(
                 try Self.prepare(disk: disk, path: path, options: options) { file throws(DiskError) in
+                    try disk.limitBacklog(of: file)
+                    while unsafe sem_wait(chunks) != 0, errno == EINTR {}
                     if isCancelled.load(ordering: .relaxed) {
                         throw DiskError(.thread, path: path, errno: ECANCELED)
                     }
-                    if hurries.load(ordering: .relaxed) { return }
-                    try disk.limitBacklog(of: file)
-                    var pause = timespec(tv_sec: 0, tv_nsec: Limits.fillPauseNanoseconds)
-                    unsafe nanosleep(&pause, nil)
+                    return !isNeeded.load(ordering: .relaxed)
                 })
         } catch {
             result = .failure(error)
@@ -85,11 +102,11 @@ final class SegmentPreparation: Sendable {
         outcome.withLock { $0 = result }
     }
 
-    /// Makes a zeroed, synced and locked file of the nominal size, in whole blocks; `pause` is called between
-    /// chunks. On a disk that cannot spare so much, the file is empty and grows with its records.
+    /// Makes a zeroed, synced and locked file of the nominal size, in whole blocks. On a disk that cannot
+    /// spare so much, the file is empty and grows with its records.
     static func prepare(
         disk: any Disk, path: String, options: LogOptions,
-        pause: (OpenFile) throws(DiskError) -> Void = { _ in }
+        goesOn: (OpenFile) throws(DiskError) -> Bool = { _ in true }
     ) throws(DiskError) -> OpenFile {
         let file = try disk.open(path, .create(permissions: 0o600))
         do throws(DiskError) {
@@ -99,7 +116,7 @@ final class SegmentPreparation: Sendable {
             let size = (options.segmentSize + block - 1) / block * block
             if disk.canSpare(size, at: path) {
                 try disk.allocate(file, size: size)
-                try zero(disk: disk, file: file, from: 0, to: size, pause: pause)
+                try zero(disk: disk, file: file, from: 0, to: size, goesOn: goesOn)
             }
             try disk.sync(file)
             return file
@@ -110,10 +127,10 @@ final class SegmentPreparation: Sendable {
         }
     }
 
-    /// Writes zeros over a range.
+    /// Writes zeros over a range, as long as `goesOn` says so after each chunk.
     static func zero(
         disk: any Disk, file: OpenFile, from start: UInt64, to end: UInt64,
-        pause: (OpenFile) throws(DiskError) -> Void = { _ in }
+        goesOn: (OpenFile) throws(DiskError) -> Bool = { _ in true }
     ) throws(DiskError) {
         guard start < end else { return }
         let zeros = BlockMemory(capacity: Int(min(end - start, UInt64(Limits.fillChunkSize))))
@@ -125,7 +142,7 @@ final class SegmentPreparation: Sendable {
             // Has nothing to do where the write went past the page cache.
             disk.startWriteback(file, offset: position, size: count)
             position += count
-            try pause(file)
+            guard try goesOn(file) else { return }
         }
     }
 }
