@@ -4,9 +4,12 @@ TOKEN is empty without authentication. A case gets a store of KEYS keys. It ends
 answers that it waits for.
 """
 
+import base64
 import concurrent.futures
 import contextlib
+import http.client
 import itertools
+import json
 import queue
 import socket
 import subprocess
@@ -78,6 +81,23 @@ class Neighbour:
         user = ["--user=neighbour:neighbour"] if self.metadata else []
         command = [BENCHMARK, *arguments.split(), "--endpoints", self.endpoint, "--quiet", *user]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+
+    def post(self, path: str, request: dict[str, Any], times: int) -> None:
+        """Sends JSON on so many connections at once. Those that are told `too many requests` send it again."""
+        body = json.dumps(request).encode()
+        headers = {"Authorization": token for _, token in self.metadata}
+
+        def send(_: int) -> None:
+            with contextlib.closing(http.client.HTTPConnection(self.endpoint, timeout=PATIENCE)) as link:
+                link.request("POST", path, body, headers)
+                answer = link.getresponse()
+                text = answer.read()
+            if b"too many requests" in text:
+                return send(0)
+            assert answer.status == 200, text
+
+        with concurrent.futures.ThreadPoolExecutor(times) as threads:
+            list(threads.map(send, range(times)))
 
     def watch(self, count: int, **fields: Any) -> Iterator[bytes]:
         """Creates watches in one stream, and gives its answers, which nobody has to read."""
@@ -200,13 +220,45 @@ def delete(neighbour: Neighbour) -> None:
             each.result()
 
 
-def revoke(neighbour: Neighbour) -> None:
-    """the revoke of a lease with 200,000 keys"""
-    neighbour.ask("Lease/LeaseGrant", message("LeaseGrantRequest")(ID=1, TTL=600))
-    puts = [{"request_put": {"key": b"leased/%d" % number, "lease": 1}} for number in range(neighbour.share(200_000))]
+def fill_lease(neighbour: Neighbour, lease: int) -> None:
+    neighbour.ask("Lease/LeaseGrant", message("LeaseGrantRequest")(ID=lease, TTL=36_000))
+    keys = (b"leased/%d/%d" % (lease, number) for number in range(neighbour.share(200_000)))
+    puts = [{"request_put": {"key": each, "lease": lease}} for each in keys]
     batches = (TXN(success=puts[first:first + 100]) for first in range(0, len(puts), 100))
     neighbour.ask_all("KV/Txn", [each.SerializeToString() for each in batches])
+
+
+def revoke(neighbour: Neighbour) -> None:
+    """the revoke of a lease with 200,000 keys"""
+    fill_lease(neighbour, 1)
     neighbour.ask("Lease/LeaseRevoke", message("LeaseRevokeRequest")(ID=1))
+
+
+def lease_keys(neighbour: Neighbour) -> None:
+    """100 lists of the 200,000 keys of a lease at once"""
+    fill_lease(neighbour, 2)
+    neighbour.ask("Lease/LeaseTimeToLive", message("LeaseTimeToLiveRequest")(ID=2, keys=True), times=100)
+
+
+def lease_lists(neighbour: Neighbour) -> None:
+    """100 lists of 100,000 leases at once"""
+    for _ in range(20):
+        neighbour.ask("Lease/LeaseGrant", message("LeaseGrantRequest")(TTL=36_000), neighbour.share(5000))
+    neighbour.ask("Lease/LeaseLeases", message("LeaseLeasesRequest")(), times=100)
+
+
+def json_puts(neighbour: Neighbour) -> None:
+    """500 Puts of 1 MiB in JSON at once"""
+    value = base64.b64encode(bytes(1 << 20)).decode()
+    neighbour.post("/v3/kv/put", {"key": "Y2FyZWxlc3M=", "value": value}, neighbour.share(500))
+
+
+def nested_reads(neighbour: Neighbour) -> None:
+    """20 Txns of 57,600 Gets in JSON at once"""
+    request: dict[str, Any] = {"request_range": {"key": base64.b64encode(key(0)).decode()}}
+    for count in (40, 40, 36):
+        request = {"request_txn": {"success": [request] * count}}
+    neighbour.post("/v3/kv/txn", request["request_txn"], neighbour.share(20))
 
 
 def nested_ranges(neighbour: Neighbour) -> None:
@@ -288,7 +340,7 @@ def full_txns(neighbour: Neighbour) -> None:
 
 def names(case: str) -> list[str]:
     """What a member may call the neighbour. Until a token is checked, a connection has only its address."""
-    if case in ("logins", "overlaps", "unread_renewals", "unread_pongs"):
+    if case in ("logins", "overlaps", "unread_renewals", "unread_pongs", "json_puts", "nested_reads"):
         return ["neighbour", "careless", "127.0.0.1"]
     return ["neighbour"]
 
@@ -298,8 +350,8 @@ CASES: dict[str, Callable[[Neighbour], None]] = {
     case.__name__: case
     for case in (
         sort, reading_txn, writing_txn, lists, first_pages, old_watches, leaked_watches, ending_watches, logins,
-        small_gets, short_lists, nested_ranges, overlaps, unread_gets, unread_renewals, unread_pongs, grants, revoke,
-        delete, small_puts, full_txns, middling_puts, large_puts)
+        small_gets, short_lists, nested_ranges, nested_reads, overlaps, unread_gets, unread_renewals, unread_pongs,
+        grants, revoke, delete, small_puts, full_txns, middling_puts, large_puts, json_puts, lease_keys, lease_lists)
 }
 
 if __name__ == "__main__":

@@ -46,6 +46,8 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
 
     // The request.
 
+    var heldBytes: Int { body.count }
+
     func received(_ piece: [UInt8]) {
         if isOver { return }
         body += piece

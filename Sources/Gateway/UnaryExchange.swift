@@ -4,6 +4,9 @@ import Wire
 
 /// One request that is answered by one message.
 final class UnaryExchange: GRPCReplyReader, WebClientObserver {
+    /// A larger body takes more than a millisecond or two, and is read by another thread.
+    private static let loopBytesMax = 64 * 1024
+
     private let gateway: Gateway
     private let question: Question
     /// Until the request is answered.
@@ -19,32 +22,45 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
 
     /// Asks; what stands behind the first JSON value means nothing, and no value is an empty message.
     func begin(_ body: [UInt8]) {
-        let message: [UInt8]
-        do throws(MalformedJSON) {
-            message = try Self.message(body, question.route.request)
-        } catch {
-            return refuse(GRPCStatus(.invalidArgument, error.text))
-        }
-        responder?.observe(self)
-        let call = gateway.calls.open(
-            route: question.route.route, metadata: question.metadata, peer: question.peer, reader: self)
-        if responder == nil { return }  // refused at once
-        self.call = call
-        // The span ends with the call.
-        unsafe call.deliver(message.span.bytes)
-        call.endInput()
-        if let timeout = question.timeout, responder != nil {
-            timer = gateway.loop.schedule(at: .now() + timeout) { call.expire() }
+        let type = question.route.request
+        guard body.count > Self.loopBytesMax else { return ask(Self.message(body, type)) }
+        guard let call = openedCall() else { return }
+        gateway.calls.offload(for: call, holding: body.count, { Self.message(body, type) }, then: ask)
+    }
+
+    private func ask(_ message: Result<[UInt8], MalformedJSON>) {
+        switch message {
+        case .failure(let error):
+            refuse(GRPCStatus(.invalidArgument, error.text))
+            if let call { over(call) }
+        case .success(let message):
+            guard let call = call ?? openedCall() else { return }
+            // The span ends with the call.
+            unsafe call.deliver(message.span.bytes)
+            call.endInput()
         }
     }
 
-    private static func message(
-        _ body: [UInt8], _ type: Schema.Message
-    ) throws(MalformedJSON) -> [UInt8] {
-        var scanner = JSONScanner()
-        var end = 0
-        if try !scanner.scan(body, from: &end), try !scanner.end() { return [] }
-        return try RequestReader.read(body, at: 0, as: type)
+    /// Nil if the call is refused at once.
+    private func openedCall() -> GRPCCall? {
+        responder?.observe(self)
+        let call = gateway.calls.open(
+            route: question.route.route, metadata: question.metadata, peer: question.peer, reader: self)
+        if responder == nil { return nil }
+        self.call = call
+        if let timeout = question.timeout {
+            timer = gateway.loop.schedule(at: .now() + timeout) { call.expire() }
+        }
+        return call
+    }
+
+    private static func message(_ body: [UInt8], _ type: Schema.Message) -> Result<[UInt8], MalformedJSON> {
+        Result { () throws(MalformedJSON) in
+            var scanner = JSONScanner()
+            var end = 0
+            if try !scanner.scan(body, from: &end), try !scanner.end() { return [] }
+            return try RequestReader.read(body, at: 0, as: type)
+        }
     }
 
     func spoke(_ call: GRPCCall) {

@@ -107,6 +107,8 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
 
     // From the client.
 
+    var heldBytes: Int { frames.heldBytes + (receiver?.heldBytes ?? 0) }
+
     func received(_ piece: [UInt8]) {
         frames.append(piece)
         if connection != nil { takeMessages() }

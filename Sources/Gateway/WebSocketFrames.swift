@@ -62,6 +62,8 @@ enum WebSocketFrames {
 
         init(messageBytesMax: Int) { self.messageBytesMax = messageBytesMax }
 
+        var heldBytes: Int { unread.count + partial.count }
+
         mutating func append(_ piece: [UInt8]) { unread += piece }
 
         /// The next message, nil until it is whole.

@@ -72,6 +72,12 @@ package final class GRPCInnerCalls {
         application.opened(call)
         return call
     }
+
+    /// As `GRPCApplication.offload`.
+    package func offload<Value: Sendable>(
+        for call: GRPCCall, holding bytes: Int, _ work: @escaping @Sendable () -> Value,
+        then: @escaping (Value) -> Void
+    ) { application.offload(for: call, holding: bytes, work, then: then) }
 }
 
 /// The client's side of a call from within the process.

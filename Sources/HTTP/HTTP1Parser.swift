@@ -49,6 +49,8 @@ struct HTTP1Parser {
         case trailers(HTTP1Head, bytes: Int)
     }
 
+    private static let capacityKept = 4096
+
     private let headerBytesMax: Int
     private let bodyBytesMax: Int
     private var state = State.head
@@ -68,6 +70,13 @@ struct HTTP1Parser {
     /// Nothing of a next request is here.
     var isEmpty: Bool {
         if case .head = state { start == buffer.count && lines.isEmpty } else { false }
+    }
+
+    var unfinishedBody: UnfinishedBodies {
+        guard case .fixedBody(_, let remaining) = state else {
+            return UnfinishedBodies(heldBytes: body.count)
+        }
+        return UnfinishedBodies(heldBytes: body.count, size: body.count + remaining)
     }
 
     /// More waits than one request may have.
@@ -147,6 +156,8 @@ struct HTTP1Parser {
         state = .head
         isBodyStreamed = false
         compact()
+        // An idle connection must not hold memory.
+        if buffer.isEmpty, buffer.capacity > Self.capacityKept { buffer = [] }
         var whole: [UInt8] = []
         swap(&whole, &body)
         return .request(head, body: whole)

@@ -91,6 +91,18 @@ final class HTTP1Session: WebCarrier {
     /// True while a request or its body is being read.
     private var takesInput: Bool { isReading || receiver != nil }
 
+    var unfinishedBody: UnfinishedBodies {
+        if let receiver { return UnfinishedBodies(heldBytes: receiver.heldBytes) }
+        return isReading ? parser.unfinishedBody : UnfinishedBodies()
+    }
+
+    /// Gives the client the whole time for its request again.
+    func restartReadTime() {
+        guard let host else { return }
+        readDeadline = host.now + limits.handshakeTimeout
+        host.wake(at: readDeadline)
+    }
+
     func receive(_ bytes: UnsafeRawBufferPointer) {
         guard let host else { return }
         switch state {
@@ -99,10 +111,7 @@ final class HTTP1Session: WebCarrier {
         case .ending: return
         case .reading, .receiving, .answering, .streaming: break
         }
-        if parser.isEmpty, isReading {
-            readDeadline = host.now + limits.handshakeTimeout
-            host.wake(at: readDeadline)
-        }
+        if parser.isEmpty, isReading { restartReadTime() }
         unsafe parser.append(bytes)
         if parser.isOverfull {
             endReason = .clientTooBusy

@@ -65,6 +65,7 @@ final class HTTP2Page: WebCarrier {
         if let receiver { return unsafe receiver.received(Array(chunk)) }
         unsafe request.body.append(contentsOf: chunk)
         session.partialBytes += chunk.count
+        session.pageBytes += chunk.count
         let limits = session.limits
         if request.body.count > limits.webBodyBytesMax || session.partialBytes > limits.partialBytesMax {
             forgetBody()
@@ -83,6 +84,7 @@ final class HTTP2Page: WebCarrier {
 
     private func forgetBody() {
         session?.partialBytes -= request.body.count
+        session?.pageBytes -= request.body.count
         request.body = []
     }
 

@@ -18,6 +18,8 @@ import Synchronization
     /// Nil if the application does not count by client.
     let account: ClientAccount?
     var memory = SessionMemory()
+    /// The part of `partialBytes` that belongs to requests that are no calls.
+    var pageBytes = 0
     let headers: RequestHeaders
     /// Answers requests that are no calls. If it is nil, they are refused.
     private let pages: HTTP2Pages?

@@ -15,12 +15,16 @@ final class HTTPConnection: ByteMachine, SessionHost {
 
     /// The first byte of every TLS connection (RFC 8446 section 5.1).
     private static let handshakeRecord: UInt8 = 22
+    /// Smaller reads of HTTP/1.1 are charged only with their calls, so that a probe is no client.
+    private static let uncountedBytesMax = 4096
 
     private let server: HTTPServer
     private let connection: Connection
     private let handshakeDeadline: MonotonicTime
     private var speaking = Speaking.sniffing([])
     private var wakeUp = WakeUp()
+    /// Made when plain HTTP first brings much input.
+    private var claim: BodyClaim?
     /// The reason of the end if the session has none.
     private var endReason = EndReason.connectionLost
 
@@ -36,10 +40,32 @@ final class HTTPConnection: ByteMachine, SessionHost {
     func received(_ bytes: UnsafeRawBufferPointer) {
         switch speaking {
         case .sniffing(let earlier): unsafe sniff(earlier, bytes)
-        case .http2(let session): unsafe session.receive(bytes)
-        case .http1(let session): unsafe session.receive(bytes)
+        case .http2(let session):
+            unsafe session.receive(bytes)
+            if session.pageBytes > 0 || claim != nil {
+                update(UnfinishedBodies(heldBytes: session.pageBytes))
+            }
+        case .http1(let session):
+            unsafe session.receive(bytes)
+            let isMuch = bytes.count > Self.uncountedBytesMax
+            update(session.unfinishedBody, isMuch: isMuch)
+            if isMuch { claim?.account.charge(until: .now()) }
         case .closed: break
         }
+    }
+
+    private func update(_ bodies: UnfinishedBodies, isMuch: Bool = false) {
+        if claim == nil, isMuch || bodies.heldBytes > MemoryBudget.smallBytesMax, let clients = server.clients
+        {
+            claim = BodyClaim(clients.open(remote: peerDescription, commonName: peerCommonName), of: self)
+        }
+        claim?.update(bodies, sizeMax: server.configuration.limits.webBodyBytesMax)
+    }
+
+    /// Reads on after its `BodyClaim` has waited. That time does not count against the client.
+    func resumeBody() {
+        if case .http1(let session) = speaking { session.restartReadTime() }
+        connection.resumeReading()
     }
 
     private func sniff(_ earlier: [UInt8], _ bytes: UnsafeRawBufferPointer) {
@@ -117,6 +143,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
         wakeUp.cancel(on: connection.loop)
         let ended = speaking
         speaking = .closed
+        claim.take()?.close()
         server.forget(self)
         switch ended {
         case .http2(let session):
@@ -171,7 +198,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
                 return connection.close()
             }
             session.tick()
-        case .http1(let session): session.tick()
+        case .http1(let session): if claim?.waitingSize == nil { session.tick() }
         case .closed: break
         }
     }

@@ -15,6 +15,8 @@ package final class HTTPServer {
     package var whenGreetedByTLS: ((SocketAddress) -> Void)?
     /// Called for every connection that has ended, with the reason and the error text of its carrier (TLS).
     package var whenEnded: ((SocketAddress, EndReason, String?) -> Void)?
+    /// Counts what large requests of plain HTTP cost, and holds them back while its memory is short.
+    package var clients: ClientLedger?
     private var listeners: [Listener] = []
     private var connections: [ObjectIdentifier: HTTPConnection] = [:]
     private var whenDrained: (() -> Void)?

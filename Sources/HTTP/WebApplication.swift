@@ -24,6 +24,12 @@ package protocol WebBodyReceiver: AnyObject {
     func ended()
     /// Called if the connection was lost before the body and the answer were complete. This is the last call.
     func cancelled()
+    /// The bytes that it keeps of a message that is not whole yet.
+    var heldBytes: Int { get }
+}
+
+extension WebBodyReceiver {
+    package var heldBytes: Int { 0 }
 }
 
 /// Produces the body of an answer of any length, piece by piece, when there is room for it.

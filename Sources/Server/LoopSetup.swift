@@ -126,6 +126,7 @@ struct LoopSetup: Sendable {
             func server(_ grpc: LoopServices?, _ web: (any WebApplication)?) -> HTTPServer {
                 let server = HTTPServer(
                     loop: loop, configuration: http, grpc: grpc, web: web, budget: budget)
+                server.clients = services.clients
                 server.whenEnded = connectionEnded
                 return server
             }

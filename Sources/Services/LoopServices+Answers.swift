@@ -84,15 +84,15 @@ extension LoopServices {
         responder.refreshTerm()
         switch (waiter, answer) {
         case (.keepAlive(let stream), _): stream.leaderAnswered(answer)
-        case (.timeToLive(let call, let lease), .timeToLive(let found)):
-            leases.respondTimeToLive(call, lease: lease, found)
-        case (.timeToLive(let call, let lease), .failed(.leaseNotFound)):
-            leases.respondTimeToLive(call, lease: lease, nil)
+        case (.timeToLive(let call, let lease, let keys), .timeToLive(let found)):
+            leases.respondTimeToLive(call, lease: lease, found, keys)
+        case (.timeToLive(let call, let lease, let keys), .failed(.leaseNotFound)):
+            leases.respondTimeToLive(call, lease: lease, nil, keys)
         case (.promote(let call), .members(let all)):
             cluster.respondMembers(call, .memberPromote, member: nil, all: all)
         case (.change, .proposed): break
         case (.change(let request), .failed(let failure)): cluster.changeFailed(request, failure)
-        case (.timeToLive(let call, _), .failed(let failure)):
+        case (.timeToLive(let call, _, _), .failed(let failure)):
             responder.finish(call, .leaseTimeToLive, GRPCStatus(leader: failure))
         case (.promote(let call), .failed(let failure)):
             responder.finish(call, .memberPromote, GRPCStatus(leader: failure))
@@ -168,8 +168,7 @@ extension LoopServices {
         case .authenticate(let call, let login): auth.checkPassword(call, login)
         // The span does not outlive `request`.
         case .admission(let call, let method, let request): unsafe admit(call, method, request.span.bytes)
-        case .timeToLive(let call, let lease, let wantsKeys):
-            leases.tellTimeToLive(call, lease: lease, wantsKeys: wantsKeys)
+        case .timeToLive(let call, let lease, let keys): leases.tellTimeToLive(call, lease: lease, keys)
         case .renewals(let stream, let round): stream.confirmed(through: round)
         case .step(let step): step.readable()
         }

@@ -21,6 +21,21 @@ package final class LoopServices: GRPCApplication {
         ["hasleader", "client-api-version", "token", "authorization", "grpcgateway-accept"]
     }
 
+    /// A request in the form that every member reads alike.
+    private enum Form {
+        case plain([UInt8])
+        case unreadable(GRPCStatus)
+
+        init(_ request: [UInt8], _ schema: RequestSchema) {
+            // The span does not outlive `request`.
+            let bytes = unsafe request.span.bytes
+            do {
+                let plain = try schema.isPlain(bytes) ? request : schema.plainForm(of: bytes)
+                self = plain.map(Form.plain) ?? .unreadable(.malformedRequest)
+            } catch { self = .unreadable(GRPCStatus(error)) }
+        }
+    }
+
     private static let publishInterval: Duration = .seconds(1)
     /// The largest request that this thread puts into the plain form, which copies it once for each level.
     private static let rewrittenBytesMax = 16 * 1024
@@ -58,7 +73,7 @@ package final class LoopServices: GRPCApplication {
         kv = KVService(context, responder, requests, access, reader)
         watches = WatchService(
             context, responder, requests, access, hub: WatchHub(reader: reader, number: index))
-        leases = LeaseService(context, responder, requests, access)
+        leases = LeaseService(context, responder, requests, access, kv.longRequests)
         expiry = index == 0 ? LeaseExpiry(context, responder, requests, leases) : nil
         cluster = ClusterService(context, responder, requests)
         maintenance = MaintenanceService(context, responder, requests)
@@ -141,11 +156,24 @@ package final class LoopServices: GRPCApplication {
     private func checkElsewhere(
         _ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan, _ schema: RequestSchema
     ) {
-        let check = RequestCheck(.form(schema), of: bytes.copied())
-        kv.longRequests.add(check, for: call, method) { [unowned self] finding in
+        let request = bytes.copied()
+        kv.longRequests.add(for: call, method, holding: request.count) {
+            Form(request, schema)
+        } then: { [unowned self] form in
+            switch form {
             // The span does not outlive `plain`.
-            if case .plain(let plain) = finding { unsafe accept(call, method, plain.span.bytes) }
+            case .plain(let plain): unsafe accept(call, method, plain.span.bytes)
+            case .unreadable(let status): responder.finish(call, method, status)
+            }
         }
+    }
+
+    package func offload<Value: Sendable>(
+        for call: GRPCCall, holding bytes: Int, _ work: @escaping @Sendable () -> Value,
+        then: @escaping (Value) -> Void
+    ) {
+        guard let method = call.route.flatMap(Method.init(rawValue:)) else { return }
+        kv.longRequests.add(for: call, method, holding: bytes, work, then: then)
     }
 
     /// Takes a request whose bytes every member reads alike.

@@ -1,6 +1,9 @@
 """Clients that watch too much or read too little get their answers, and what a member keeps for them is bounded."""
 
+import base64
+import concurrent.futures
 import contextlib
+import http.client
 import json
 import os
 import queue
@@ -130,6 +133,43 @@ def test_the_proxy_holds_large_requests_back_while_its_member_takes_none(server)
         for answer in answers:
             answer.result()
         assert peak_memory(proxy) < before + (100 << 20)
+
+
+@pytest.mark.parametrize("is_chunked", [False, True])
+def test_large_requests_in_json_wait_for_memory(is_chunked):
+    body = json.dumps({"key": "aw==", "value": base64.b64encode(bytes(1_000_000)).decode(), "lease": "7"}).encode()
+
+    def put(link):
+        with contextlib.closing(link):
+            link.request("POST", "/v3/kv/put", iter([body]) if is_chunked else body)
+            return json.load(link.getresponse())["message"]
+
+    with Server(OURS, "--max-inflight-bytes=8388608") as small, concurrent.futures.ThreadPoolExecutor(150) as threads:
+        before = peak_memory(small.start())
+        answers = threads.map(put, [http.client.HTTPConnection(small.endpoint, timeout=120) for _ in range(150)])
+        assert set(answers) == {"etcdserver: requested lease not found"}
+        assert peak_memory(small) < before + (150 << 20)
+
+
+def test_a_request_in_json_that_is_never_finished_does_not_keep_the_memory():
+    with Server(OURS, "--max-inflight-bytes=1048576") as small, contextlib.ExitStack() as stack:
+        small.start()
+        for _ in range(4):
+            link = stack.enter_context(socket.create_connection(("127.0.0.1", small.client_port)))
+            link.sendall(b"POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\n\r\n" + b" " * 30_000)
+            eventually(lambda link=link: not unread_bytes(link))
+        Client(small.endpoint).kv("Put", message("PutRequest")(key=b"k", value=bytes(1_000_000)), timeout=8)
+
+
+def test_a_large_request_in_json_is_refused_like_a_small_one(server):
+    def answer(padding):
+        link = http.client.HTTPConnection(server.endpoint, timeout=60)
+        with contextlib.closing(link):
+            link.request("POST", "/v3/kv/put", b'{"key": 1%s}' % (b" " * padding))
+            response = link.getresponse()
+            return response.status, response.read()
+
+    assert answer(200_000) == answer(0) and answer(0)[0] == 400
 
 
 def test_keep_alives_whose_answers_are_not_read_end_their_stream(server):

@@ -4,9 +4,9 @@ import Net
 ///
 /// Half of it is for large messages. Each is reserved when its length is known, and stays counted as an entry
 /// until it is answered. Messages that do not fit wait, held back by flow control
-/// (`HTTP2ServerSession+Memory`), and get their memory client by client. The other half is for small entries,
-/// which have arrived before anything is known of them. When that is used up, connections whose entries queue
-/// are not read. Neither kind can take the memory of the other.
+/// (`HTTP2ServerSession+Memory`) or not read (`BodyClaim`), and get their memory client by client. The other
+/// half is for small entries, which have arrived before anything is known of them. When that is used up,
+/// connections whose entries queue are not read. Neither kind can take the memory of the other.
 ///
 /// Nothing here waits for something that waits itself:
 /// 1. A connection that was promised memory for a message is read until that message is whole.
@@ -34,6 +34,7 @@ package final class MemoryBudget {
     var unsentBytes = 0
     /// The connections with reservations, waiting messages or small windows, and those that are not read.
     private var sessions: [HTTP2ServerSession] = []
+    private var bodies: [BodyClaim] = []
     /// True if a waiting message may fit now, or a connection may be read again.
     var needsReview = false
     private var turns = 0
@@ -63,6 +64,8 @@ package final class MemoryBudget {
     package func addEntry(of call: GRPCCall, size: Int) {
         call.entrySize = size
         count(call, size + Self.callBytes)
+        // A body that comes whole in one read is not held back.
+        if call.isInner, largeBytes > half { loop?.readsLittle = true }
     }
 
     package func removeEntry(of call: GRPCCall) {
@@ -71,11 +74,9 @@ package final class MemoryBudget {
         needsReview = true
     }
 
-    /// Flow control cannot hold back calls from within the process, so they take no memory for large
-    /// messages.
     private func count(_ call: GRPCCall, _ change: Int) {
         call.account?.entryBytes += change
-        if call.entrySize > Self.smallBytesMax, !call.isInner {
+        if call.entrySize > Self.smallBytesMax {
             largeEntryBytes += change
         } else {
             smallEntryBytes += change
@@ -99,33 +100,58 @@ package final class MemoryBudget {
         sessions.append(session)
     }
 
+    /// From now on the claim is reviewed, until it neither waits nor holds memory.
+    func follow(_ body: BodyClaim) {
+        if body.isFollowed { return }
+        body.isFollowed = true
+        bodies.append(body)
+    }
+
     /// Gives free memory to waiting messages, and lets connections be read again. Has to be called at the end
     /// of every pass.
     package func review() {
         guard needsReview else { return }
         needsReview = false
-        if sessions.isEmpty { return }
-        while waitingCount > 0, fits(Self.smallBytesMax), let (session, size) = nextInTurn(), fits(size) {
+        while waitingCount > 0, fits(Self.smallBytesMax), let next = nextInTurn(), fits(next.size) {
             turns += 1
-            session.memory.lastTurn = turns
-            session.account?.record.lastTurn = turns
-            session.reserveNext()
+            next.account.record.lastTurn = turns
+            switch next.claimant {
+            case .session(let session):
+                session.memory.lastTurn = turns
+                session.reserveNext()
+            case .body(let body):
+                body.lastTurn = turns
+                body.reserveNext()
+            }
         }
         for session in sessions where session.memory.isPaused { session.pauseOrResume() }
     }
 
+    private enum Claimant {
+        case session(HTTP2ServerSession)
+        case body(BodyClaim)
+    }
+
+    private typealias Turn = (claimant: Claimant, account: ClientAccount, size: Int, rank: (Int, Int, Int))
+
     /// Clients take turns, and so do the connections of a client. While memory is crowded, its connection
     /// with the most excess goes first, because any other would bring in a whole window more.
-    private func nextInTurn() -> (session: HTTP2ServerSession, size: Int)? {
-        var best: (session: HTTP2ServerSession, size: Int, rank: (Int, Int, Int))?
+    private func nextInTurn() -> Turn? {
+        var best: Turn?
         for session in sessions {
             guard let size = session.nextWaitingSize(), let account = session.account else { continue }
             let excess = isCrowded ? session.memory.excessBytes : 0
             let rank = (account.record.lastTurn, -excess, session.memory.lastTurn)
             if let best, best.rank <= rank { continue }
-            best = (session, size, rank)
+            best = (.session(session), account, size, rank)
         }
-        return best.map { ($0.session, $0.size) }
+        for body in bodies {
+            guard let size = body.waitingSize else { continue }
+            let rank = (body.account.record.lastTurn, 0, body.lastTurn)
+            if let best, best.rank <= rank { continue }
+            best = (.body(body), body.account, size, rank)
+        }
+        return best
     }
 
     /// Lets reservations lapse, and gives connections their windows back. Has to be called about every 100
@@ -134,7 +160,13 @@ package final class MemoryBudget {
         var stalledBytes = 0
         for session in sessions { session.tickMemory(stalledBytes: &stalledBytes) }
         sessions.removeAll { !$0.memory.isFollowed }
-        loop?.readsLittle = sessions.contains { $0.memory.isPaused }
+        for body in bodies {
+            body.tick()
+            body.isFollowed = !body.isIdle
+        }
+        bodies.removeAll { !$0.isFollowed }
+        loop?.readsLittle =
+            sessions.contains { $0.memory.isPaused } || bodies.contains { $0.waitingSize != nil }
         needsReview = true
     }
 }

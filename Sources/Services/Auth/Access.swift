@@ -122,7 +122,7 @@ final class Access {
 
     // Keys.
 
-    private func permissions(of call: GRPCCall) throws(StoreError) -> UserPermissions {
+    func permissions(of call: GRPCCall) throws(StoreError) -> UserPermissions {
         try context.auth.permissions(of: try identity(of: call))
     }
 
@@ -156,20 +156,7 @@ final class Access {
     /// The refusal of a question for the keys of a lease, or nil if the call may read all of them.
     func refusalOfKeys(_ call: GRPCCall, lease: Int64) -> GRPCStatus? {
         do {
-            let permissions = try permissions(of: call)
-            for key in context.lessor.keys(of: lease) { try permissions.check(.read, key) }
-            return nil
-        } catch { return GRPCStatus(error) }
-    }
-
-    /// The refusal of a question for all leases, or nil. Their list tells something about every key with a
-    /// lease, so the user has to be allowed to read all of them.
-    func refusalOfLeases(_ call: GRPCCall) -> GRPCStatus? {
-        do {
-            let permissions = try permissions(of: call)
-            for lease in context.lessor.leases() {
-                for key in context.lessor.keys(of: lease) { try permissions.check(.read, key) }
-            }
+            try permissions(of: call).check(.read, keysOf: lease, context.lessor)
             return nil
         } catch { return GRPCStatus(error) }
     }

@@ -10,22 +10,22 @@ struct Login: Sendable {
     var password: [UInt8]
 }
 
-/// What the password threads do: work with a password, which takes long on purpose, and the checks of long
-/// requests.
+/// What the password threads do: work with a password, which takes long on purpose, and the errands of
+/// long requests.
 package enum PasswordWork: Sendable, Hashable {
     /// Answered by `matched`.
     case verify(password: [UInt8], hash: [UInt8])
     /// Answered by `hashed` or `refused`.
     case hash(password: [UInt8], cost: Int)
-    /// Answered by `checked`.
-    case check(RequestCheck)
+    /// Answered by `done`.
+    case errand(Errand)
 }
 
 /// The result of `PasswordWork`.
 package enum PasswordResult: Sendable, Equatable {
     case matched(Bool)
     case hashed([UInt8])
-    case checked(RequestCheck.Finding)
+    case done
     /// The text goes to the client with code 2.
     case refused(String)
 }
@@ -36,7 +36,9 @@ extension PasswordWork {
         switch self {
         case .verify(let password, let hash):
             return .matched(Bcrypt.verify(password, hash: hash))
-        case .check(let check): return .checked(check.perform())
+        case .errand(let errand):
+            errand.run()
+            return .done
         case .hash(let password, let cost):
             var generator = SystemRandomNumberGenerator()
             let salt = (0..<Bcrypt.saltSize).map { _ in UInt8.random(in: .min ... .max, using: &generator) }

@@ -80,19 +80,19 @@ final class KVService {
         let operationsMax = context.limits.txnOperationsMax
         if RequestSchema.transaction.hasManyFields(bytes) {
             let request = bytes.copied()
-            let check = RequestCheck(.transaction(operationsMax: operationsMax), of: request)
-            return longRequests.add(check, for: call, .txn) { [unowned self] finding in
-                // The span does not outlive `request`.
-                if case .transaction(let checked) = finding { unsafe txn(call, request.span.bytes, checked) }
+            // The spans do not outlive `request`.
+            return longRequests.add(for: call, .txn, holding: request.count) {
+                let request = request
+                return unsafe CheckedTransaction(request.span.bytes, operationsMax: operationsMax)
+            } then: { [unowned self] checked in
+                unsafe txn(call, request.span.bytes, checked)
             }
         }
-        guard let checked = CheckedTransaction(bytes, operationsMax: operationsMax) else {
-            return responder.finish(call, .txn, .malformedRequest)
-        }
-        txn(call, bytes, checked)
+        txn(call, bytes, CheckedTransaction(bytes, operationsMax: operationsMax))
     }
 
-    private func txn(_ call: GRPCCall, _ bytes: borrowing RawSpan, _ checked: CheckedTransaction) {
+    private func txn(_ call: GRPCCall, _ bytes: borrowing RawSpan, _ checked: CheckedTransaction?) {
+        guard let checked else { return responder.finish(call, .txn, .malformedRequest) }
         guard requests.fitsQuota(cost: checked.quotaCost) else { return requests.refuseForSpace(call, .txn) }
         switch checked.verdict {
         case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))

@@ -16,17 +16,22 @@ final class LeaseService {
     let responder: Responder
     let requests: EngineRequests
     let access: Access
+    let longRequests: LongRequests
     /// The open streams, by the id of their call.
     var keepAlives: [UInt64: KeepAliveStream] = [:]
     private var appliedAtTick = LogIndex(0)
     /// Saves a system call for each grant. The id of a lease is no secret: etcd counts them up.
     private var ids = SeededGenerator(seed: .random(in: .min ... .max))
 
-    init(_ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access) {
+    init(
+        _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
+        _ longRequests: LongRequests
+    ) {
         self.context = context
         self.responder = responder
         self.requests = requests
         self.access = access
+        self.longRequests = longRequests
     }
 
     func leaseGrant(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -64,42 +69,6 @@ final class LeaseService {
         requests.proposeOrRefuse(call, .leaseRevoke, .leaseRevoke, bytes, .leaseRevoke(call))
     }
 
-    func leaseTimeToLive(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard let numbers = try? TwoNumbers(decoding: bytes) else {
-            return responder.finish(call, .leaseTimeToLive, .malformedRequest)
-        }
-        let (id, wantsKeys) = (numbers.first, numbers.second != 0)
-        if context.auth.isEnabled, wantsKeys, let refusal = access.refusalOfKeys(call, lease: id) {
-            return responder.finish(call, .leaseTimeToLive, refusal)
-        }
-        if context.engine.decidesAlone || !context.lessor.isPrimary {
-            tellTimeToLive(call, lease: id, wantsKeys: wantsKeys)
-        } else {
-            requests.reads.gather(.timeToLive(call, lease: id, wantsKeys: wantsKeys))
-        }
-    }
-
-    /// Answers if this member leads, and otherwise asks the leader.
-    func tellTimeToLive(_ call: GRPCCall, lease id: Int64, wantsKeys: Bool) {
-        switch context.lessor.standing(of: id, wantsKeys: wantsKeys, at: context.leaseTime) {
-        case .lives(let lease): respondTimeToLive(call, lease: id, lease)
-        case .notFound: respondTimeToLive(call, lease: id, nil)
-        case .notPrimary:
-            requests.askLeader(.timeToLive(lease: id, wantsKeys: wantsKeys), .timeToLive(call, lease: id))
-        }
-    }
-
-    /// Answers the call. A nil `lease` means that it does not exist.
-    func respondTimeToLive(_ call: GRPCCall, lease id: Int64, _ lease: Lessor.TimeToLive?) {
-        var message = responder.responses.begin(revision: context.keyspace.currentRevision)
-        message +=
-            LeaseTimeToLiveResponse.with {
-                ($0.id, $0.ttl, $0.grantedTtl) = (id, lease?.remaining ?? -1, lease?.granted ?? 0)
-            }.encoded
-        for key in lease?.keys ?? [] { message.appendField(LeaseTimeToLiveResponse.Field.keys, always: key) }
-        responder.respond(call, .leaseTimeToLive, message)
-    }
-
     func renew(_ lease: Int64) -> Lessor.Renewal { context.lessor.renew(id: lease, at: context.leaseTime) }
 
     /// Renews and answers if no permission has to be checked and this member is known to lead. Returns false
@@ -119,19 +88,6 @@ final class LeaseService {
         message.appendField(LeaseKeepAliveResponse.Field.id, lease)
         message.appendField(LeaseKeepAliveResponse.Field.ttl, ttl)
         responder.send(call, .leaseKeepAlive, message)
-    }
-
-    func leaseLeases(_ call: GRPCCall) {
-        if context.auth.isEnabled, let refusal = access.refusalOfLeases(call) {
-            return responder.finish(call, .leaseLeases, refusal)
-        }
-        var message = responder.responses.begin(revision: context.keyspace.currentRevision)
-        for lease in context.lessor.leases() {
-            message.appendBytesTag(LeaseLeasesResponse.Field.leases)
-            message.appendVarint(UInt64(1 + varintSize(UInt64(bitPattern: lease))))
-            message.appendField(LeaseStatus.Field.id, lease)
-        }
-        responder.respond(call, .leaseLeases, message)
     }
 
     /// Proposes a LeaseCheckpointRequest. It must not be forwarded to another leader, which may have renewed

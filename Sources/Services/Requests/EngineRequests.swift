@@ -91,7 +91,7 @@ final class EngineRequests {
             switch waiter {
             // Streams are ended together, and calls that wait for an entry are in `waiters`.
             case .keepAlive, .change: break
-            case .timeToLive(let call, _): responder.finish(call, .leaseTimeToLive, status)
+            case .timeToLive(let call, _, _): responder.finish(call, .leaseTimeToLive, status)
             case .promote(let call): responder.finish(call, .memberPromote, status)
             }
         }

@@ -1,17 +1,19 @@
 import EtcdAPI
 import HTTP
 import Net
+import Synchronization
 
-/// The calls of an event loop whose requests wait for a `RequestCheck`.
+/// The calls of an event loop that wait for an `Errand`: the check of a long request, or a long list.
 ///
-/// Clients take turns, and the password threads get one check at a time. So the bytes of a call that is
+/// Clients take turns, and the password threads get one errand at a time. So the bytes of a call that is
 /// cancelled are freed at once. Until then they count against the memory budget like an entry.
 final class LongRequests {
     private struct Waiting {
         let call: GRPCCall
         let method: Method
-        let check: RequestCheck
-        let then: (RequestCheck.Finding) -> Void
+        let bytes: Int
+        let errand: Errand
+        let then: () -> Void
     }
 
     /// Beyond this, requests are refused. It matters for those that flow control does not hold back.
@@ -22,21 +24,32 @@ final class LongRequests {
     /// By the ids of their calls.
     private var waiting: [UInt64: Waiting] = [:]
     private var order = FairQueue<UInt64>()
+    /// The calls whose connections have to read earlier answers first. They queue again at the next tick.
+    private var behind: [UInt64] = []
     private var running: (id: UInt64, callID: UInt64, deadline: MonotonicTime)?
 
     init(_ requests: EngineRequests) { self.requests = requests }
 
     var isEmpty: Bool { waiting.isEmpty }
 
-    /// Calls `then` with the finding, unless the request is unreadable or the call has ended.
-    func add(
-        _ check: RequestCheck, for call: GRPCCall, _ method: Method,
-        then: @escaping (RequestCheck.Finding) -> Void
+    /// Has another thread do `work`, and calls `then` with its value on this one, unless the call has ended.
+    /// `size` is the number of bytes that the two closures hold.
+    func add<Value: Sendable>(
+        for call: GRPCCall, _ method: Method, holding size: Int, _ work: @escaping @Sendable () -> Value,
+        then: @escaping (Value) -> Void
     ) {
+        guard call.isOpen else { return }
         guard bytes < Self.bytesMax else { return requests.responder.finish(call, method, .tooManyRequests) }
-        bytes += check.request.count
-        requests.responder.clients.memory.addEntry(of: call, size: check.request.count)
-        waiting[call.id] = Waiting(call: call, method: method, check: check, then: then)
+        bytes += size
+        requests.responder.clients.memory.addEntry(of: call, size: size)
+        let result = Mutex<Value?>(nil)
+        let errand = Errand {
+            let value = work()
+            result.withLock { $0 = value }
+        }
+        waiting[call.id] = Waiting(call: call, method: method, bytes: size, errand: errand) {
+            if let value = result.withLock({ $0 }) { then(value) }
+        }
         order.append(call.id, to: Self.lane(of: call))
         startNext()
     }
@@ -48,9 +61,14 @@ final class LongRequests {
     private func startNext() {
         while running == nil, let callID = order.popFirst() {
             guard let next = waiting[callID] else { continue }
+            // One that holds bytes must not wait for its client, because others need the memory.
+            if next.bytes == 0, next.call.account?.isBehindInReading == true {
+                behind.append(callID)
+                continue
+            }
             let id = requests.drawID()
             running = (id, callID, requests.deadline)
-            requests.context.engine.work(id, .check(next.check), in: Self.lane(of: next.call))
+            requests.context.engine.work(id, .errand(next.errand), in: Self.lane(of: next.call))
         }
     }
 
@@ -64,17 +82,16 @@ final class LongRequests {
     func worked(_ id: UInt64, _ result: PasswordResult) {
         guard running?.id == id else { return }
         requests.responder.refreshTerm()
-        switch result {
-        case .checked(.unreadable(let status)): failRunning(status)
-        case .checked(let finding): takeRunning()?.then(finding)
-        default: failRunning(.tooManyRequests)
-        }
+        if result == .done { takeRunning()?.then() } else { failRunning(.tooManyRequests) }
         startNext()
     }
 
     func tick() {
-        guard let running, running.deadline <= requests.now else { return }
-        failRunning(.tooManyRequests)
+        if let running, running.deadline <= requests.now { failRunning(.tooManyRequests) }
+        for call in behind.compactMap({ waiting[$0]?.call }) {
+            order.append(call.id, to: Self.lane(of: call))
+        }
+        behind = []
         startNext()
     }
 
@@ -97,7 +114,7 @@ final class LongRequests {
 
     private func remove(_ callID: UInt64) -> Waiting? {
         guard let removed = waiting.removeValue(forKey: callID) else { return nil }
-        bytes -= removed.check.request.count
+        bytes -= removed.bytes
         requests.responder.clients.memory.removeEntry(of: removed.call)
         return removed
     }

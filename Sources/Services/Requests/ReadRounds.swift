@@ -17,7 +17,7 @@ enum PendingRead {
     /// A call whose token this member does not know yet, with its request.
     case admission(GRPCCall, Method, [UInt8])
     /// The time a lease has left, and its keys where wanted.
-    case timeToLive(GRPCCall, lease: Int64, wantsKeys: Bool)
+    case timeToLive(GRPCCall, lease: Int64, KeysOfLease)
     /// Renewals of one stream, up to those that came before this round was asked for.
     case renewals(KeepAliveStream, round: UInt64)
     /// A read of a Lock or Election call.

@@ -55,7 +55,7 @@ enum Waiter {
 enum LeaderWaiter {
     /// The first waiting request of the stream.
     case keepAlive(KeepAliveStream)
-    case timeToLive(GRPCCall, lease: Int64)
+    case timeToLive(GRPCCall, lease: Int64, KeysOfLease)
     case promote(GRPCCall)
     /// The call itself waits for the entry of the change.
     case change(MembershipRequest)

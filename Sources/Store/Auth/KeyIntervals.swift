@@ -40,6 +40,8 @@ struct KeyIntervals: Sendable, Equatable {
         }
     }
 
+    func contain(key: [UInt8]) -> Bool { contain(KeyInterval(key: key, rangeEnd: [])) }
+
     /// Whether every key of the range is in the set. Of a range that can hold no key, its start must be.
     func contain(_ wanted: KeyInterval) -> Bool {
         // The last interval that does not begin behind the wanted one.

@@ -29,12 +29,14 @@ package struct UserPermissions: Sendable, Equatable {
     /// A lease whose keys the user may not write cannot be revoked by it, and takes no keys from it either
     /// (revoking deletes them).
     package func checkLease(_ id: Int64, of lessor: Lessor) throws(StoreError) {
-        if id == 0 || isRoot { return }
-        // This spares most puts and renewals a look at every key.
-        guard let (lowest, highest) = lessor.keyBounds(of: id),
-            !writable.contain(KeyInterval(key: lowest, rangeEnd: highest + [0]))
-        else { return }
-        for key in lessor.keys(of: id) { try check(.write, key) }
+        if id != 0 { try check(.write, keysOf: id, lessor) }
+    }
+
+    /// Throws `permissionDenied` unless every key of the lease may be accessed so.
+    package func check(_ access: Access, keysOf lease: Int64, _ lessor: Lessor) throws(StoreError) {
+        guard isRoot || lessor.areKeys(of: lease, within: access == .read ? readable : writable) else {
+            throw .permissionDenied
+        }
     }
 
     /// What a put needs, in etcd's order.

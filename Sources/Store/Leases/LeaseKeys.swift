@@ -26,6 +26,30 @@ struct LeaseKeys {
         var keys: Set<Key> = []
         /// No key lies outside of these two. They do not move back when a key is detached.
         var bounds: (lowest: [UInt8], highest: [UInt8])?
+        /// The number of keys that were ever attached.
+        private(set) var insertions = 0
+        /// The last few sets that were found to hold every key, and still do.
+        private var covers: [KeyIntervals] = []
+        /// The last key that was found outside of a set.
+        private var outlier: Key?
+        private static let coversMax = 4
+
+        /// Whether every key lies in `intervals`, or nil if only a look at each can tell.
+        func isKnownToLie(within intervals: KeyIntervals) -> Bool? {
+            guard let (lowest, highest) = bounds, !keys.isEmpty else { return true }
+            if intervals.contain(KeyInterval(key: lowest, rangeEnd: highest + [0])) { return true }
+            if let outlier, keys.contains(outlier), !intervals.contain(key: outlier.bytes) { return false }
+            return covers.contains(intervals) ? true : nil
+        }
+
+        /// Keeps what a look at each key has found after so many `insertions`.
+        mutating func remember(_ outlier: Key?, of intervals: KeyIntervals, asOf insertions: Int) {
+            if let outlier {
+                self.outlier = outlier
+            } else if insertions == self.insertions {
+                covers = [intervals] + covers.prefix(Self.coversMax - 1)
+            }
+        }
 
         /// The keys in ascending order. Most are told apart by the eight bytes behind those that all share.
         var sorted: [[UInt8]] {
@@ -44,6 +68,8 @@ struct LeaseKeys {
             let key = hashed.bytes
             if keys.isEmpty { bounds = (key, key) }
             keys.insert(hashed)
+            insertions += 1
+            if !covers.isEmpty { covers.removeAll { !$0.contain(key: key) } }
             guard let (lowest, highest) = bounds else { return }
             if LeaseKeys.precedes(key, lowest) { bounds?.lowest = key }
             if LeaseKeys.precedes(highest, key) { bounds?.highest = key }

@@ -91,9 +91,21 @@ extension Lessor {
 
     package var isPrimary: Bool { state.withLock { $0.isPrimary } }
 
-    /// Keys attached to a lease, in no order; for permission checks.
+    /// Keys attached to a lease, in no order.
     package func keys(of id: Int64) -> [[UInt8]] {
         attached.withLock { $0.leases[id]?.keys }?.map(\.bytes) ?? []
+    }
+
+    package func keyCount(of id: Int64) -> Int { attached.withLock { $0.leases[id]?.keys.count ?? 0 } }
+
+    /// Whether all keys of a lease lie in `intervals`. Asking again costs no second look at each key.
+    func areKeys(of id: Int64, within intervals: KeyIntervals) -> Bool {
+        if let known = attached.withLock({ $0.leases[id]?.isKnownToLie(within: intervals) }) { return known }
+        // While this copy lives, a new key makes the lease copy all the others.
+        guard let lease = attached.withLock({ $0.leases[id] }) else { return true }
+        let outlier = lease.keys.first { !intervals.contain(key: $0.bytes) }
+        attached.withLock { $0.leases[id]?.remember(outlier, of: intervals, asOf: lease.insertions) }
+        return outlier == nil
     }
 
     /// Two keys between which, inclusively, all keys of a lease lie. Nil if it has none.
