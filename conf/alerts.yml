@@ -36,6 +36,25 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "member {{ $labels.server_id }} has to be replaced; etcdctl doctor says how"
+      - alert: EtcdHealing
+        expr: etcd_server_is_healing{job="etcd"} == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost data, and has not healed in 10 minutes"
+      - alert: EtcdDamage
+        expr: >
+          etcd_disk_broken_copies{job="etcd"} > 0
+          or increase(etcd_disk_scrub_damages_total{job="etcd"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damage on its disk"
+      - alert: EtcdArchive
+        expr: etcd_archive_failing{job="etcd"} == 1 or etcd_archive_lag_seconds{job="etcd"} > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not keep its archive up to date"
       - alert: EtcdSpace
         expr: >
           etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd"}

@@ -8,7 +8,8 @@ RULES = (REPOSITORY / "conf/alerts.yml").read_text()
 
 
 def test_the_server_registers_every_metric_that_a_rule_names():
-    sources = "".join(path.read_text() for path in (REPOSITORY / "Sources/Telemetry").glob("*.swift"))
+    modules = (REPOSITORY / "Sources" / name for name in ("Telemetry", "Server"))
+    sources = "".join(path.read_text() for module in modules for path in module.rglob("*.swift"))
     names = set(re.findall(r"\b(?:etcd|process)_\w+", RULES))
     assert len(names) > 10
     assert [name for name in sorted(names) if f'"{name.removesuffix("_bucket")}"' not in sources] == []
