@@ -34,6 +34,9 @@ package struct FlushReport: Sendable, Equatable {
 /// only look for what to delete; the next flush deletes it in its transaction, together with the
 /// writes. Owned by the flush thread.
 package struct Flusher: ~Copyable {
+    /// The records that are given to a transaction at once. Each takes about 100 bytes meanwhile.
+    private static let editsMax = 4096
+
     let keyspace: Keyspace
     let compactionBatch: Int
     private var flushedThrough: Int64
@@ -200,17 +203,25 @@ package struct Flusher: ~Copyable {
         let tail = keyspace.lock.read { keyspace.tail }
         // The edits point into the tail.
         defer { withExtendedLifetime(tail) {} }
-        var (edits, records, bytes) = (RecordEdits(), 0, 0)
-        unsafe tail.forEach(from: Revision(main: flushedThrough + 1)) { entry, record in
-            guard entry.main <= through else { return false }
-            let key = RevisionKey(entry.revision, isTombstone: entry.isTombstone)
-            unsafe key.withBytes { unsafe edits.put($0, borrowing: record) }
-            records += 1
-            bytes += record.count
-            return true
+        var rest: Revision? = Revision(main: flushedThrough + 1)
+        while let first = rest.take() {
+            var (edits, records, bytes) = (RecordEdits(), 0, 0)
+            unsafe tail.forEach(from: first) { entry, record in
+                guard entry.main <= through else { return false }
+                guard records < Self.editsMax else {
+                    rest = entry.revision
+                    return false
+                }
+                let key = RevisionKey(entry.revision, isTombstone: entry.isTombstone)
+                unsafe key.withBytes { unsafe edits.put($0, borrowing: record) }
+                records += 1
+                bytes += record.count
+                return true
+            }
+            try transaction.apply(edits)
+            report.records += records
+            report.bytes += bytes
         }
-        try transaction.apply(edits)
-        (report.records, report.bytes) = (records, bytes)
     }
 
     /// Puts a batch back that could not be written; newer changes stay behind it.
