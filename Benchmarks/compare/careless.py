@@ -255,7 +255,7 @@ def json_puts(neighbour: Neighbour) -> None:
 
 def nested_reads(neighbour: Neighbour) -> None:
     """20 Txns of 57,600 Gets in JSON at once"""
-    request: dict[str, Any] = {"request_range": {"key": base64.b64encode(key(0)).decode()}}
+    request: dict[str, Any] = {"request_range": {"key": "aw=="}}
     for count in (40, 40, 36):
         request = {"request_txn": {"success": [request] * count}}
     neighbour.post("/v3/kv/txn", request["request_txn"], neighbour.share(20))
@@ -351,7 +351,7 @@ CASES: dict[str, Callable[[Neighbour], None]] = {
     for case in (
         sort, reading_txn, writing_txn, lists, first_pages, old_watches, leaked_watches, ending_watches, logins,
         small_gets, short_lists, nested_ranges, nested_reads, overlaps, unread_gets, unread_renewals, unread_pongs,
-        grants, revoke, delete, small_puts, full_txns, middling_puts, large_puts, json_puts, lease_keys, lease_lists)
+        grants, revoke, lease_keys, delete, small_puts, full_txns, middling_puts, large_puts, json_puts, lease_lists)
 }
 
 if __name__ == "__main__":

@@ -3,6 +3,21 @@ import Testing
 
 @testable import Store
 
+@Test func `a sharded dictionary holds what a dictionary holds`() {
+    var (sharded, plain) = (ShardedDictionary<Int, Int>(), [Int: Int]())
+    for step in 0..<5000 {
+        let key = step * step % 1009
+        if step % 3 == 0 {
+            #expect(sharded.removeValue(forKey: key) == plain.removeValue(forKey: key))
+        } else {
+            sharded[key] = step
+            plain[key] = step
+        }
+        #expect(sharded.count == plain.count)
+    }
+    #expect(Dictionary(uniqueKeysWithValues: sharded.map { ($0.key, $0.value) }) == plain)
+}
+
 @Suite struct `The keys of a lease, against permissions with a gap` {
     private let lessor = Lessor(minimumTTL: 2)
     private let allowed = KeyIntervals(

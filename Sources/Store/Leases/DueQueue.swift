@@ -23,7 +23,7 @@ struct DueQueue {
 
     /// Removes the items of leases that are gone, once they are the majority. Those of long leases would
     /// otherwise stay for years.
-    mutating func dropRevoked(but leases: [Int64: LeaseState]) {
+    mutating func dropRevoked(but leases: ShardedDictionary<Int64, LeaseState>) {
         guard heap.count > 2 * max(leases.count, countAfterDrop) + 1024 else { return }
         heap.removeAll { leases[$0.id] == nil }
         countAfterDrop = heap.count

@@ -77,8 +77,8 @@ struct LeaseKeys {
     }
 
     /// Every lease is here.
-    var leases: [Int64: Attached] = [:]
-    var leaseOfKey: [Key: Int64] = [:]
+    var leases = ShardedDictionary<Int64, Attached>()
+    var leaseOfKey = ShardedDictionary<Key, Int64>()
 
     mutating func attach(_ bytes: [UInt8], to id: Int64) {
         let key = Key(bytes)

@@ -24,12 +24,11 @@ extension Lessor {
     package func renew(id: Int64, at now: Duration) -> Renewal {
         state.withLock { state in
             guard state.isPrimary else { return .notPrimary }
-            guard let place = state.leases.index(forKey: id) else { return .notFound }
-            let lease = state.leases[place].value
+            guard let lease = state.leases[id] else { return .notFound }
             let now = state.clock.time(at: now)
             if let expiry = lease.expiry, expiry <= now { return .expired }
             if lease.remainingTTL > 0 { return .needsCheckpointReset }
-            state.setExpiry(at: place, to: now + .seconds(lease.fullTTL))
+            state.setExpiry(id, to: now + .seconds(lease.fullTTL))
             return .renewed(ttl: lease.fullTTL)
         }
     }
@@ -82,7 +81,8 @@ extension Lessor {
     /// The ids of all leases in the order in which they expire. On a member that does not lead they are
     /// ascending.
     package func leases() -> [Int64] {
-        let all = state.withLock { state in state.leases.map { (id: $0.key, expiry: $0.value.expiry) } }
+        // A renewal meanwhile copies one shard.
+        let all = state.withLock { $0.leases }.map { (id: $0.key, expiry: $0.value.expiry) }
         let forever = Duration.seconds(Int64.max / 2)
         return all.sorted { ($0.expiry ?? forever, $0.id) < ($1.expiry ?? forever, $1.id) }.map(\.id)
     }
@@ -125,7 +125,7 @@ extension Lessor {
             state.expiries.removeAll()
             state.checkpoints.removeAll()
             let due = state.leases.map { (id: $0.key, expiry: now + .seconds($0.value.effectiveTTL) + extra) }
-            for id in state.leases.keys {
+            for (id, _) in due {
                 state.leases[id]?.queuedExpiry = nil
                 state.leases[id]?.queuedCheckpoint = nil
             }
@@ -151,7 +151,7 @@ extension Lessor {
             state.isPrimary = false
             state.expiries.removeAll()
             state.checkpoints.removeAll()
-            for id in state.leases.keys {
+            for id in state.leases.map(\.key) {
                 state.leases[id]?.expiry = nil
                 state.leases[id]?.queuedExpiry = nil
                 state.leases[id]?.queuedCheckpoint = nil

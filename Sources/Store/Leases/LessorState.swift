@@ -18,13 +18,22 @@ struct LeaseState {
 
     /// What a renewal gives.
     var fullTTL: Int64 { max(ttl, shortest) }
+
+    /// Returns true if the lease needs a new entry in the expiry queue. A later expiry is noticed when the
+    /// queued entry falls due.
+    mutating func setExpiry(_ time: Duration) -> Bool {
+        expiry = time
+        if let queuedExpiry, queuedExpiry <= time { return false }
+        queuedExpiry = time
+        return true
+    }
 }
 
 /// What the lessor's lock protects. Its times are those of `clock`.
 ///
 /// Invariant: while primary every lease has an expiry and one queue entry due no later than it.
 struct LessorState {
-    var leases: [Int64: LeaseState] = [:]
+    var leases = ShardedDictionary<Int64, LeaseState>()
     var clock = LeaseClock()
     var isPrimary = false
     var expiries = DueQueue()
@@ -54,16 +63,7 @@ struct LessorState {
     }
 
     mutating func setExpiry(_ id: Int64, to expiry: Duration) {
-        if let place = leases.index(forKey: id) { setExpiry(at: place, to: expiry) }
-    }
-
-    mutating func setExpiry(at place: [Int64: LeaseState].Index, to expiry: Duration) {
-        leases.values[place].expiry = expiry
-        // A later expiry is noticed when the queued entry falls due.
-        if leases[place].value.queuedExpiry.map({ expiry < $0 }) ?? true {
-            leases.values[place].queuedExpiry = expiry
-            expiries.insert(leases[place].key, due: expiry)
-        }
+        if leases[id]?.setExpiry(expiry) == true { expiries.insert(id, due: expiry) }
     }
 
     /// A checkpoint says less than the lease has left when it was renewed while the checkpoint was under way:
