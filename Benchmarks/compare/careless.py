@@ -242,8 +242,17 @@ def lease_keys(neighbour: Neighbour) -> None:
 
 def lease_lists(neighbour: Neighbour) -> None:
     """100 lists of 100,000 leases at once"""
-    for _ in range(20):
-        neighbour.ask("Lease/LeaseGrant", message("LeaseGrantRequest")(TTL=36_000), neighbour.share(5000))
+    def grant(ids: range) -> None:
+        requests = (message("LeaseGrantRequest")(ID=each, TTL=36_000).SerializeToString() for each in ids)
+        path = b"/etcdserverpb.Lease/LeaseGrant"
+        calls = (call(2 * number + 1, path, each, *neighbour.headers) for number, each in enumerate(requests))
+        neighbour.flood([PREFACE, frame(SETTINGS), b"".join(calls)])
+
+    # Python's client would need a minute for the grants. Each of these ids takes six bytes of the list.
+    ids = range(20_000, 20_000 + neighbour.share(100_000))
+    while neighbour.begin("Lease/LeaseLeases", b"").result() < 6 * len(ids):
+        with concurrent.futures.ThreadPoolExecutor(10) as threads:
+            list(threads.map(grant, (ids[first::40] for first in range(40))))
     neighbour.ask("Lease/LeaseLeases", message("LeaseLeasesRequest")(), times=100)
 
 
