@@ -9,6 +9,7 @@ import time
 import pytest
 
 from clusters import Cluster
+from damage import forge_log
 from etcdctl_test import plain
 from load import Writers
 from servers import ETCDCTL, OURS, REAL
@@ -202,19 +203,13 @@ def test_a_rolling_restart_fails_no_write_for_good():
 
 
 def damage_a_follower(cluster):
-    """Changes one member's database behind its back, and starts it again."""
+    """Gives one member other values whose checksums are right, and starts it again."""
     for number in range(20):
         cluster.etcdctl("put", f"k{number}", "value-of-some-length")
     victim = cluster.followers()[0]
     victim.stop()
-    path = victim.data / "d/member/snap/db"
-    data = bytearray(path.read_bytes())
-    at = data.find(b"value-of-some-length")
-    assert at > 0
-    while at >= 0:
-        data[at:at + 5] = b"VALUE"
-        at = data.find(b"value-of-some-length", at + 5)
-    path.write_bytes(data)
+    forge_log(victim, b"value-of-some-length", b"VALUE-of-some-length")
+    (victim.data / "d/member/snap/db").unlink()
     victim.start(wait=False)
     return victim
 

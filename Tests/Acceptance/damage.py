@@ -1,5 +1,7 @@
 """What the tests of damage share: filling a server, finding its files, flipping bits, and being refused."""
 
+import google_crc32c
+
 from rpc import Client, message
 
 PUT = message("PutRequest")
@@ -33,6 +35,31 @@ def last_record_end(path):
         length = word & (1 << 56) - 1
         offset += 8 + length + ((word >> 56) & 7 if word >> 63 else 0)
     return offset
+
+
+def forge_log(server, old, new):
+    """Replaces bytes in the entries of a log of one segment, and makes the checksums fit."""
+    (path,) = segments(server)
+    data, offset, checksum, forged = path.read_bytes(), 0, 0, b""
+    assert len(old) == len(new) and old in data
+    while size := int.from_bytes(data[offset:offset + 7], "little"):
+        # A record has its kind in two bytes, the tag and varint of its checksum, and then its data if there is any.
+        record = data[offset + 8:offset + 8 + size].replace(old, new)
+        field = behind_varint(record[3:])
+        checksum = google_crc32c.extend(checksum, behind_varint(field[1:]) if field else b"")
+        record = record[:3] + varint(checksum) + field
+        padding = -len(record) % 8
+        forged += len(record).to_bytes(7, "little") + bytes([padding and 128 | padding]) + record + bytes(padding)
+        offset += 8 + size + -size % 8
+    path.write_bytes(forged.ljust(len(data), b"\0"))
+
+
+def varint(number):
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
+def behind_varint(data):
+    return data[next(place for place, byte in enumerate(data) if byte < 128) + 1:]
 
 
 def refused(server, *parts, status=1):
