@@ -85,7 +85,7 @@ class Neighbour:
     def post(self, path: str, request: dict[str, Any], times: int) -> None:
         """Sends JSON on so many connections at once. Those that are told `too many requests` send it again."""
         body = json.dumps(request).encode()
-        headers = {"Authorization": token for _, token in self.metadata}
+        headers = {"Authorization": self.metadata[0][1]} if self.metadata else {}
 
         def send(_: int) -> None:
             with contextlib.closing(http.client.HTTPConnection(self.endpoint, timeout=PATIENCE)) as link:

@@ -6,8 +6,8 @@ enum Limits {
     /// The zeros that the filler writes at once.
     static let fillChunkSize = 512 << 10
 
-    /// The zeros that the filler may write for one save: enough to be done shortly before the cut. Large saves
-    /// earn less, because the time that zeros save them is less than the time for writing these.
+    /// The zeros that the filler may write for one save: enough to be done shortly before the cut. Large
+    /// saves earn less, because writing zeros for them takes longer than it saves.
     static func zeros(forSaveOf size: Int) -> Int { min(size, 256 << 10) * 3 / 2 }
 
     /// `Disk.backlog` beyond which a background writer syncs its file. Without it the first Put after a quiet

@@ -11,12 +11,13 @@ import Synchronization
 ///
 /// The object belongs to the thread of the log. The other thread uses only `chunks`, `isNeeded`,
 /// `isCancelled` and `outcome`.
-@safe final class SegmentPreparation: Sendable {
+@safe final class SegmentPreparation: @unchecked Sendable {
+    // Sendable: a semaphore is made to be shared, and its address never changes.
     private let disk: any Disk
     private let path: String
     private let options: LogOptions
-    /// Counts the chunks that the thread may write. A semaphore may be used by any thread.
-    nonisolated(unsafe) private let chunks = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
+    /// Counts the chunks that the thread may write.
+    private let chunks = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
     /// The bytes of zeros that saves have earned, and that make no whole chunk yet.
     private let earned = Atomic<Int>(0)
     private let isNeeded = Atomic<Bool>(false)

@@ -156,7 +156,8 @@ def test_a_request_in_json_that_is_never_finished_does_not_keep_the_memory():
         small.start()
         for _ in range(4):
             link = stack.enter_context(socket.create_connection(("127.0.0.1", small.client_port)))
-            link.sendall(b"POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\n\r\n" + b" " * 30_000)
+            link.sendall(b"POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\n\r\n")
+            link.sendall(b" " * 30_000)
             eventually(lambda link=link: not unread_bytes(link))
         Client(small.endpoint).kv("Put", message("PutRequest")(key=b"k", value=bytes(1_000_000)), timeout=8)
 

@@ -105,7 +105,7 @@ def test_members_heal_from_different_damages_at_once(tmp_path):
 def test_two_members_that_were_stopped_in_good_order_heal_from_the_third():
     with Cluster(*QUICK) as cluster:
         fill(cluster)
-        ids, (first, second, third) = cluster.ids(), cluster.members
+        ids, (first, second, _) = cluster.ids(), cluster.members
         for each in cluster.members:
             each.stop()
         delete_log(first)

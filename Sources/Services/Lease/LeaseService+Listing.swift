@@ -110,6 +110,6 @@ enum KeysOfLease {
     case unwanted
     /// The leader tells them with the time.
     case few
-    /// This member lists its own after a read point, so that the leader's thread for the peers is not held up.
+    /// This member lists its own after a read point, so that the leader's heartbeats are not held up.
     case many
 }

@@ -1,5 +1,5 @@
-/// A dictionary that grows in small steps. A single table would move all its elements at once, under a lock for
-/// which renewals wait: 150 ms at 100,000 leases.
+/// A dictionary that grows in small steps. A single table would move all its elements at once, under a lock
+/// for which renewals wait: 150 ms at 100,000 leases.
 struct ShardedDictionary<Key: Hashable, Value>: Sequence {
     private var shards = [[Key: Value]](repeating: [:], count: 256)
     private(set) var count = 0
