@@ -69,3 +69,20 @@ final class LargeAnswer: WebStreamSource {
         stream = nil
     }
 }
+
+/// A message that is in memory already.
+final class HeldMessage: MessageSource {
+    let size: Int
+    private var rest: ArraySlice<UInt8>
+
+    init(_ bytes: [UInt8]) { (size, rest) = (bytes.count, bytes[...]) }
+
+    func fill(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
+        // The buffer does not reach beyond the end of the message.
+        unsafe rest.prefix(buffer.count).withUnsafeBytes { unsafe buffer.copyMemory(from: $0) }
+        rest = rest.dropFirst(buffer.count)
+        return buffer.count
+    }
+
+    func released() { rest = [] }
+}

@@ -6,6 +6,8 @@ import Wire
 final class UnaryExchange: GRPCReplyReader, WebClientObserver {
     /// A larger body takes more than a millisecond or two, and is read by another thread.
     private static let loopBytesMax = 64 * 1024
+    /// A larger answer is turned into JSON as the client takes it.
+    private static let wholeBytesMax = 256 * 1024
 
     private let gateway: Gateway
     private let question: Question
@@ -72,6 +74,8 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
     private func answer(_ reply: GRPCReply?) {
         let type = question.route.response
         switch reply {
+        case .bytes(let message) where message.count > Self.wholeBytesMax:
+            answer(.source(HeldMessage(message)))
         case .bytes(let message):
             do throws(WireError) {
                 let json = try ResponseWriter.json(message, as: type)

@@ -173,6 +173,16 @@ def test_a_large_request_in_json_is_refused_like_a_small_one(server):
     assert answer(200_000) == answer(0) and answer(0)[0] == 400
 
 
+def test_a_long_answer_in_json_comes_in_pieces(server):
+    request = {"request_range": {"key": "bm9uZQ=="}}
+    for count in (200, 200):
+        request = {"request_txn": {"success": [request] * count}}
+    body = json.dumps(request["request_txn"]).encode()
+    with urllib.request.urlopen(f"http://{server.endpoint}/v3/kv/txn", body, timeout=60) as answer:
+        assert answer.headers["Transfer-Encoding"] == "chunked"
+        assert [len(each["response_txn"]["responses"]) for each in json.load(answer)["responses"]] == [200] * 200
+
+
 def test_keep_alives_whose_answers_are_not_read_end_their_stream(server):
     connection = Connection(server)
     connection.socket.settimeout(60)

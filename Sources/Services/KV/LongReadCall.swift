@@ -72,7 +72,10 @@ final class LongReadCall: ReadTask, MessageSource {
     private func measure(_ read: LongRead, _ work: inout Int) {
         do throws(ReadError) {
             try read.measure(&work)
-            if read.isMeasured { finish { respond(read) } }
+            guard read.isMeasured else { return }
+            // The answer is put together in one step, so no further one may follow in this pass.
+            work += read.listingCount
+            finish { respond(read) }
         } catch {
             released()
             finish {
