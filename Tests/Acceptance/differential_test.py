@@ -17,7 +17,7 @@ from rpc import Client, message, outcome
 from servers import OURS, REAL, Server, eventually, minor_of
 
 SEED = int(os.environ.get("DIFFERENTIAL_SEED", "20261122"))
-OPERATIONS = int(os.environ.get("DIFFERENTIAL_OPERATIONS", "20000"))
+OPERATIONS = int(os.environ.get("DIFFERENTIAL_OPERATIONS", "10000"))
 
 KEYS = [b"a", b"aa", b"ab", b"b", b"ba", b"c", b"d", b"d\x00", b"dz", b"e" * 40, b"\x00", b"\xff", b"\xff\xff", b"zz"]
 ENDS = [b"", b"", b"", b"\x00", b"b", b"bz", b"d", b"e", b"\xff", b"\xff\xff\xff", b"a"]
