@@ -1,4 +1,4 @@
-"""The groups of the comparison by name, in the order they run, each under about three minutes."""
+"""The groups of the comparison by name, in the order they run."""
 
 import background
 import beside_redis
