@@ -131,7 +131,9 @@ def harm(cluster: Cluster, case: str, setting: Setting) -> Harm:
                 victim.faults.append("the neighbour did not get its answers")
             # The end of a client is work, too.
             time.sleep(1.5)
-    faults = victim.faults + ["an election"] * (term() - first_term)
+    faults = victim.faults
+    with victim.noting_failure():
+        faults += ["an election"] * (term() - first_term)
     names = careless.names(case)
     firsts = [each[0] in names for each in rankings if set(each) & set(names)]
     if any(rankings) and firsts.count(True) <= firsts.count(False):

@@ -60,10 +60,20 @@ class Victim:
             for each in threads:
                 each.join()
             events.cancel()
-        for lease in leases:
-            request = message("LeaseTimeToLiveRequest")(ID=lease)
-            if self.client.lease("LeaseTimeToLive", request, **self.options).TTL < 0:
-                self.faults.append("a lease was lost")
+        with self.noting_failure():
+            for lease in leases:
+                request = message("LeaseTimeToLiveRequest")(ID=lease)
+                if self.client.lease("LeaseTimeToLive", request, **self.options).TTL < 0:
+                    self.faults.append("a lease was lost")
+
+    @contextlib.contextmanager
+    def noting_failure(self) -> Iterator[None]:
+        try:
+            yield
+        except grpc.RpcError as error:
+            self.faults.append(error.details())
+        except (OSError, StopIteration) as error:
+            self.faults.append(repr(error))
 
     def stream(self, method: str, answer: str) -> Any:
         return self.client.channel.stream_stream(
@@ -71,12 +81,8 @@ class Victim:
 
     def repeat(self, pause: float, work: Callable[[], object]) -> None:
         while not self.is_over.wait(pause):
-            try:
+            with self.noting_failure():
                 work()
-            except grpc.RpcError as error:
-                self.faults.append(error.details())
-            except (OSError, StopIteration) as error:
-                self.faults.append(repr(error))
 
     @contextlib.contextmanager
     def waiting(self, what: str) -> Iterator[None]:
