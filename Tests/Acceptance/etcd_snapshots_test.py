@@ -93,10 +93,10 @@ def cluster_version(member):
 
 def forget_log(member):
     """After a restart, etcd has only the entries behind its newest snapshot."""
-    count = len(member.files("*.snap"))
+    count = len(member.files("0*.snap"))
     for number in range(7):
         member.client().kv("Put", message("PutRequest")(key=b"small%d" % number))
-    eventually(lambda: len(member.files("*.snap")) > min(count, 4))
+    eventually(lambda: len(member.files("0*.snap")) > min(count, 4))
     member.stop()
     member.start()
 
@@ -298,7 +298,7 @@ def test_a_takeover_follows_the_keys_of_the_v2_api_through_the_log(real):
             v2(server, method, path)
         assert refusal() == "/a, /c, /queue"
         swap(real, "--enable-v2", "--snapshot-count=1", *FLAGS[3:])
-        eventually(lambda: list(server.data.glob("d/member/snap/*.snap")))
+        eventually(lambda: list(server.data.glob("d/member/snap/0*.snap")))
         swap(real, "--enable-v2", *FLAGS[3:])
         v2(server, "DELETE", "/c")
         assert refusal() == "/a, /queue"

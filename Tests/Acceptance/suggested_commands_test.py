@@ -28,7 +28,7 @@ def test_the_commands_in_the_text_of_a_page_work_and_keep_the_data(page, tmp_pat
     with Cluster("--snapshot-count=10") as cluster:
         leader, stopped = cluster.leader(), cluster.followers()[0]
         put_many(leader, KEYS)
-        snapshot = eventually(lambda: list(stopped.data.glob("d/member/snap/*.snap")))[0]
+        snapshot = eventually(lambda: list(stopped.data.glob("d/member/snap/0*.snap")))[0]
         (tmp_path / "copy.snap").write_bytes(snapshot.read_bytes())
         assert leader.etcdctl("role", "add", "reader")[0] == 0
         values = {
