@@ -23,6 +23,7 @@ extension DurableLog {
         let file: OpenFile
         do throws(DiskError) {
             try removeFlatDirectory(temporary, disk: disk)
+            try? disk.remove(joined(directory, SyncMark.fileName))  // of a log that was deleted
             try disk.createDirectory(temporary)
             // Named like any segment made ahead: it is no log's yet.
             file = try SegmentPreparation.prepare(
@@ -51,6 +52,7 @@ extension DurableLog {
             throw error
         }
         log.segments[0].file.path = joined(directory, name.text)
+        try log.openMark()
         return log
     }
 

@@ -13,7 +13,7 @@ import Raft
 /// 2. Each save makes one contiguous write of whole blocks, and then at most one sync. The save that fills a
 ///    segment to its nominal size also begins the next one: it truncates and syncs the old segment, writes
 ///    and syncs the head of the new one, gives it its name, and syncs the directory. The log can be recovered
-///    after a crash between any two of these steps.
+///    after a crash between any two of these steps. A `SyncMark` follows each sync.
 /// 3. This log has locked every segment that a recovery from the snapshot given to `release` needs. `purge`
 ///    removes only segments that are not locked.
 /// 4. The log ends after a failed write or sync, because it is then unknown what is on the disk, and a later
@@ -40,6 +40,9 @@ package struct DurableLog: ~Copyable, Sendable {
     /// The index of the newest recorded snapshot. Only segments before it may be released.
     package internal(set) var snapshotted: LogIndex
     var preparation: SegmentPreparation?
+    /// What was written last to `markFile`, which is nil if the log keeps no mark.
+    var mark = SyncMark(sequence: 0, reserved: 0, end: 0)
+    var markFile: OpenFile?
     /// The failure that ended the log.
     package internal(set) var failure: JournalError?
 
@@ -62,6 +65,7 @@ package struct DurableLog: ~Copyable, Sendable {
 
     deinit {
         preparation?.cancel()
+        if let markFile { disk.close(markFile) }
         for segment in segments { disk.close(segment.file) }
     }
 
@@ -143,8 +147,12 @@ package struct DurableLog: ~Copyable, Sendable {
             try writeBuffer(to: tail)
             if buffer.end >= options.segmentSize {
                 try cut()
+                do throws(DiskError) { try markSegment() } catch { throw JournalError.disk(error) }
             } else {
-                if synced { try sync(tail) }
+                if synced {
+                    try sync(tail)
+                    do throws(DiskError) { try markSync() } catch { throw JournalError.disk(error) }
+                }
                 prepareNext()
             }
             buffer.settle()

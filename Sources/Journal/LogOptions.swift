@@ -16,6 +16,9 @@ package struct LogOptions: Sendable {
     package var preparation: PreparationStyle
     /// `--unsafe-no-fsync`: nothing is synced, a power cut loses acknowledged writes.
     package var unsafeNoFsync: Bool
+    /// Whether the log keeps a `SyncMark`, which proves the loss of its end. It must not be set together
+    /// with `unsafeNoFsync`.
+    package var marksSyncs = false
 
     /// Bytes of data of entries that recovery keeps although the database has them.
     var appliedDataMax = Limits.appliedDataMax

@@ -20,6 +20,8 @@ package struct LogOutline: Sendable {
     package private(set) var highest = LogIndex(0)
     /// The changes of the configuration that no later entry has replaced, in the order of the log.
     package private(set) var changes: [Entry] = []
+    /// Set if the log had more than was found.
+    package private(set) var shortfall: LogShortfall?
     /// The first entry of each term.
     private var terms: [EntryID] = []
     /// The lowest index of an entry that is no change of the configuration.
@@ -32,6 +34,8 @@ package struct LogOutline: Sendable {
     package init(of directory: String, disk: any Disk = SystemDisk()) throws(JournalError) {
         self.directory = directory
         var audit = LogAudit()
+        // The mark is read first, because that of a running member would get ahead.
+        let mark = SyncMark.read(in: directory, disk: disk)
         var reader = try LogReader(in: directory, disk: disk)
         firstIndex = reader.segments[0].firstIndex
         do throws(JournalError) {
@@ -52,8 +56,9 @@ package struct LogOutline: Sendable {
                 }
             }
         } catch .torn {
-            // A torn record was never acknowledged.
+            // A torn record was never acknowledged, unless the mark says otherwise.
         }
+        shortfall = mark?.shortfall(of: reader)
         (memberID, state, last) = (audit.metadata?.memberID, audit.state, audit.last)
         snapshots = audit.snapshots.filter { $0.id.index <= audit.state.commit }
     }

@@ -53,6 +53,8 @@ package struct LogReader: ~Copyable {
     package var segment: Int { max(position, 0) }
     /// Where the next record begins in it.
     package var offset: UInt64 { reader?.offset ?? 0 }
+    /// The size of its file.
+    var size: UInt64 { reader?.size ?? 0 }
     /// The running checksum.
     package var checksum: UInt32 { reader?.checksum ?? 0 }
 

@@ -39,13 +39,14 @@ package struct LogSalvage {
     /// Returns whether the end of the log was reached.
     private mutating func read(_ directory: String, _ disk: any Disk) -> Bool {
         guard var reader = try? LogReader(in: directory, disk: disk) else { return false }
+        let mark = SyncMark.read(in: directory, disk: disk)
         var isDamaged = false
         while true {
             do throws(JournalError) {
-                guard let record = try reader.next() else { return true }
+                guard let record = try reader.next() else { return mark?.shortfall(of: reader) == nil }
                 guard reader.withData({ take(record.kind, $0) }) else { return false }
             } catch .torn {
-                return true
+                return mark?.shortfall(of: reader) == nil
             } catch {
                 let segment = reader.segment
                 guard case .corrupt = error, !isDamaged, (try? reader.passOver()) == true,

@@ -11,7 +11,7 @@ package struct Recovery: ~Copyable {
     /// The entries after `compacted`, without a gap.
     package let entries: [Entry]
     package let report: RecoveryReport
-    private let log: DurableLog
+    fileprivate var log: DurableLog
 
     init(replay: Replay, report: RecoveryReport, log: consuming DurableLog) {
         metadata = log.metadata
@@ -43,7 +43,7 @@ package struct RecoveryReport: Equatable, Sendable {
 /// A torn tail that was cut off.
 package struct LogRepair: Equatable, Sendable {
     package var path: String
-    /// The end of the last valid record. The file was truncated there.
+    /// The end of the last valid record. The rest of the file was filled with zeros.
     package var offset: UInt64
     /// The path of a copy of the whole file before that, or nil if the disk had no space for it.
     package var copyPath: String?
@@ -65,12 +65,15 @@ extension DurableLog {
         let start = Replay(
             start: snapshot, applied: applied, appliedMax: appliedMax, appliedDataMax: options.appliedDataMax)
         let directory = withoutTrailingSlashes(directory)
+        var recovery: Recovery
         do throws(JournalError) {
-            return try recover(in: directory, start, repair: nil, options: options, disk: disk)
+            recovery = try recover(in: directory, start, repair: nil, options: options, disk: disk)
         } catch .torn(let path, let offset) {
             let repair = try cutTorn(path: path, offset: offset, disk: disk)
-            return try recover(in: directory, start, repair: repair, options: options, disk: disk)
+            recovery = try recover(in: directory, start, repair: repair, options: options, disk: disk)
         }
+        try recovery.log.openMark()
+        return recovery
     }
 
     private static func recover(

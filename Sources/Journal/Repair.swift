@@ -2,9 +2,9 @@ import Glibc
 import Raft
 
 extension DurableLog {
-    /// Truncates the file at `offset` and syncs it. Before that it is copied to `<path>.broken`, unless the
-    /// disk cannot spare the space: the member does not need the copy, because nothing after `offset` was
-    /// acknowledged.
+    /// Fills the file with zeros from `offset` on, and syncs it. It keeps its size, which a `SyncMark` may
+    /// have noted. Before that it is copied to `<path>.broken`, unless the disk cannot spare the space: the
+    /// member does not need the copy, because nothing after `offset` was acknowledged.
     static func cutTorn(path: String, offset: UInt64, disk: any Disk) throws(JournalError) -> LogRepair {
         do throws(DiskError) {
             let file = try disk.open(path, .readWrite)
@@ -12,7 +12,9 @@ extension DurableLog {
             guard try disk.lock(file) else { throw DiskError(.lock, path: path, errno: EWOULDBLOCK) }
             let copyPath = path + ".broken"
             let isCopied = try copy(file, to: copyPath, disk: disk)
-            try disk.truncate(file, size: offset)
+            // A file that ends inside a length word would still look torn.
+            if try disk.size(file) - offset < 8 { try disk.truncate(file, size: offset) }
+            try erase(file, from: offset, disk: disk)
             try disk.sync(file)
             return LogRepair(path: path, offset: offset, copyPath: isCopied ? copyPath : nil)
         } catch {
@@ -58,18 +60,8 @@ extension DurableLog {
         _ file: OpenFile, from offset: UInt64, options: LogOptions, disk: any Disk
     ) throws(JournalError) {
         do throws(DiskError) {
+            try erase(file, from: offset, disk: disk)
             let size = try disk.size(file)
-            var position = offset
-            var bytes: [UInt8] = []
-            while position < size {
-                bytes.removeAll(keepingCapacity: true)
-                let count = min(size - position, UInt64(Limits.readChunkSize))
-                try disk.read(file, at: position, count: Int(count), into: &bytes)
-                if unsafe !bytes.span.bytes.isZero {
-                    try SegmentPreparation.zero(disk: disk, file: file, from: position, to: position + count)
-                }
-                position += count
-            }
             if size < options.segmentSize, disk.canSpare(options.segmentSize - size, at: file.path) {
                 try disk.allocate(file, size: options.segmentSize)
                 try SegmentPreparation.zero(disk: disk, file: file, from: size, to: options.segmentSize)
@@ -80,6 +72,23 @@ extension DurableLog {
             try disk.syncDirectory(parent(of: parent(of: file.path)))
         } catch {
             throw .disk(error)
+        }
+    }
+
+    /// Writes zeros over everything else from `offset` on. Sectors are written whole, so that a crash
+    /// meanwhile leaves what a torn write could have left.
+    private static func erase(_ file: OpenFile, from offset: UInt64, disk: any Disk) throws(DiskError) {
+        let (size, chunk) = (try disk.size(file), UInt64(Limits.readChunkSize))
+        var position = offset
+        var bytes: [UInt8] = []
+        while position < size {
+            bytes.removeAll(keepingCapacity: true)
+            let end = min(size, (position / chunk + 1) * chunk)
+            try disk.read(file, at: position, count: Int(end - position), into: &bytes)
+            if unsafe !bytes.span.bytes.isZero {
+                try SegmentPreparation.zero(disk: disk, file: file, from: position, to: end)
+            }
+            position = end
         }
     }
 

@@ -5,11 +5,11 @@ import Store
 
 /// Damages the stored files of members, several at once and in different parts.
 ///
-/// The members that are whole stay a majority, except at the end of a run that `damagesMajority`. A log is
-/// cut only where the database or the mark of a stop proves it, because another cut looks like a crash.
+/// The members that are whole stay a majority, except at the end of a run that `damagesMajority`. After a loss
+/// of power the last records of a log are not zeroed, because nothing could tell that from the loss of power.
 struct DiskDamage {
     private enum Part: CaseIterable {
-        case logBit, logBits, logEnd, log, snapshots, state, everything
+        case logBit, logBits, logCut, logZeroed, lastSegment, log, snapshots, state, everything
         /// The scrubber of the running member finds it.
         case scrubbedLog
     }
@@ -36,7 +36,7 @@ struct DiskDamage {
         let isReckless = scenario.damagesMajority && cluster.now + 3_000_000 > cluster.calmBegins
         // Beside a laggard, the damage hits those that have what it lacks, and the leader keeps a whole copy.
         let targets = voters.filter { lagging == nil || ($0 !== lagging && $0 !== leader) }
-        let parts = lagging == nil ? Part.allCases : [.everything, .everything, .state, .log]
+        let parts = lagging == nil ? Part.allCases : [.everything, .everything, .state, .log, .logCut, .logZeroed]
         for _ in 0...chance.below(3) {
             let victim = chance.pick(targets)
             let whole = voters.count { $0 !== victim && !$0.isHealing && !$0.isLost }
@@ -63,7 +63,7 @@ struct DiskDamage {
         }
         if member.running != nil { member.cluster.startLater(member) }
         let flushed = member.flushedIndex
-        member.die(chance.pick([.stopped, .killed, .powerless]))
+        member.die(chance.pick([.stopped, .killed] + (part == .logZeroed ? [] : [.powerless])))
         // Without an entry in the database, a lost log would leave no trace.
         guard flushed > LogIndex(0) else { return }
         member.disk = member.disk.afterExit()
@@ -83,7 +83,7 @@ struct DiskDamage {
         }
     }
 
-    /// The log is left as it was if a start would notice nothing. The database has the entry at `proven`.
+    /// Flipped bits are taken back if they look like a torn write. The database has the entry at `proven`.
     private mutating func damageLog(_ part: Part, of member: Member, proven: LogIndex) {
         let (folder, sound) = (member.directory.wal, member.disk.afterExit())
         let segments = (member.disk.list(folder) ?? []).filter { $0.hasSuffix(".wal") }.map {
@@ -92,11 +92,15 @@ struct DiskDamage {
         guard let newest = segments.last else { return }
         let isMarked = (try? PromiseFile(.stopped, in: member.directory, on: sound).read()) != nil
         switch part {
-        case .log:
-            for path in segments { try? member.disk.remove(path) }
+        case .log, .lastSegment:
+            for path in part == .log ? segments : [newest] { try? member.disk.remove(path) }
             try? member.disk.syncDirectory(folder)
             return
-        case .logEnd: member.disk.damage(newest) { $0.removeLast(chance.below($0.count)) }
+        case .logCut: return member.disk.damage(newest) { $0.removeLast($0.count - placeNearEnd(of: $0)) }
+        case .logZeroed:
+            return member.disk.damage(newest) { bytes in
+                for place in placeNearEnd(of: bytes)..<bytes.count { bytes[place] = 0 }
+            }
         default:
             for _ in 0..<(part == .logBit ? 1 : 3) { member.disk.damage(chance.pick(segments)) { flip(&$0) } }
         }
@@ -105,6 +109,12 @@ struct DiskDamage {
         {
             member.disk = sound
         }
+    }
+
+    /// The start of a sector, mostly among the last records, which the database does not have yet.
+    private mutating func placeNearEnd(of bytes: [UInt8]) -> Int {
+        let end = bytes.lastIndex { $0 != 0 } ?? 0
+        return max(0, end - chance.below(chance.happens(700) ? 1024 : end + 1)) / 512 * 512
     }
 
     /// Flips a bit before the zeros at the end.

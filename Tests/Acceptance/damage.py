@@ -25,6 +25,11 @@ def segments(server):
     return sorted((server.data / "d/member/wal").glob("*.wal"))
 
 
+def snapshots(server):
+    """A member writes them in the background, and drops an unfinished one when it stops: wait for them."""
+    return sorted((server.data / "d/member/snap").glob("0*.snap"))
+
+
 def last_record_end(path):
     """Offset after the last record of a WAL segment: where the length word is zero."""
     data, offset = path.read_bytes(), 0

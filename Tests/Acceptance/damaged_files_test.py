@@ -10,17 +10,12 @@ import time
 import grpc
 import pytest
 
-from damage import PUT, count_keys, flip, put_many, refused, segments
+from damage import PUT, count_keys, flip, put_many, refused, segments, snapshots
 from rpc import Client, message, outcome
 from servers import OURS, Server
 
 PAGE = 4096
 BRANCH, LEAF, OVERFLOW, META = 1, 2, 4, 8
-
-
-def snapshots(server):
-    """Those that are whole; one that is being written is called tmp-…"""
-    return sorted((server.data / "d/member/snap").glob("0*.snap"))
 
 
 def wait_for_snapshots(server, count=1):

@@ -6,9 +6,9 @@ import shutil
 
 import pytest
 
-from damage import PUT, flip, put_many
+from damage import PUT, flip, put_many, snapshots
 from rpc import Client, message
-from servers import OURS, REAL, Server
+from servers import OURS, REAL, Server, eventually
 from tools import BOLT_SNAPSHOT, FIXTURES, golden, root_page, run
 
 BUCKETS = "alarm auth authRoles authUsers cluster key lease members members_removed meta".split()
@@ -25,6 +25,7 @@ def ours(tmp_path_factory):
         client.lease("LeaseGrant", message("LeaseGrantRequest")(TTL=1000, ID=77))
         client.kv("Put", PUT(key=b"leased", value=b"v", lease=77))
         client.close()
+        eventually(lambda: snapshots(server))
         server.stop()
         copy = tmp_path_factory.mktemp("ours") / "d"
         shutil.copytree(server.data / "d", copy)

@@ -1,5 +1,6 @@
 """A member that has lost its log, or its database and snapshots, gets them back from the others under its own id."""
 
+import os
 import shutil
 
 import grpc
@@ -7,12 +8,12 @@ import pytest
 
 from advice_test import KEYS, cut_log, damage_log, delete_log, has_keys
 from clusters import Cluster
-from damage import PUT, put_many, segments
+from damage import PUT, count_keys, last_record_end, put_many, segments
 from doctor_test import findings
 from healing_test import EVERYTHING, database
 from moving import insist, revert
 from rpc import message
-from servers import OURS, REAL, eventually
+from servers import OURS, REAL, Server, eventually
 from tools import run
 
 QUICK = ["--heartbeat-interval=20", "--election-timeout=500"]
@@ -74,6 +75,42 @@ def test_a_member_that_heals_refuses_clients_and_elects_nobody_however_often_it_
         # Its vote counts again.
         holder.stop()
         insist(lambda: victim.client().kv("Put", PUT(key=b"later")))
+
+
+def zero_from(path, offset):
+    with open(path, "r+b") as file:
+        os.pwrite(file.fileno(), bytes(last_record_end(path) - offset), offset)
+
+
+@pytest.mark.parametrize("harm", [os.truncate, zero_from])
+def test_a_member_whose_log_has_lost_what_no_database_has_elects_nobody(harm):
+    with Cluster(*QUICK, "--backend-batch-interval=60s") as cluster:
+        ids, holder, (victim, laggard) = cluster.ids(), cluster.leader(), cluster.followers()
+        laggard.kill()
+        end = last_record_end(segments(victim)[-1])
+        put_many(holder, KEYS)
+        victim.kill()
+        holder.kill()
+        harm(segments(victim)[-1], end)
+        laggard.start(wait=False)
+        line = victim.start(wait=False).logged("has lost data, and heals")[0]
+        assert f"{segments(victim)[0].name} at offset {end}, but it was synced up to" in line
+        victim.logged(f"an answer of member {ids[holder.name]}")
+        holder.start(wait=False)
+        assert_whole(cluster, ids)
+
+
+def test_a_sole_voter_says_that_its_log_has_lost_its_end_and_goes_on():
+    with Server(OURS, *QUICK, "--backend-batch-interval=60s") as server:
+        put_many(server.start(), 3)
+        end = last_record_end(segments(server)[-1])
+        put_many(server, 20)
+        server.kill()
+        zero_from(segments(server)[-1], end)
+        assert f"at offset {end}" in server.start().logged("goes on with what is left")[0]
+        assert count_keys(server) == 3
+        server.kill()
+        assert len(server.start().logged("goes on with what is left")) == 1
 
 
 def test_members_heal_from_different_damages_at_once(tmp_path):

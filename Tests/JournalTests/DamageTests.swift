@@ -165,7 +165,7 @@ private func place(_ error: JournalError) -> (path: String, offset: UInt64)? {
         #expect(recovery.report.repair?.path == segment)
         #expect(recovery.report.repair?.copyPath == nil)
         #expect(disk.list("/wal")?.count == 1)
-        #expect(try contents(segment, on: disk).count < 8192)
+        #expect(try contents(segment, on: disk).count <= 8192)
         var reopened = recovery.intoLog()
         for entry in entries[1...] {
             try reopened.save([entry], hardState: state(term: 1, commit: 0), mustSync: true)

@@ -13,7 +13,7 @@ import Testing
     private func home() throws -> MemberHome {
         let home = try MemberHome(voters: 1, 2, 3)
         try home.writeDatabase(home.id(3, 7), version: "3.5.0")
-        try home.writeLog { log in
+        try home.writeLog(isMarked: true) { log in
             for index: UInt64 in 6...9 {
                 let entry = Entry(id: home.id(3, index), data: Array("entry-\(index)".utf8))
                 let state = HardState(term: Term(3), vote: MemberID(2), commit: LogIndex(index - 1))
@@ -75,6 +75,14 @@ import Testing
         try mark.write(identity, Promises(term: Term(4), vote: MemberID(3), last: home.id(3, 10)))
         let restart = try heal(home)
         #expect(restart.hardState.vote == MemberID(3) && restart.amnesia == .entries(through: home.id(3, 10)))
+    }
+
+    @Test(arguments: [[], ["entry-6"]])
+    func `nothing is known of a log that is cut, whatever else is damaged`(texts: [String]) throws {
+        let home = try home()
+        for text in texts { try flip(text, in: home.directory.wal) }
+        truncate(home.directory.wal + "/0000000000000000-0000000000000000.wal", 4096)
+        #expect(try heal(home).amnesia == .everything)
     }
 
     @Test func `a second loss adds to the first`() throws {

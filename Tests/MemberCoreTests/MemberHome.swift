@@ -65,9 +65,11 @@ final class MemberHome {
     func entry(_ index: UInt64, term: UInt64) -> Entry { Entry(id: id(term, index), data: [1]) }
 
     /// A log of entries 1 to 5 of term 2, committed up to 4, to which `body` adds.
-    func writeLog(_ body: (inout DurableLog) throws -> Void = { _ in }) throws {
+    func writeLog(isMarked: Bool = false, _ body: (inout DurableLog) throws -> Void = { _ in }) throws {
         let metadata = LogMetadata(memberID: MemberID(1), clusterID: 7)
-        var log = try DurableLog.create(in: directory.wal, metadata: metadata)
+        var options = LogOptions()
+        options.marksSyncs = isMarked
+        var log = try DurableLog.create(in: directory.wal, metadata: metadata, options: options)
         try log.save((1...5).map { entry($0, term: 2) }, hardState: hardState(2, 4), mustSync: true)
         try body(&log)
         try log.close()

@@ -46,6 +46,8 @@ package enum BootError: Error, Equatable {
         case logBehindDatabase(DataDirectory, last: LogIndex, database: LogIndex)
         /// The log has less than it had when the member stopped.
         case logCut(DataDirectory, last: LogIndex)
+        /// The log has less than it had synced.
+        case logShort(LogShortfall)
         /// Neither the log nor a snapshot can replace the database. `recorded` is the newest one in the log.
         case database(DataDirectory, reason: String, recorded: EntryID?)
         case etcdDatabase(reason: String)
@@ -120,6 +122,7 @@ extension BootError.Loss {
         case .logCut(let directory, let last):
             return "the log in \(directory.wal) ends at index \(last.rawValue), and has lost records that it "
                 + "had when the member stopped"
+        case .logShort(let shortfall): return shortfall.description
         case .database(let directory, let reason, let recorded):
             let path = recorded.map(SnapshotDirectory(directory.snapshots).path(of:))
             let newest = path.map { " (the newest one recorded is \($0))" } ?? ""

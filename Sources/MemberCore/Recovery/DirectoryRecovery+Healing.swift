@@ -12,9 +12,13 @@ extension DirectoryRecovery {
     var healingMark: PromiseFile { PromiseFile(.healing, in: directory, on: disk) }
     var stopMark: PromiseFile { PromiseFile(.stopped, in: directory, on: disk) }
 
-    /// Throws when the log has less than it had when it was closed.
+    /// Throws when the log has less than it had when it was closed, or when it was last synced.
     func refuseCut(_ log: LogOutline) throws(BootError) {
-        guard forcedPeerURL == nil, let closed = try stopMark.read()?.promises else { return }
+        guard forcedPeerURL == nil else { return }
+        guard let closed = try stopMark.read()?.promises else {
+            if let shortfall = log.shortfall, !acceptsShortLog { throw .lost(.logShort(shortfall)) }
+            return
+        }
         let hasVote =
             log.state.term > closed.term || (log.state.term, log.state.vote) == (closed.term, closed.vote)
         if log.last < closed.last || !hasVote { throw .lost(.logCut(directory, last: log.last.index)) }

@@ -31,6 +31,8 @@ package struct DirectoryRecovery {
     var isConverting = true
     /// False refuses a member that is healing, for a caller that would not keep it from voting.
     var isHealable = true
+    /// True goes on with a log that has less than it had synced, if nothing else proves a loss.
+    package var acceptsShortLog = false
     /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
     package var forcedPeerURL: String?
     /// Begins to read the log beside the database, and returns what waits for the result. Without a second

@@ -41,9 +41,13 @@ struct Booter {
     /// The directory of an etcd is not healed, because a takeover that fails must leave it as it was.
     private func recoverOrHeal() throws(BootError) -> Boot {
         do throws(BootError) { return try recovery.run() } catch {
-            guard case .lost(let loss, _) = error, configuration.mayHeal, !recovery.findsEtcd,
-                let identity = advice.identityForHealing(logger: logger)
-            else { throw error }
+            guard case .lost(let loss, _) = error, configuration.mayHeal, !recovery.findsEtcd else {
+                throw error
+            }
+            guard let identity = advice.identityForHealing(logger: logger) else {
+                guard case .logShort = loss else { throw error }
+                return try recoverShortLog(loss)
+            }
             logger.error(
                 "the member has lost data, and heals from the others",
                 metadata: ["local-member-id": "\(identity.memberID.hex)", "error": "\(loss.text)"])
@@ -52,11 +56,23 @@ struct Booter {
         }
     }
 
+    /// Starts a member of a cluster with one or two voters, as etcd would. A sole voter has nothing better
+    /// than what is left. Of two voters, the other has every committed entry, and wins the election.
+    private func recoverShortLog(_ loss: BootError.Loss) throws(BootError) -> Boot {
+        logger.error(
+            "the log has lost its end; the member cannot heal, and goes on with what is left",
+            metadata: ["error": "\(loss.text)"])
+        var recovery = recovery
+        recovery.acceptsShortLog = true
+        return try recovery.run()
+    }
+
     var recovery: DirectoryRecovery {
         var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: logger) {
             () throws(BootError) in try newcomer()
         }
         recovery.logOptions = LogOptions(unsafeNoFsync: configuration.storage.unsafeNoFsync)
+        recovery.logOptions.marksSyncs = configuration.mayHeal && !configuration.storage.unsafeNoFsync
         recovery.databaseOptions.isSynced = !configuration.storage.unsafeNoFsync
         recovery.appliedMax = UInt64(configuration.consensus.snapshotCatchUpEntries)
         recovery.isFounder = configuration.cluster.initialState == .new

@@ -56,6 +56,7 @@ extension Member {
         recovery.isFounder = isFounder
         recovery.appliedMax = cluster.scenario.replica.catchUpEntries
         recovery.logOptions = LogOptions(segmentSize: cluster.scenario.segmentSize, preparation: .onTheSpot)
+        recovery.logOptions.marksSyncs = true
         recovery.databaseOptions.isSynced = false
         recovery.databaseOptions.mapSize = 1 << 30
         return recovery
