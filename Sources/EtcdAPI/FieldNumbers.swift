@@ -50,6 +50,20 @@ extension DeleteRangeResponse {
     }
 }
 
+extension RequestOp {
+    package enum Field {
+        package static let requestTxn = 4
+    }
+}
+
+extension TxnRequest {
+    package enum Field {
+        package static let compare = 1
+        package static let success = 2
+        package static let failure = 3
+    }
+}
+
 extension ResponseOp {
     package enum Field {
         package static let responseRange = 1

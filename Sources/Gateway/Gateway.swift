@@ -8,6 +8,9 @@ package final class Gateway: WebApplication {
     private static let certificateRefusal =
         "CommonName of client sending a request against gateway will be ignored and not used as expected\n"
 
+    /// More JSON takes more than a millisecond or two, and is read by another thread.
+    static let loopBytesMax = 64 * 1024
+
     let calls: GRPCInnerCalls
     let loop: EventLoop
     let limits: HTTPLimits
@@ -130,6 +133,7 @@ extension WebResponse {
 
 extension GRPCStatus {
     static let requestTooLarge = GRPCStatus(.invalidArgument, "etcdserver: request is too large")
+    static let tooFarAhead = GRPCStatus(.unknown, "etcdserver: too many requests")
     static let clientGone = GRPCStatus(.cancelled, "context canceled")
     /// A message of our own services that cannot be read.
     static let unreadableAnswer = GRPCStatus(.internal, "the answer cannot be read")

@@ -14,6 +14,8 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private static let wholeBytesMax = 64 * 1024
     /// gRPC's prefix is a flag and the size of the message.
     private static let prefixBytes = 5
+    /// The messages that another thread reads at a time, and the services then get in one pass.
+    private static let batchMax = 512
 
     private let gateway: Gateway
     private let question: Question
@@ -28,11 +30,13 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     /// The message that is being written, if it is large.
     private var large: PiecewiseWriter?
 
-    private var scanner = JSONScanner()
-    /// What has come of the next value, which begins at `start`, and up to where the scanner has seen it.
-    private var body: [UInt8] = []
-    private var start = 0
-    private var scanned = 0
+    /// Nil while another thread reads it.
+    private var values: ValueReader?
+    /// What has come meanwhile.
+    private var later: [UInt8] = []
+    private var isPaused = false
+    private var isBodyWhole = false
+    private var hasValue = false
 
     var mayEndAnywhere: Bool { false }
 
@@ -40,53 +44,80 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
         self.gateway = gateway
         self.question = question
         self.responder = responder
+        values = ValueReader(of: question.route.request)
     }
 
     private var isOver: Bool { responder == nil && stream == nil || refusal != nil }
 
     // The request.
 
-    var heldBytes: Int { body.count }
+    var heldBytes: Int { values?.heldBytes ?? later.count }
 
     func received(_ piece: [UInt8]) {
         if isOver { return }
-        body += piece
-        do throws(MalformedJSON) {
-            while try scanner.scan(body, from: &scanned) { try takeValue() }
-        } catch {
-            return refuse(GRPCStatus(.invalidArgument, error.text))
-        }
-        body.removeFirst(start)
-        (start, scanned) = (0, scanned - start)
-        if body.count > gateway.limits.webBodyBytesMax { refuse(.requestTooLarge) }
+        if later.isEmpty { later = piece } else { later += piece }
+        readValues()
+        if later.isEmpty { return }
+        setPaused(true)
+        // HTTP/2 does not pause.
+        if later.count > 4 * gateway.limits.webBodyBytesMax { refuse(.tooFarAhead) }
     }
 
-    /// One value is whole: the next message of the call.
-    private func takeValue() throws(MalformedJSON) {
-        let message = try RequestReader.read(Array(body[start..<scanned]), at: 0, as: question.route.request)
-        start = scanned
-        scanner = JSONScanner()
-        deliver(message)
+    func ended() {
+        isBodyWhole = true
+        setPaused(false)
+        readValues()
+    }
+
+    private func setPaused(_ pauses: Bool) {
+        guard pauses != isPaused else { return }
+        isPaused = pauses
+        if pauses { responder?.pauseBody() ?? stream?.pauseBody() } else { responder?.resumeBody() ?? stream?.resumeBody() }
+    }
+
+    /// Does nothing while another thread reads. It is called again when that one has ended.
+    private func readValues() {
+        guard !isOver, var reader = values.take() else { return }
+        reader.append(later)
+        later = []
+        let isWhole = isBodyWhole
+        guard reader.heldBytes > Gateway.loopBytesMax else {
+            let batch = reader.read(isWhole: isWhole)
+            values = reader
+            return take(batch, isWhole: isWhole)
+        }
+        guard let call = openedCall() else { return }
+        gateway.calls.offload(for: call, holding: reader.heldBytes, refused: refuse) { [reader] in
+            var reader = reader
+            let batch = reader.read(atMost: Self.batchMax, isWhole: isWhole)
+            return (reader, batch)
+        } then: { [self] reader, batch in
+            values = reader
+            take(batch, isWhole: isWhole)
+            if !batch.isLast || !later.isEmpty || isWhole != isBodyWhole { readValues() }
+            if batch.isLast { setPaused(false) }
+        }
+    }
+
+    private func take(_ batch: ValueReader.Batch, isWhole: Bool) {
+        for message in batch.messages where !isOver { deliver(message) }
+        if isOver { return }
+        if let failure = batch.failure { return refuse(GRPCStatus(.invalidArgument, failure.text)) }
+        guard batch.isLast else { return }
+        if heldBytes > gateway.limits.webBodyBytesMax { return refuse(.requestTooLarge) }
+        guard isWhole else { return }
+        // No value is an empty message where there has to be one.
+        if question.route.method.kind == .serverStream, !hasValue { deliver([]) }
+        openedCall()?.endInput()
     }
 
     private func deliver(_ message: [UInt8]) {
+        hasValue = true
         // The span ends with the call.
         unsafe openedCall()?.deliver(message.span.bytes)
     }
 
-    func ended() {
-        if isOver { return }
-        do throws(MalformedJSON) {
-            if try scanner.end() { try takeValue() }
-        } catch {
-            return refuse(GRPCStatus(.invalidArgument, error.text))
-        }
-        // No value is an empty message where there has to be one.
-        if question.route.method.kind == .serverStream, call == nil { deliver([]) }
-        openedCall()?.endInput()
-    }
-
-    func cancelled() { over() }
+    func cancelled() { clientLeft() }
 
     private func openedCall() -> GRPCCall? {
         if call != nil || isOver { return call }

@@ -4,8 +4,6 @@ import Wire
 
 /// One request that is answered by one message.
 final class UnaryExchange: GRPCReplyReader, WebClientObserver {
-    /// A larger body takes more than a millisecond or two, and is read by another thread.
-    private static let loopBytesMax = 64 * 1024
     /// A larger answer is turned into JSON as the client takes it.
     private static let wholeBytesMax = 256 * 1024
 
@@ -25,7 +23,7 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
     /// Asks; what stands behind the first JSON value means nothing, and no value is an empty message.
     func begin(_ body: [UInt8]) {
         let type = question.route.request
-        guard body.count > Self.loopBytesMax else { return ask(Self.message(body, type)) }
+        guard body.count > Gateway.loopBytesMax else { return ask(Self.message(body, type)) }
         guard let call = openedCall() else { return }
         gateway.calls.offload(for: call, holding: body.count, { Self.message(body, type) }, then: ask)
     }

@@ -184,6 +184,10 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         connection?.requestFlush()
     }
 
+    func pauseBody() { connection?.pauseBody() }
+
+    func resumeBody() { connection?.resumeBody() }
+
     func cut() { connection?.close() }
 
     private func appendLines(_ bytes: [UInt8]) {

@@ -10,18 +10,19 @@ package protocol GRPCApplication: AnyObject {
     /// Counts what each client costs, and has the memory for their requests. Without it nobody is held back.
     var clients: ClientLedger? { get }
     /// Has another thread do `work` for a call, and then calls `then` on this one, unless the call has ended.
-    /// `bytes` is the memory that `work` holds. By default it is done at once.
+    /// `bytes` is the memory that `work` holds. If there is too much work, the call is finished, or `refused`
+    /// is called, which a stream needs because its handler must end it. By default the work is done at once.
     func offload<Value: Sendable>(
-        for call: GRPCCall, holding bytes: Int, _ work: @escaping @Sendable () -> Value,
-        then: @escaping (Value) -> Void)
+        for call: GRPCCall, holding bytes: Int, refused: ((GRPCStatus) -> Void)?,
+        _ work: @escaping @Sendable () -> Value, then: @escaping (Value) -> Void)
 }
 
 extension GRPCApplication {
     package func sent(_ call: GRPCCall) {}
     package var clients: ClientLedger? { nil }
     package func offload<Value: Sendable>(
-        for call: GRPCCall, holding bytes: Int, _ work: @escaping @Sendable () -> Value,
-        then: @escaping (Value) -> Void
+        for call: GRPCCall, holding bytes: Int, refused: ((GRPCStatus) -> Void)?,
+        _ work: @escaping @Sendable () -> Value, then: @escaping (Value) -> Void
     ) { then(work()) }
 }
 

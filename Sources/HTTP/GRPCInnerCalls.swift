@@ -75,9 +75,9 @@ package final class GRPCInnerCalls {
 
     /// As `GRPCApplication.offload`.
     package func offload<Value: Sendable>(
-        for call: GRPCCall, holding bytes: Int, _ work: @escaping @Sendable () -> Value,
-        then: @escaping (Value) -> Void
-    ) { application.offload(for: call, holding: bytes, work, then: then) }
+        for call: GRPCCall, holding bytes: Int, refused: ((GRPCStatus) -> Void)? = nil,
+        _ work: @escaping @Sendable () -> Value, then: @escaping (Value) -> Void
+    ) { application.offload(for: call, holding: bytes, refused: refused, work, then: then) }
 }
 
 /// The client's side of a call from within the process.

@@ -178,7 +178,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
     var localAddress: SocketAddress? { connection.localAddress }
     func requestFlush() { connection.requestFlush() }
     func pauseReading() { connection.pauseReading() }
-    func resumeReading() { connection.resumeReading() }
+    func resumeReading() { if claim?.waitingSize == nil { connection.resumeReading() } }
     func closeWhenFlushed() { connection.closeWhenFlushed() }
     func close() { connection.close() }
 

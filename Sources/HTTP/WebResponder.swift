@@ -103,6 +103,10 @@ package final class WebStream {
     /// Makes the connection ask the source for more at the end of this pass.
     package func requestFlush() { carrier?.requestFlush() }
 
+    /// Stops reading the body of the request beside the answer, if the protocol can, and continues it.
+    package func pauseBody() { carrier?.pauseBody() }
+    package func resumeBody() { carrier?.resumeBody() }
+
     /// Ends the answer after the bytes that were produced already.
     package func finish() { carrier?.finishStream() }
 

@@ -83,7 +83,7 @@ extension LoopServices {
         guard let waiter = requests.leaderWaiters.removeValue(forKey: id) else { return }
         responder.refreshTerm()
         switch (waiter, answer) {
-        case (.keepAlive(let stream), _): stream.leaderAnswered(answer)
+        case (.keepAlive(let stream, let number), _): stream.leaderAnswered(answer, number: number)
         case (.timeToLive(let call, let lease, let keys), .timeToLive(let found)):
             leases.respondTimeToLive(call, lease: lease, found, keys)
         case (.timeToLive(let call, let lease, let keys), .failed(.leaseNotFound)):

@@ -169,11 +169,11 @@ package final class LoopServices: GRPCApplication {
     }
 
     package func offload<Value: Sendable>(
-        for call: GRPCCall, holding bytes: Int, _ work: @escaping @Sendable () -> Value,
-        then: @escaping (Value) -> Void
+        for call: GRPCCall, holding bytes: Int, refused: ((GRPCStatus) -> Void)?,
+        _ work: @escaping @Sendable () -> Value, then: @escaping (Value) -> Void
     ) {
         guard let method = call.route.flatMap(Method.init(rawValue:)) else { return }
-        kv.longRequests.add(for: call, method, holding: bytes, work, then: then)
+        kv.longRequests.add(for: call, method, holding: bytes, refused: refused, work, then: then)
     }
 
     /// Takes a request whose bytes every member reads alike.

@@ -95,7 +95,8 @@ def test_a_member_whose_log_has_lost_what_no_database_has_elects_nobody(harm):
         laggard.start(wait=False)
         line = victim.start(wait=False).logged("has lost data, and heals")[0]
         assert f"{segments(victim)[0].name} at offset {end}, but it was synced up to" in line
-        victim.logged(f"an answer of member {ids[holder.name]}")
+        # By then the two would have elected one of them.
+        victim.logged("the member is healing")
         holder.start(wait=False)
         assert_whole(cluster, ids)
 

@@ -20,22 +20,22 @@ import Testing
         return member
     }
 
-    @Test func `a renewal goes to the leader, one after the other, and its answers keep their order`() throws
-    {
+    @Test func `renewals go to the leader eight at a time, and their answers keep their order`() throws {
         let member = try follower()
         let stream = member.open(.leaseKeepAlive)
-        for id: Int64 in [7, 8] { try member.send(stream, LeaseKeepAliveRequest.with { $0.id = id }) }
-        let first = try #require(member.engine.take(\.asked).first)
-        #expect(first.request == .keepAlive(lease: 7))
+        for id: Int64 in 1...10 { try member.send(stream, LeaseKeepAliveRequest.with { $0.id = id }) }
+        let first = member.engine.take(\.asked)
+        try #require(first.map(\.request) == (1...8).map { .keepAlive(lease: $0) })
+        for asked in first[1...].reversed() { member.services.leaderAnswered(asked.id, .renewed(ttl: 10)) }
         #expect(member.engine.take(\.asked).isEmpty)
-        member.services.leaderAnswered(first.id, .renewed(ttl: 10))
-        let second = try #require(member.engine.take(\.asked).first)
-        #expect(second.request == .keepAlive(lease: 8))
-        member.services.leaderAnswered(second.id, .failed(.leaseNotFound))
+        member.services.leaderAnswered(first[0].id, .failed(.leaseNotFound))
+        let second = member.engine.take(\.asked)
+        #expect(second.map(\.request) == [.keepAlive(lease: 9), .keepAlive(lease: 10)])
+        for asked in second { member.services.leaderAnswered(asked.id, .renewed(ttl: 20)) }
         member.run()
         let answers = try member.responses(stream, LeaseKeepAliveResponse.self)
-        #expect(answers.map(\.id) == [7, 8])
-        #expect(answers.map(\.ttl) == [10, 0])
+        #expect(answers.map(\.id) == Array(1...10))
+        #expect(answers.map(\.ttl) == [0, 10, 10, 10, 10, 10, 10, 10, 20, 20])
     }
 
     @Test(arguments: [

@@ -191,10 +191,53 @@ import Testing
                 answer.responses.map(\.responseRange.kvs.count).suffix(2) == (holds ? [1, 3000] : [1000]))
         }
         let future = txn(then: [get("k", "l"), get("k", revision: 99)])
-        let encoded: [UInt8] = try future.serializedBytes()
-        let read = LongRead(
-            try unsafe Transaction(decoding: encoded.span.bytes), in: machine.keyspace, room: SortRoom())
-        #expect(throws: ReadError.refused(.futureRevision)) { try message(read, of: machine) }
+        #expect(throws: ReadError.refused(.futureRevision)) { try message(read(future, machine), of: machine) }
+    }
+
+    private func read(_ request: TxnRequest, _ machine: Machine) throws -> LongRead {
+        let encoded: [UInt8] = try request.serializedBytes()
+        let transaction = try unsafe Transaction(decoding: encoded.span.bytes)
+        let reading = ReadOnlyTransaction(transaction, request: encoded, isLong: true)
+        return LongRead(reading, in: machine.keyspace, room: SortRoom())
+    }
+
+    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    func `a nested Txn that only reads answers in portions what the log would`(seed: UInt64) throws {
+        let machine = try filled()
+        var chance = SeededGenerator(seed: seed)
+        func operations(depth: Int) -> [RequestOp] {
+            (0..<Int.random(in: 0...5, using: &chance)).map { _ in
+                switch Int.random(in: 0..<(depth < 3 ? 7 : 4), using: &chance) {
+                case 0: get("missing")
+                case 1: get("k10001", revision: 5)
+                case 2: get("k100", "k101")
+                case 3: get("k10", "k12")
+                default: .with { $0.requestTxn = request(depth: depth + 1) }
+                }
+            }
+        }
+        func request(depth: Int) -> TxnRequest {
+            let compares = (0..<Int.random(in: 0...2, using: &chance)).map { _ in
+                compare("k", to: "l", .mod, .less, .modRevision(Bool.random(using: &chance) ? 100 : 21))
+            }
+            return txn(compares, then: operations(depth: depth), else: operations(depth: depth))
+        }
+        let whole = txn(then: (0..<3).map { _ in .with { $0.requestTxn = request(depth: 1) } })
+        let answer = try TxnResponse(serializedBytes: message(read(whole, machine), of: machine))
+        let isEqual = try answer == machine.txn(whole).response
+        #expect(isEqual && answer.responses.count == 3)
+    }
+
+    @Test func `the answer to 4096 Gets is neither made in one step nor kept`() throws {
+        let machine = try Machine()
+        try machine.put("k", String(repeating: "v", count: 300))
+        let flat = txn(then: Array(repeating: get("k"), count: 4096))
+        let measured = try read(flat, machine)
+        var work = 0
+        while !measured.isMeasured { try measured.measure(&work) }
+        #expect(measured.body(header: []).bytes == nil && measured.listingCount == 4096)
+        let answer = try TxnResponse(serializedBytes: message(read(flat, machine), of: machine))
+        #expect(answer.responses.count { $0.responseRange.kvs.first?.value.count == 300 } == 4096)
     }
 
     @Test func `applying leaves large listings to the reader, who sees each as its operation did`() throws {

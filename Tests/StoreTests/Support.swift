@@ -152,7 +152,8 @@ final class Machine {
             if let answer = try transaction.read(from: reader, within: &allowance) {
                 return (answer.revision, try TxnResponse(serializedBytes: answer.response))
             }
-            let read = LongRead(transaction, in: keyspace, room: SortRoom())
+            let reading = ReadOnlyTransaction(transaction, request: encoded, isLong: false)
+            let read = LongRead(reading, in: keyspace, room: SortRoom())
             while !read.isMeasured { try read.measure(&allowance.work) }
             return (read.revision, try TxnResponse(serializedBytes: read.body(header: []).readAll()))
         }

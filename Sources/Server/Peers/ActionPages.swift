@@ -16,6 +16,8 @@ final class ActionPages: WebApplication {
     private let membership: Membership
     private let keyspace: Keyspace
     private let auth: AuthStore
+    private let lessor: Lessor
+    private let errands: PeerErrands
     private let engine: any Engine
     private let queries: LeaderQueryHandler
     private let known: PeerPages
@@ -23,10 +25,12 @@ final class ActionPages: WebApplication {
 
     private static let bodyBytesMax = 64 * 1024
 
-    init(store: MemberStore, engine: any Engine, queries: LeaderQueryHandler) {
+    init(store: MemberStore, engine: any Engine, queries: LeaderQueryHandler, errands: PeerErrands) {
         membership = store.membership
         keyspace = store.keyspace
         auth = store.auth
+        lessor = store.lessor
+        self.errands = errands
         self.engine = engine
         self.queries = queries
         known = PeerPages(membership: membership)
@@ -75,6 +79,9 @@ final class ActionPages: WebApplication {
                 isPromotion
                     ? .text(404, "membership: ID not found") : .text(400, "error unmarshalling request"))
         }
+        if case .timeToLive(let lease, wantsKeys: true) = wanted, lessor.keyCount(of: lease) > ReadWork.portion {
+            return tellManyKeys(of: lease, responder)
+        }
         let admit = { [queries] isFromMember in
             queries.admit(wanted, isFromMember: isFromMember) {
                 responder.respond(LeaderWire.encode($0, to: wanted))
@@ -85,6 +92,20 @@ final class ActionPages: WebApplication {
             return admit(false)
         }
         vouchers.ask(about: learner, admit)
+    }
+
+    /// Members of etcd and of release 1.0 ask for these. Later ones list their own.
+    private func tellManyKeys(of lease: Int64, _ responder: WebResponder) {
+        let query = LeaderQuery.timeToLive(lease: lease, wantsKeys: false)
+        queries.handle(query) { [errands, lessor] answer in
+            guard case .timeToLive(let found) = answer else {
+                return responder.respond(LeaderWire.encode(answer, to: query))
+            }
+            errands.respond(responder) {
+                let whole = lessor.addingKeys(of: lease, to: found)
+                return LeaderWire.encode(whole.map { .timeToLive($0) } ?? .failed(.leaseNotFound), to: query)
+            }
+        }
     }
 
     // HashKV.

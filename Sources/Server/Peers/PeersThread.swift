@@ -23,6 +23,7 @@ final class PeersThread {
     private let mail: PeerMail
     private let queries: LeaderQueryHandler
     private let requests: LeaderClient
+    private let errands: PeerErrands
     private let pages: ActionPages
     private let versions: ClusterVersionPoll
     private let corruption: CorruptionMonitor
@@ -52,7 +53,9 @@ final class PeersThread {
         loop = try EventLoop(doorbell: links.switchboard.peersBell)
         queries = LeaderQueryHandler(
             configuration: configuration, store: store, links: links, metrics: telemetry.metrics, loop: loop)
-        pages = ActionPages(store: store, engine: links.engine, queries: queries)
+        errands = PeerErrands(
+            engine: links.engine, loop: loop, timeout: configuration.requestTimeout, drawID: queries.drawID)
+        pages = ActionPages(store: store, engine: links.engine, queries: queries, errands: errands)
         mail = PeerMail(loop: loop, switchboard: links.switchboard, guests: links.guests, ending: ending)
         transport = PeerTransport(
             loop: loop,
@@ -171,6 +174,7 @@ final class PeersThread {
         case .answered(.readsDropped(let tokens)): queries.giveUp(tokens)
         case .answered(.dropped(let tags, _)): queries.dropped(tags)
         case .answered(.performed(let id, let result)): pages.performed(id, result)
+        case .answered(.worked(let id, _)): errands.ended(id)
         default: break
         }
     }

@@ -144,13 +144,17 @@ final class Access {
         refusalOfReading(call, key.isEmpty ? [0] : key, rangeEnd)
     }
 
-    /// The refusal of a Txn that only reads, or nil.
-    func refusalOfReading(_ call: GRPCCall, _ transaction: Transaction) -> GRPCStatus? {
-        do {
-            if transaction.namesNoKey, try identity(of: call).user.isEmpty { return nil }
-            try permissions(of: call).check(reading: transaction)
-            return nil
-        } catch { return GRPCStatus(error) }
+    /// Returns what gives the refusal of a Txn that only reads, by the permissions that the call has now.
+    func checkOfReading(_ call: GRPCCall) -> @Sendable (Transaction) -> GRPCStatus? {
+        let isNobody = (try? identity(of: call).user.isEmpty) == true
+        let permissions = Result { () throws(StoreError) in try self.permissions(of: call) }
+        return { transaction in
+            if isNobody, transaction.namesNoKey { return nil }
+            do throws(StoreError) {
+                try permissions.get().check(reading: transaction)
+                return nil
+            } catch { return GRPCStatus(error) }
+        }
     }
 
     /// The refusal of a question for the keys of a lease, or nil if the call may read all of them.

@@ -4,23 +4,26 @@ import Store
 struct CheckedTransaction: Sendable {
     enum Verdict {
         case refused(StoreError)
-        case reads(Transaction)
+        case reads(ReadOnlyTransaction)
         case writes(isBrief: Bool, changes: Int)
     }
 
     let quotaCost: Int
     let verdict: Verdict
 
-    /// Nil for bytes that are no TxnRequest.
-    @inline(__always) init?(_ bytes: borrowing RawSpan, operationsMax: Int) {
+    /// Nil for bytes that are no TxnRequest. `isLong` is for one with many fields. That would hold up the log,
+    /// so it is read without it even if it has nested Txns, unless it is `forLog`.
+    @inline(__always) init?(
+        _ bytes: borrowing RawSpan, operationsMax: Int, isLong: Bool = false, forLog: Bool = false
+    ) {
         guard let transaction = try? Transaction(decoding: bytes) else { return nil }
         quotaCost = transaction.quotaCost
         do { try transaction.validate(operationsMax: operationsMax, in: bytes) } catch {
             verdict = .refused(error)
             return
         }
-        if transaction.isReadOnly {
-            verdict = .reads(transaction)
+        if transaction.isReadOnly || (isLong && !forLog && transaction.changesNothing) {
+            verdict = .reads(ReadOnlyTransaction(transaction, request: bytes.copied(), isLong: isLong))
         } else if transaction.isBrief {
             verdict = .writes(isBrief: true, changes: 1)
         } else {

@@ -129,20 +129,28 @@ extension KVService {
         pulled.removeAll(keepingCapacity: true)
     }
 
-    func evaluate(_ call: GRPCCall, _ transaction: Transaction) {
+    func evaluate(_ call: GRPCCall, _ transaction: ReadOnlyTransaction) {
         let authRevision = context.auth.isEnabled ? context.auth.revision : nil
-        if authRevision != nil, let refusal = access.refusalOfReading(call, transaction) {
+        guard case .decoded(let decoded) = transaction.form else {
+            guard authRevision != nil else { return beginLongRead(call, transaction, nil) }
+            let check = access.checkOfReading(call)
+            return longRequests.add(for: call, .txn, holding: transaction.request.count) {
+                let request = transaction.request
+                // The span does not outlive `request`.
+                return (try? unsafe Transaction(decoding: request.span.bytes)).flatMap(check)
+            } then: { [unowned self] refusal in
+                if let refusal { return responder.finish(call, .txn, refusal) }
+                beginLongRead(call, transaction, authRevision)
+            }
+        }
+        if authRevision != nil, let refusal = access.checkOfReading(call)(decoded) {
             return responder.finish(call, .txn, refusal)
         }
         do throws(ReadError) {
             var allowance = takeAllowance()
-            let answer = try transaction.read(from: reader, within: &allowance)
+            let answer = try decoded.read(from: reader, within: &allowance)
             immediateWork = allowance.work
-            guard let answer else {
-                let read = LongRead(transaction, in: context.keyspace, room: context.sortRoom)
-                try checkPermissions(of: authRevision)
-                return turns.add(LongReadCall(self, call, .readOnly(transaction), read))
-            }
+            guard let answer else { return beginLongRead(call, transaction, authRevision) }
             try checkPermissions(of: authRevision)
             respondTxn(call, revision: answer.revision, response: answer.response)
             noteRead(call, transaction, ranges: answer.ranges, size: answer.response.count)
@@ -151,12 +159,17 @@ extension KVService {
         }
     }
 
+    private func beginLongRead(_ call: GRPCCall, _ transaction: ReadOnlyTransaction, _ authRevision: UInt64?) {
+        let read = LongRead(transaction, in: context.keyspace, room: context.sortRoom)
+        do { try checkPermissions(of: authRevision) } catch { return responder.finish(call, .txn, error) }
+        turns.add(LongReadCall(self, call, .readOnly(transaction), read))
+    }
+
     /// Counts a read-only Txn that was answered just now.
-    func noteRead(_ call: GRPCCall, _ transaction: Transaction, ranges: Int, size: Int) {
+    func noteRead(_ call: GRPCCall, _ transaction: ReadOnlyTransaction, ranges: Int, size: Int) {
         responder.counters.ranges += UInt64(ranges)
         if ranges > 1 { responder.counters.readTxns += 1 }
-        responder.noteRead(
-            call, .txn, "read-only txn ", RequestText.text(ofReading: transaction), "size:\(size)")
+        responder.noteRead(call, .txn, "read-only txn ", transaction.text, "size:\(size)")
     }
 }
 

@@ -80,10 +80,13 @@ final class KVService {
         let operationsMax = context.limits.txnOperationsMax
         if RequestSchema.transaction.hasManyFields(bytes) {
             let request = bytes.copied()
+            // The log has to refuse a nested Txn while this alarm is on.
+            let forLog = context.alarms.isActive(.corrupt)
             // The spans do not outlive `request`.
             return longRequests.add(for: call, .txn, holding: request.count) {
                 let request = request
-                return unsafe CheckedTransaction(request.span.bytes, operationsMax: operationsMax)
+                return unsafe CheckedTransaction(
+                    request.span.bytes, operationsMax: operationsMax, isLong: true, forLog: forLog)
             } then: { [unowned self] checked in
                 unsafe txn(call, request.span.bytes, checked)
             }

@@ -10,7 +10,7 @@ final class LongReadCall: ReadTask, MessageSource {
     enum Request {
         /// `since` is when the loop took it up.
         case range(RangeQuery, since: MonotonicTime)
-        case readOnly(Transaction)
+        case readOnly(ReadOnlyTransaction)
         /// A Txn or DeleteRange that is applied.
         case write(Method)
     }
@@ -72,10 +72,7 @@ final class LongReadCall: ReadTask, MessageSource {
     private func measure(_ read: LongRead, _ work: inout Int) {
         do throws(ReadError) {
             try read.measure(&work)
-            guard read.isMeasured else { return }
-            // The answer is put together in one step, so no further one may follow in this pass.
-            work += read.listingCount
-            finish { respond(read) }
+            if read.isMeasured { finish { respond(read) } }
         } catch {
             released()
             finish {

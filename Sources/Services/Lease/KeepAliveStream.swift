@@ -15,10 +15,13 @@ import Wire
 ///   for those that come while it holds good (`LeaderLease`);
 /// - the lease is past its expiry and its revoke is in the log's hands: answered with 0 once it is gone;
 /// - the lease carries a checkpointed rest: a checkpoint of 0 is proposed and applied first;
-/// - another member leads: it is asked, one request at a time.
+/// - another member leads: it is asked, for several requests at once, because each answer may wait for
+///   the entries that it is applying.
 /// The clock tick looks again. The queue is bounded; a client that sends more without reading is ended.
 final class KeepAliveStream: GRPCHandler {
     static let waitingMax = 4096
+    /// The requests that are forwarded at once. Each takes a connection to the leader.
+    static let forwardedMax = 8
 
     /// The service holds this stream only until it ends. An unowned reference would be counted at each use.
     private let service: LeaseService
@@ -28,8 +31,10 @@ final class KeepAliveStream: GRPCHandler {
     /// When the reset of the front request's lease was proposed; it may get lost, and is then proposed again.
     private var resetProposed: MonotonicTime?
     private var isHalfClosed = false
-    /// The leader was asked for the front request.
-    private var isAsking = false
+    /// The requests at the front for which the leader was asked, each with its answer once that has come.
+    private var forwarded: [LeaderAnswer?] = []
+    /// The number of requests that have left `forwarded`.
+    private var forwardedBefore = 0
     /// The read round that was joined last, and the last one that was answered.
     private var joinedRound: UInt64 = 0
     private var confirmedRound: UInt64 = 0
@@ -99,7 +104,7 @@ final class KeepAliveStream: GRPCHandler {
 
     private func answerWaiting() {
         var answered = 0
-        while answered < waiting.count, !isAsking {
+        while answered < waiting.count, forwarded.isEmpty {
             let request = waiting[answered]
             if request.round > confirmedRound, awaitsConfirmation() { break }
             if service.context.auth.isEnabled {
@@ -114,6 +119,7 @@ final class KeepAliveStream: GRPCHandler {
             answer(request, ttl: ttl)
         }
         waiting.removeFirst(answered)
+        if !forwarded.isEmpty { forwardMore() }
         if isHalfClosed, waiting.isEmpty { end(.ok) }
     }
 
@@ -149,17 +155,41 @@ final class KeepAliveStream: GRPCHandler {
         service.answerRenewal(of: request.lease, ttl: ttl, revision: request.revision, to: call)
     }
 
-    /// The leader's answer to the front request, which was forwarded to it.
-    func leaderAnswered(_ answer: LeaderAnswer) {
-        isAsking = false
-        guard call.isOpen, !waiting.isEmpty else { return }
-        switch answer {
-        case .renewed(let ttl): self.answer(waiting.removeFirst(), ttl: ttl)
-        case .failed(.leaseNotFound): self.answer(waiting.removeFirst(), ttl: 0)
-        case .failed(.timedOut):
-            return end(service.context.engine.status.leader == nil ? .noLeader : .requestTimedOut)
-        case .failed(let failure): return end(GRPCStatus(leader: failure))
-        case .timeToLive, .members, .proposed: fatalError("no answer to a renewal: \(answer)")
+    private func forward(_ lease: Int64) {
+        let number = forwardedBefore + forwarded.count
+        forwarded.append(nil)
+        service.requests.askLeader(.keepAlive(lease: lease), .keepAlive(self, number: number))
+    }
+
+    /// Forwards the requests behind those that are forwarded. One that may be refused waits for its turn.
+    private func forwardMore() {
+        while forwarded.count < min(waiting.count, Self.forwardedMax) {
+            let lease = waiting[forwarded.count].lease
+            guard service.context.engine.status.leader != service.context.member else { return }
+            if service.context.auth.isEnabled {
+                guard !service.access.isTokenAhead(of: call),
+                    service.access.refusalOfKeepingAlive(call, lease: lease) == nil
+                else { return }
+            }
+            forward(lease)
+        }
+    }
+
+    /// The leader's answer to the forwarded request with this number.
+    func leaderAnswered(_ answer: LeaderAnswer, number: Int) {
+        guard call.isOpen, number >= forwardedBefore else { return }
+        forwarded[number - forwardedBefore] = answer
+        while case let answer?? = forwarded.first {
+            forwarded.removeFirst()
+            forwardedBefore += 1
+            switch answer {
+            case .renewed(let ttl): self.answer(waiting.removeFirst(), ttl: ttl)
+            case .failed(.leaseNotFound): self.answer(waiting.removeFirst(), ttl: 0)
+            case .failed(.timedOut):
+                return end(service.context.engine.status.leader == nil ? .noLeader : .requestTimedOut)
+            case .failed(let failure): return end(GRPCStatus(leader: failure))
+            case .timeToLive, .members, .proposed: fatalError("no answer to a renewal: \(answer)")
+            }
         }
         answerWaiting()
     }
@@ -175,8 +205,7 @@ final class KeepAliveStream: GRPCHandler {
         case .notPrimary:
             // Elected, and its first entry not applied yet: it will be primary in a moment.
             if service.context.engine.status.leader == service.context.member { return nil }
-            isAsking = true
-            service.requests.askLeader(.keepAlive(lease: lease), .keepAlive(self))
+            forward(lease)
             return nil
         case .needsCheckpointReset:
             let now = service.requests.now

@@ -46,10 +46,7 @@ extension LeaseService {
             return respond(call, .leaseTimeToLive, .success(Self.fields(id, lease)))
         }
         list(for: call, .leaseTimeToLive, isLong: true) { [lessor = context.lessor] _ in
-            // The keys come first: those of a lease that is being revoked are gone, and so is the lease then.
-            let whole = Lessor.TimeToLive(
-                remaining: lease.remaining, granted: lease.granted, keys: lessor.keys(of: id))
-            return .success(Self.fields(id, lessor.exists(id: id) ? whole : nil))
+            .success(Self.fields(id, lessor.addingKeys(of: id, to: lease)))
         }
     }
 

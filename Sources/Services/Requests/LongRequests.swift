@@ -13,6 +13,7 @@ final class LongRequests {
         let method: Method
         let bytes: Int
         let errand: Errand
+        let refused: ((GRPCStatus) -> Void)?
         let then: () -> Void
     }
 
@@ -33,13 +34,16 @@ final class LongRequests {
     var isEmpty: Bool { waiting.isEmpty }
 
     /// Has another thread do `work`, and calls `then` with its value on this one, unless the call has ended.
-    /// `size` is the number of bytes that the two closures hold.
+    /// `size` is the number of bytes that the two closures hold. If there is `refused`, it has to end a call
+    /// whose work is not done.
     func add<Value: Sendable>(
-        for call: GRPCCall, _ method: Method, holding size: Int, _ work: @escaping @Sendable () -> Value,
-        then: @escaping (Value) -> Void
+        for call: GRPCCall, _ method: Method, holding size: Int, refused: ((GRPCStatus) -> Void)? = nil,
+        _ work: @escaping @Sendable () -> Value, then: @escaping (Value) -> Void
     ) {
         guard call.isOpen else { return }
-        guard bytes < Self.bytesMax else { return requests.responder.finish(call, method, .tooManyRequests) }
+        guard bytes < Self.bytesMax else {
+            return refused?(.tooManyRequests) ?? requests.responder.finish(call, method, .tooManyRequests)
+        }
         bytes += size
         requests.responder.clients.memory.addEntry(of: call, size: size)
         let result = Mutex<Value?>(nil)
@@ -47,7 +51,7 @@ final class LongRequests {
             let value = work()
             result.withLock { $0 = value }
         }
-        waiting[call.id] = Waiting(call: call, method: method, bytes: size, errand: errand) {
+        waiting[call.id] = Waiting(call: call, method: method, bytes: size, errand: errand, refused: refused) {
             if let value = result.withLock({ $0 }) { then(value) }
         }
         order.append(call.id, to: Self.lane(of: call))
@@ -107,7 +111,8 @@ final class LongRequests {
     private func failRunning(_ status: GRPCStatus) { fail(takeRunning(), status) }
 
     private func fail(_ ended: Waiting?, _ status: GRPCStatus) {
-        if let ended { requests.responder.finish(ended.call, ended.method, status) }
+        guard let ended else { return }
+        ended.refused?(status) ?? requests.responder.finish(ended.call, ended.method, status)
     }
 
     private func takeRunning() -> Waiting? { running.take().flatMap { remove($0.callID) } }

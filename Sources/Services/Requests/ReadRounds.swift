@@ -9,7 +9,7 @@ import Store
 enum PendingRead {
     case range(GRPCCall, RangeQuery)
     case rangeStream(GRPCCall, RangeQuery)
-    case txn(GRPCCall, Transaction)
+    case txn(GRPCCall, ReadOnlyTransaction)
     case memberList(GRPCCall)
     case authStatus(GRPCCall)
     case downgrade(GRPCCall, DowngradeRequest)

@@ -53,8 +53,8 @@ enum Waiter {
 
 /// A call of this member that waits for an answer of the leader.
 enum LeaderWaiter {
-    /// The first waiting request of the stream.
-    case keepAlive(KeepAliveStream)
+    /// The stream counts the requests that it forwards.
+    case keepAlive(KeepAliveStream, number: Int)
     case timeToLive(GRPCCall, lease: Int64, KeysOfLease)
     case promote(GRPCCall)
     /// The call itself waits for the entry of the change.

@@ -75,8 +75,9 @@ package struct UserPermissions: Sendable, Equatable {
     /// What a Txn that only reads needs.
     package func check(reading transaction: Transaction) throws(StoreError) {
         for comparison in transaction.compares { try check(.read, comparison.key, comparison.rangeEnd) }
-        for case .range(let query) in transaction.success + transaction.failure {
-            try check(.read, query.key, query.rangeEnd)
+        for operation in transaction.success + transaction.failure {
+            if case .range(let query) = operation { try check(.read, query.key, query.rangeEnd) }
+            if case .transaction(let nested) = operation { try check(reading: nested) }
         }
     }
 }

@@ -78,6 +78,13 @@ extension Lessor {
         }
     }
 
+    /// Returns `found` with the present keys of the lease, or nil if that is gone.
+    package func addingKeys(of id: Int64, to found: TimeToLive) -> TimeToLive? {
+        // The keys come first, as above.
+        let whole = TimeToLive(remaining: found.remaining, granted: found.granted, keys: keys(of: id))
+        return exists(id: id) ? whole : nil
+    }
+
     /// The ids of all leases in the order in which they expire. On a member that does not lead they are
     /// ascending.
     package func leases() -> [Int64] {

@@ -12,8 +12,16 @@ package enum RequestText {
     /// A request that was read from the log.
     package struct Logged: Sendable {
         /// The id under which the answer is expected.
-        package var id: UInt64
-        package var text: String
+        package var id: UInt64 { request.id }
+        fileprivate let request: EntryRequest
+        fileprivate let data: [UInt8]
+
+        /// This decodes all of the request.
+        package var text: String {
+            // The span does not outlive `data`.
+            let text = unsafe RequestText.text(of: request, in: data.span.bytes)
+            return cut("header:<ID:\(id) > \(text)")
+        }
     }
 
     /// Returns the request that probably took longest among entries that were applied together: one for many
@@ -26,9 +34,7 @@ package enum RequestText {
             let weight = entry.data.count + (isBroad(request.kind) ? 1 << 40 : 0)
             if weight > found?.weight ?? -1 { found = (request, entry.data, weight) }
         }
-        guard let found else { return nil }
-        let text = unsafe text(of: found.request, in: found.data.span.bytes)
-        return Logged(id: found.request.id, text: cut("header:<ID:\(found.request.id) > \(text)"))
+        return found.map { Logged(request: $0.request, data: $0.data) }
     }
 
     private static func isBroad(_ kind: InternalRaftRequest.Kind?) -> Bool {
@@ -73,7 +79,7 @@ package enum RequestText {
     }
 
     /// Returns the text of a Txn that only reads.
-    package static func text(ofReading transaction: Transaction) -> String {
+    static func text(ofReading transaction: Transaction) -> String {
         let text = unsafe text(of: transaction, in: [UInt8]().span.bytes)
         return cut("txn:<" + text + ">")
     }

@@ -10,7 +10,9 @@ package final class LongBody {
     private let pin: ReadPin
     private let room: SortRoom
     /// What is not prepared yet, in reverse order.
-    private var pieces: [AnswerPieces.Piece]
+    private var pieces: [AnswerAssembly.Piece]
+    /// Makes further pieces when those are used up.
+    private var assembly: AnswerAssembly?
     /// The listing at the end of `pieces`, and what it has given so far.
     private var source: (any PairSource)?
     private var tally = PairTally()
@@ -21,24 +23,33 @@ package final class LongBody {
     /// Pairs of up to so many bytes are copied, so that many small listings do not need a pass each.
     private static let copiedPortionMax = 16 * 1024
 
-    init(_ message: AnswerPieces, _ pin: ReadPin, _ room: SortRoom) {
-        size = message.size
-        pieces = [.bytes(message.last)] + message.pieces.reversed()
+    init(header: [UInt8], _ measured: consuming AnswerAssembly, _ pin: ReadPin, _ room: SortRoom) {
+        size = header.count + measured.size
+        assembly = measured.hasPieces ? nil : measured.again
+        pieces = measured.takePieces()
+        if case .bytes(let first)? = pieces.last { pieces[pieces.count - 1] = .bytes(header + first) }
         self.pin = pin
         self.room = room
     }
 
     /// The whole message, if all its pairs are copied and nothing is prepared yet.
     package var bytes: [UInt8]? {
-        if pieces.count == 1, case .bytes(let bytes) = pieces[0] { bytes } else { nil }
+        if pieces.count == 1, assembly == nil, case .bytes(let bytes) = pieces[0] { bytes } else { nil }
     }
 
     /// False when all is prepared, or when the client has to take some of it first.
-    package var canPrepare: Bool { !pieces.isEmpty && portion == nil && readyBytes < ReadWork.copiedBytesMax }
+    package var canPrepare: Bool {
+        (!pieces.isEmpty || assembly != nil) && portion == nil && readyBytes < ReadWork.copiedBytesMax
+    }
 
     /// Does one portion, and adds its units to `work`. Throws `compacted` if the client was so slow that a
     /// compaction has removed some of the pairs.
     package func prepare(_ work: inout Int) throws(MVCCError) {
+        if pieces.isEmpty {
+            try assembly?.advance(&work)
+            pieces = assembly?.takePieces() ?? []
+            if assembly?.isDone == true { assembly = nil }
+        }
         switch pieces[pieces.count - 1] {
         case .bytes(let bytes):
             copy(bytes)
