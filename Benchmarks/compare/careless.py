@@ -270,6 +270,21 @@ def nested_reads(neighbour: Neighbour) -> None:
     neighbour.post("/v3/kv/txn", request["request_txn"], neighbour.share(20))
 
 
+def nested_writes(neighbour: Neighbour) -> None:
+    """100 Txns of 57,600 Gets and a Put at once"""
+    request: dict[str, Any] = {"request_range": {"key": b"careless"}}
+    for count in (40, 40, 36):
+        request = {"request_txn": {"success": [request] * count}}
+    put = {"request_put": {"key": b"careless"}}
+    neighbour.ask("KV/Txn", TXN(success=[put, *request["request_txn"]["success"]]), neighbour.share(100))
+
+
+def json_watches(neighbour: Neighbour) -> None:
+    """50 watches in JSON of 3 MB each, with a million filters, at once"""
+    request = {"create_request": {"key": "aw==", "range_end": "YQ==", "filters": [0] * 1_000_000}}
+    neighbour.post("/v3/watch", request, neighbour.share(50))
+
+
 def nested_ranges(neighbour: Neighbour) -> None:
     """a Txn of 64 x 64 Ranges of a value of 1 MB"""
     neighbour.ask("KV/Put", PUT(key=b"large", value=bytes(1_000_000)))
@@ -349,7 +364,7 @@ def full_txns(neighbour: Neighbour) -> None:
 
 def names(case: str) -> list[str]:
     """What a member may call the neighbour. Until a token is checked, a connection has only its address."""
-    if case in ("logins", "overlaps", "unread_renewals", "unread_pongs", "json_puts", "nested_reads"):
+    if case in ("logins", "overlaps", "unread_renewals", "unread_pongs", "json_puts", "nested_reads", "json_watches"):
         return ["neighbour", "careless", "127.0.0.1"]
     return ["neighbour"]
 
@@ -359,8 +374,9 @@ CASES: dict[str, Callable[[Neighbour], None]] = {
     case.__name__: case
     for case in (
         sort, reading_txn, writing_txn, lists, first_pages, old_watches, leaked_watches, ending_watches, logins,
-        small_gets, short_lists, nested_ranges, nested_reads, overlaps, unread_gets, unread_renewals, unread_pongs,
-        grants, revoke, lease_keys, delete, small_puts, full_txns, middling_puts, large_puts, json_puts, lease_lists)
+        small_gets, short_lists, nested_ranges, nested_reads, nested_writes, json_watches, overlaps, unread_gets,
+        unread_renewals, unread_pongs, grants, revoke, lease_keys, delete, small_puts, full_txns, middling_puts,
+        large_puts, json_puts, lease_lists)
 }
 
 if __name__ == "__main__":

@@ -59,7 +59,7 @@ struct AnswerAssembly {
     /// Does one portion, and adds its units to `work`.
     mutating func advance(_ work: inout Int) throws(MVCCError) {
         if current == nil { take(try steps.next(&work)) }
-        if var (kind, message, measure) = current.take() {
+        if case (let kind, let message, var measure)? = current.take() {
             try measure.advance(&work, pin, room)
             if measure.isDone { append(kind, message, measure.result) } else { current = (kind, message, measure) }
         }
