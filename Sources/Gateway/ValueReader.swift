@@ -29,7 +29,7 @@ struct ValueReader: Sendable {
     mutating func read(atMost countMax: Int = .max, isWhole: Bool) -> Batch {
         var batch = Batch()
         do throws(MalformedJSON) {
-            while try scanner.scan(body, from: &scanned) || (isWhole && scanner.end()) {
+            while try hasValue(isWhole: isWhole) {
                 batch.messages.append(try RequestReader.read(Array(body[start..<scanned]), at: 0, as: type))
                 (start, scanner) = (scanned, JSONScanner())
                 batch.isLast = batch.messages.count < countMax
@@ -40,5 +40,10 @@ struct ValueReader: Sendable {
         }
         if start > 0 { (body, start, scanned) = (Array(body[start...]), 0, scanned - start) }
         return batch
+    }
+
+    private mutating func hasValue(isWhole: Bool) throws(MalformedJSON) -> Bool {
+        if try scanner.scan(body, from: &scanned) { return true }
+        return isWhole ? try scanner.end() : false
     }
 }

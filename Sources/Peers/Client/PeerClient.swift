@@ -11,7 +11,7 @@ package final class PeerClient {
     static let bodyBytesMax = 4 << 20
     /// The number of connections kept for each member, and the time for it: less than the 5 s for which a
     /// peer port waits for a request.
-    private static let keptPerMemberMax = 4
+    private static let keptPerMemberMax = 16
     private static let keptFor: Duration = .milliseconds(4500)
 
     let loop: EventLoop
