@@ -1,4 +1,5 @@
 import Store
+import Wire
 
 /// What the KV service has to know of a Txn.
 struct CheckedTransaction: Sendable {
