@@ -279,10 +279,9 @@ def nested_writes(neighbour: Neighbour) -> None:
     neighbour.ask("KV/Txn", TXN(success=[put, *request["request_txn"]["success"]]), neighbour.share(100))
 
 
-def json_watches(neighbour: Neighbour) -> None:
-    """50 watches in JSON of 3 MB each, with a million filters, at once"""
-    request = {"create_request": {"key": "aw==", "range_end": "YQ==", "filters": [0] * 1_000_000}}
-    neighbour.post("/v3/watch", request, neighbour.share(50))
+def json_streams(neighbour: Neighbour) -> None:
+    """50 streams in JSON with a message of 3 MB each at once"""
+    neighbour.post("/v3/lease/keepalive", {"ID": 7, "unknown": [0] * 1_000_000}, neighbour.share(50))
 
 
 def nested_ranges(neighbour: Neighbour) -> None:
@@ -364,7 +363,7 @@ def full_txns(neighbour: Neighbour) -> None:
 
 def names(case: str) -> list[str]:
     """What a member may call the neighbour. Until a token is checked, a connection has only its address."""
-    if case in ("logins", "overlaps", "unread_renewals", "unread_pongs", "json_puts", "nested_reads", "json_watches"):
+    if case in ("logins", "overlaps", "unread_renewals", "unread_pongs", "json_puts", "nested_reads", "json_streams"):
         return ["neighbour", "careless", "127.0.0.1"]
     return ["neighbour"]
 
@@ -374,7 +373,7 @@ CASES: dict[str, Callable[[Neighbour], None]] = {
     case.__name__: case
     for case in (
         sort, reading_txn, writing_txn, lists, first_pages, old_watches, leaked_watches, ending_watches, logins,
-        small_gets, short_lists, nested_ranges, nested_reads, nested_writes, json_watches, overlaps, unread_gets,
+        small_gets, short_lists, nested_ranges, nested_reads, nested_writes, json_streams, overlaps, unread_gets,
         unread_renewals, unread_pongs, grants, revoke, lease_keys, delete, small_puts, full_txns, middling_puts,
         large_puts, json_puts, lease_lists)
 }
