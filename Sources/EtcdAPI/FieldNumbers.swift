@@ -52,6 +52,9 @@ extension DeleteRangeResponse {
 
 extension RequestOp {
     package enum Field {
+        package static let requestRange = 1
+        package static let requestPut = 2
+        package static let requestDeleteRange = 3
         package static let requestTxn = 4
     }
 }

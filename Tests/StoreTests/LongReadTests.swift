@@ -228,6 +228,44 @@ import Testing
         #expect(isEqual && answer.responses.count == 3)
     }
 
+    /// Writes, and Ranges that see them, beside 4,500 fields in a branch that is taken or not.
+    private func mixed(_ reads: [RequestOp], isLong: Bool) -> TxnRequest {
+        var remove = del("k11", "k12")
+        remove.requestDeleteRange.prevKv = true
+        let padding = Array(repeating: nested(then: Array(repeating: get("a"), count: 50)), count: isLong ? 30 : 0)
+        let never = [compare("a", .version, .less, .version(0))]
+        let inner = txn(never, then: padding, else: [get("k10001"), del("none"), remove] + reads)
+        return txn(then: [
+            get("k10001"), del("nothing"), get("a"), put("k10001", "new"), .with { $0.requestTxn = inner },
+            nested(then: []), get("k1", "k2"), put("z", "last"),
+        ])
+    }
+
+    @Test func `the Ranges of a long Txn that writes are answered as if they were applied`() throws {
+        let reads = [get("k10001", revision: 9), get("k10002", revision: 3), get("k10001", revision: 5)]
+        let (short, long) = (try filled(), try filled())
+        let expected = try short.txn(mixed(reads, isLong: false)).response
+        guard case .deferred(let deferred) = try long.perform(.txn, mixed(reads, isLong: true)) else {
+            Issue.record("the apply step has built the answer")
+            return
+        }
+        #expect(deferred.omitted?.count == 7 && deferred.listings.count == 1)
+        try long.compact(long.revision)
+        _ = try long.flusher.flush()
+        let answer = try TxnResponse(serializedBytes: message(LongRead(deferred, room: SortRoom()), of: long))
+        let isEqual = answer == expected
+        #expect(isEqual)
+    }
+
+    @Test(arguments: [([9, 7, 99, 8, 2], StoreError.futureRevision), ([9, 7, 8, 2, 99], .compacted)])
+    func `the first Range that cannot be read refuses a long Txn`(revisions: [Int64], error: StoreError) throws {
+        let machine = try filled()
+        try machine.compact(5)
+        let (before, reads) = (machine.revision, revisions.map { get("a", revision: $0) })
+        #expect(throws: error) { try machine.txn(mixed(reads, isLong: true)) }
+        #expect(machine.revision == before)
+    }
+
     @Test func `the answer to 4096 Gets is neither made in one step nor kept`() throws {
         let machine = try Machine()
         try machine.put("k", String(repeating: "v", count: 300))

@@ -98,15 +98,16 @@ struct AuditedRequest {
         let taken = answer.map {
             $0.number(TxnResponse.Field.succeeded) != 0 ? transaction.success : transaction.failure
         }
-        let answers = answer?.all(TxnResponse.Field.responses) ?? []
+        // The answer may lack the responses of Ranges.
+        var nestedAnswers = (answer?.all(TxnResponse.Field.responses) ?? []).compactMap {
+            (try? Fields(decoding: $0))?.message(ResponseOp.Field.responseTxn)
+        }[...]
         var changes: [Change] = []
-        for (place, operation) in (taken ?? transaction.success + transaction.failure).enumerated() {
+        for operation in taken ?? transaction.success + transaction.failure {
             switch operation {
             case .put(let put): changes.append(.key(Array(request[put.key])))
             case .deleteRange(let command): changes.append(.key(command.key, command.rangeEnd))
-            case .transaction(let nested):
-                let inner = answers.indices.contains(place) ? try? Fields(decoding: answers[place]) : nil
-                changes += self.changes(of: nested, answer: inner?.message(ResponseOp.Field.responseTxn))
+            case .transaction(let nested): changes += self.changes(of: nested, answer: nestedAnswers.popFirst())
             case .range, .empty: break
             }
         }

@@ -7,6 +7,8 @@ struct AnswerDraft {
     let isAwaited: Bool
     /// The operations of the Txn that are answered so far, without nested Txns themselves.
     var operations = 0
+    /// Set for a Txn with many fields, whose Ranges are not even noted.
+    var omission: OmittedRanges?
     private var allowance = ReadAllowance()
     private var listings: [Listing] = []
 
@@ -44,10 +46,36 @@ struct AnswerDraft {
     func deferred(
         revision: Int64, outline: @autoclosure () -> [UInt8], isTransaction: Bool, in keyspace: Keyspace
     ) -> Outcome? {
-        guard !listings.isEmpty else { return nil }
-        let pin = keyspace.pin(from: listings.reduce(.max) { min($0, $1.query.revision) })
+        let omitted = omission?.count ?? 0 > 0 ? omission : nil
+        guard !listings.isEmpty || omitted != nil else { return nil }
+        let oldest = listings.reduce(omitted?.oldestRevision ?? .max) { min($0, $1.query.revision) }
         return .deferred(
             DeferredAnswer(
-                revision: revision, outline: outline(), isTransaction: isTransaction, listings, pin))
+                revision: revision, outline: outline(), isTransaction: isTransaction, listings,
+                keyspace.pin(from: oldest), omitted: omitted))
+    }
+}
+
+/// What it takes to find the Ranges of an applied Txn in its request, and to read each as the Txn saw it.
+struct OmittedRanges: Sendable {
+    /// The TxnRequest.
+    var request: [UInt8] = []
+    /// The revision before the Txn.
+    let before: Int64
+    /// Whether each Txn held, as in `TransactionPath`.
+    let choices: [Bool]
+    /// For each Put and DeleteRange, the changes of the Txn up to and with its own.
+    var changeCounts: [Int64] = []
+    var count = 0
+    private(set) var oldestRevision: Int64
+
+    init(before: Int64, _ path: TransactionPath) {
+        (self.before, oldestRevision, choices) = (before, before, path.choices)
+    }
+
+    /// Counts a Range that was decoded. The one with the lowest revision always is.
+    mutating func add(_ query: RangeQuery) {
+        count += 1
+        if query.revision > 0 { oldestRevision = min(oldestRevision, query.revision) }
     }
 }

@@ -7,8 +7,11 @@ extension StateMachine {
     func applyTransaction(
         in bytes: borrowing RawSpan, _ at: Range<Int>, isAwaited: Bool
     ) throws(MVCCError) -> Outcome? {
-        guard let transaction = decode({ () throws(WireError) in try Transaction(decoding: bytes, at: at) })
-        else { return nil }
+        let isLong = RequestSchema.transaction.hasManyFields(bytes.extracting(at))
+        let decoded = decode { () throws(WireError) in
+            try Transaction(decoding: bytes, at: at, omitsRanges: isLong)
+        }
+        guard let transaction = decoded else { return nil }
         if transaction.hasEmptyKey { return .failure(.keyNotProvided) }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         if alarms.isActive(.noSpace), transaction.quotaCost > 0 { return .failure(.noSpace) }
@@ -25,8 +28,10 @@ extension StateMachine {
             response.reserveCapacity(64)
             let earlier = counts.operations
             var draft = AnswerDraft(isAwaited: isAwaited)
+            if isLong, isAwaited { draft.omission = OmittedRanges(before: write.beginRevision, path) }
             try execute(transaction, &path, in: bytes, &draft, &write, into: &response)
             if counts.operations > earlier + 1 { counts.txns += 1 }
+            if draft.omission?.count ?? 0 > 0 { draft.omission?.request = bytes.copied(at) }
             let revision = write.revision
             return draft.deferred(revision: revision, outline: response, isTransaction: true, in: keyspace)
                 ?? .txn(revision: revision, response: response)
@@ -66,11 +71,20 @@ extension StateMachine {
     ) throws(MVCCError) {
         let holds = path.take()
         response.appendField(TxnResponse.Field.succeeded, holds)
+        if draft.omission != nil {
+            let omitted = holds ? transaction.omittedOfSuccess : transaction.omittedOfFailure
+            counts.ranges += UInt64(omitted)
+            draft.omission?.count += omitted
+        }
         for operation in transaction.operations(ifHolds: holds) {
             switch operation {
             case .range(let query):
                 guard draft.isAwaited else { continue }
                 counts.ranges += 1
+                if draft.omission != nil {
+                    draft.omission?.add(query)
+                    continue
+                }
                 let answer = try draft.list(query, in: write)
                 defer { answer?.release() }
                 try response.appendOperation(answer, revision: write.revision)
@@ -89,6 +103,7 @@ extension StateMachine {
                 continue
             }
             draft.operations += 1
+            draft.omission?.changeCounts.append(write.changeCount)
         }
     }
 

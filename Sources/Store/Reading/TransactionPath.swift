@@ -4,7 +4,7 @@ import MVCC
 /// conditions see the state before the whole Txn.
 struct TransactionPath {
     /// In the order the transactions are met when the chosen operations are walked.
-    private var choices: [Bool] = []
+    private(set) var choices: [Bool] = []
     private var position = 0
 
     init(of transaction: Transaction, _ select: Selecting) throws(MVCCError) {

@@ -19,26 +19,39 @@ package struct Transaction: Sendable, Equatable {
     package var compares: [Comparison] = []
     package var success: [Operation] = []
     package var failure: [Operation] = []
+    /// The Ranges of each branch that were not decoded.
+    private(set) var omittedOfSuccess = 0
+    private(set) var omittedOfFailure = 0
 
     /// Decodes the message in `bytes`.
     package init(decoding bytes: borrowing RawSpan) throws(WireError) {
-        try self.init(decoding: bytes, at: 0..<bytes.byteCount)
+        try self.init(decoding: bytes, at: 0..<bytes.byteCount, depth: 0, false)
     }
 
     /// Decodes the message at `range` of `bytes`. The positions are those in `bytes`.
-    package init(decoding bytes: borrowing RawSpan, at range: Range<Int>) throws(WireError) {
-        try self.init(decoding: bytes, at: range, depth: 0)
+    ///
+    /// `omitsRanges` only counts the Ranges that cannot be the first reason for a refusal. The result then
+    /// changes the store alike, and is much quicker to apply.
+    package init(
+        decoding bytes: borrowing RawSpan, at range: Range<Int>, omitsRanges: Bool = false
+    ) throws(WireError) {
+        try self.init(decoding: bytes, at: range, depth: 0, omitsRanges)
     }
 
-    private init(decoding bytes: borrowing RawSpan, at range: Range<Int>, depth: Int) throws(WireError) {
+    private init(
+        decoding bytes: borrowing RawSpan, at range: Range<Int>, depth: Int, _ omitsRanges: Bool
+    ) throws(WireError) {
         guard depth < Transaction.depthMax else { throw .malformed(offset: range.lowerBound) }
         var cursor = WireCursor(range: range)
+        var (ofSuccess, ofFailure) = (RangeOmission(), RangeOmission())
         while let field = try cursor.nextInlined(in: bytes) {
             guard case .bytes(let at) = field.value else { continue }
             switch field.number {
             case 1: compares.append(try Comparison(decoding: bytes, at: at))
-            case 2: success.append(try Transaction.operation(in: bytes, at: at, depth: depth))
-            case 3: failure.append(try Transaction.operation(in: bytes, at: at, depth: depth))
+            case 2 where omitsRanges && ofSuccess.omits(bytes, at): omittedOfSuccess += 1
+            case 3 where omitsRanges && ofFailure.omits(bytes, at): omittedOfFailure += 1
+            case 2: success.append(try Transaction.operation(in: bytes, at: at, depth: depth, omitsRanges))
+            case 3: failure.append(try Transaction.operation(in: bytes, at: at, depth: depth, omitsRanges))
             default: break
             }
         }
@@ -46,7 +59,7 @@ package struct Transaction: Sendable, Equatable {
 
     /// Decodes a RequestOp. If it has several of the alternative fields, the last one counts.
     private static func operation(
-        in bytes: borrowing RawSpan, at range: Range<Int>, depth: Int
+        in bytes: borrowing RawSpan, at range: Range<Int>, depth: Int, _ omitsRanges: Bool
     ) throws(WireError) -> Operation {
         var operation = Operation.empty
         var cursor = WireCursor(range: range)
@@ -56,7 +69,7 @@ package struct Transaction: Sendable, Equatable {
             case 1: operation = .range(try RangeQuery(decoding: bytes, at: at))
             case 2: operation = .put(try PutCommand(decoding: bytes, at: at))
             case 3: operation = .deleteRange(try DeleteRangeCommand(decoding: bytes, at: at))
-            case 4: operation = .transaction(try Transaction(decoding: bytes, at: at, depth: depth + 1))
+            case 4: operation = .transaction(try Transaction(decoding: bytes, at: at, depth: depth + 1, omitsRanges))
             default: break
             }
         }
@@ -149,6 +162,36 @@ package struct Transaction: Sendable, Equatable {
             }
         }
         return max(cost(success), cost(failure))
+    }
+}
+
+/// Finds the Ranges of one branch that no refusal can begin with. Those have a key, and a revision that is 0
+/// or lies between those of earlier ones.
+private struct RangeOmission {
+    private var lowest = Int64.max
+    private var highest = Int64.min
+
+    /// Takes the RequestOp at `range`. One that is malformed or unusual is not omitted.
+    mutating func omits(_ bytes: borrowing RawSpan, _ range: Range<Int>) -> Bool {
+        var cursor = WireCursor(range: range)
+        guard let only = try? cursor.nextInlined(in: bytes), only.number == 1, case .bytes(let at) = only.value,
+            at.upperBound == range.upperBound
+        else { return false }
+        var (hasKey, revision) = (false, Int64(0))
+        cursor = WireCursor(range: at)
+        do {
+            while let field = try cursor.nextInlined(in: bytes) {
+                switch (field.number, field.value) {
+                case (1, .bytes(let key)): hasKey = !key.isEmpty
+                case (4, .varint(let number)): revision = Int64(bitPattern: number)
+                default: break
+                }
+            }
+        } catch { return false }
+        guard hasKey else { return false }
+        if revision == 0 || (lowest <= revision && revision <= highest) { return true }
+        (lowest, highest) = (min(lowest, revision), max(highest, revision))
+        return false
     }
 }
 

@@ -12,8 +12,14 @@ package final class DeferredAnswer: Sendable, Equatable {
     /// In the order of their operations.
     let listings: [Listing]
     let pin: ReadPin
+    /// Set if the outline has no responses of Ranges.
+    let omitted: OmittedRanges?
 
-    init(revision: Int64, outline: [UInt8], isTransaction: Bool, _ listings: [Listing], _ pin: ReadPin) {
+    init(
+        revision: Int64, outline: [UInt8], isTransaction: Bool, _ listings: [Listing], _ pin: ReadPin,
+        omitted: OmittedRanges? = nil
+    ) {
+        self.omitted = omitted
         self.revision = revision
         self.outline = outline
         self.isTransaction = isTransaction

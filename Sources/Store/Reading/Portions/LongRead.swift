@@ -16,7 +16,9 @@ package final class LongRead {
     }
 
     package convenience init(_ answer: DeferredAnswer, room: SortRoom) {
-        self.init(OutlineSteps(answer), revision: answer.revision, answer.pin, room)
+        let outline = OutlineSteps(answer)
+        let steps: any AnswerSteps = answer.omitted.map { TransactionSteps($0, outline, answer.pin) } ?? outline
+        self.init(steps, revision: answer.revision, answer.pin, room)
     }
 
     /// A Range on the newest state.
