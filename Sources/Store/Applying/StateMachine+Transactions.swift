@@ -73,7 +73,7 @@ extension StateMachine {
         response.appendField(TxnResponse.Field.succeeded, holds)
         if draft.omission != nil {
             let omitted = holds ? transaction.omittedOfSuccess : transaction.omittedOfFailure
-            counts.ranges += UInt64(omitted)
+            counts.ranges += omitted
             draft.omission?.count += omitted
         }
         for operation in transaction.operations(ifHolds: holds) {
