@@ -72,7 +72,11 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private func setPaused(_ pauses: Bool) {
         guard pauses != isPaused else { return }
         isPaused = pauses
-        if pauses { responder?.pauseBody() ?? stream?.pauseBody() } else { responder?.resumeBody() ?? stream?.resumeBody() }
+        if pauses {
+            responder?.pauseBody() ?? stream?.pauseBody()
+        } else {
+            responder?.resumeBody() ?? stream?.resumeBody()
+        }
     }
 
     /// Does nothing while another thread reads. It is called again when that one has ended.

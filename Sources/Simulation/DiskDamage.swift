@@ -36,7 +36,8 @@ struct DiskDamage {
         let isReckless = scenario.damagesMajority && cluster.now + 3_000_000 > cluster.calmBegins
         // Beside a laggard, the damage hits those that have what it lacks, and the leader keeps a whole copy.
         let targets = voters.filter { lagging == nil || ($0 !== lagging && $0 !== leader) }
-        let parts = lagging == nil ? Part.allCases : [.everything, .everything, .state, .log, .logCut, .logZeroed]
+        let parts =
+            lagging == nil ? Part.allCases : [.everything, .everything, .state, .log, .logCut, .logZeroed]
         for _ in 0...chance.below(3) {
             let victim = chance.pick(targets)
             let whole = voters.count { $0 !== victim && !$0.isHealing && !$0.isLost }

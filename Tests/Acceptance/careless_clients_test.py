@@ -17,11 +17,12 @@ import urllib.request
 import pytest
 
 from certificates import LOCAL, SecureServer, make
+from clusters import Cluster
 from frames import DATA, END_HEADERS, HEADERS, SETTINGS, WINDOW_UPDATE, Connection, call, frame, request_headers
 from long_reads_test import peak_memory
 from proxy_test import Proxy
 from rpc import Client, message
-from servers import OURS, Server, eventually
+from servers import OURS, REAL, Server, eventually
 
 KEYS = [b"k%05d" % number for number in range(4000)]
 
@@ -233,6 +234,22 @@ def test_a_pause_of_the_member_does_not_count_against_a_lease(server):
     renewals = iter([message("LeaseKeepAliveRequest")(ID=lease)])
     answers = client.stream("etcdserverpb.Lease", "LeaseKeepAlive", renewals, "", "LeaseKeepAliveResponse", 20)
     assert next(answers).TTL == 3
+
+
+def test_a_member_of_etcd_gets_the_many_keys_of_a_lease_from_our_leader():
+    with Cluster(binary=REAL) as cluster:
+        ours, real = cluster.followers()
+        ours.stop()
+        ours.binary = OURS
+        ours.start()
+        eventually(lambda: cluster.etcdctl("move-leader", cluster.ids()[ours.name])[0] == 0)
+        client = real.client()
+        client.lease("LeaseGrant", message("LeaseGrantRequest")(ID=7, TTL=1000))
+        for first in range(0, len(KEYS), 100):
+            puts = [{"request_put": {"key": key, "lease": 7}} for key in KEYS[first:first + 100]]
+            client.kv("Txn", message("TxnRequest")(success=puts))
+        answer = client.lease("LeaseTimeToLive", message("LeaseTimeToLiveRequest")(ID=7, keys=True))
+        assert cluster.leader() is ours and answer.grantedTTL == 1000 and list(answer.keys) == KEYS
 
 
 def test_a_tls_client_that_has_given_up_gets_no_handshake(tmp_path):

@@ -287,6 +287,30 @@ def test_what_is_too_large_is_refused_before_it_is_sent(server, framing):
     assert link.getresponse().status in (400, 413)
 
 
+@pytest.mark.parametrize("is_chunked", [False, True])
+def test_large_and_many_values_of_a_stream_keep_their_order(server, is_chunked):
+    def renew(values):
+        pieces = [each.encode() for each in values]
+        link.request("POST", "/v3/lease/keepalive", iter(pieces) if is_chunked else b"".join(pieces))
+        return [json.loads(line) for line in link.getresponse().read().splitlines()]
+
+    link = connection(server)
+    sizes = {1: 300_000, 2: 100_000, 1500: 1_000_000}
+    values = [json.dumps({"ID": number, "unknown": "x" * sizes.get(number, 50)}) for number in range(1, 3000)]
+    # The second time shows that the connection is read again.
+    for _ in range(2):
+        assert [each["result"]["ID"] for each in renew(values)] == [str(number) for number in range(1, 3000)]
+    assert "invalid character" in json.dumps(renew([values[0][:-1] + "]"]))
+
+
+def test_a_websocket_may_send_large_values_one_after_the_other(server):
+    link = websocket.create_connection(f"ws://{server.endpoint}/v3/lease/keepalive", timeout=20)
+    for number in range(1, 31):
+        link.send(json.dumps({"ID": number, "unknown": [0] * 300_000}))
+    assert [json.loads(link.recv())["result"]["ID"] for _ in range(30)] == [str(number) for number in range(1, 31)]
+    link.close()
+
+
 @pytest.mark.parametrize("version", ["--http2", "--http1.1"])
 def test_it_speaks_both_versions_of_http_over_tls_but_for_nobody_with_a_name(tmp_path, version):
     authority = make(tmp_path, "ca")

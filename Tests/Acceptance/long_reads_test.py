@@ -133,6 +133,40 @@ def test_txns_with_thousands_of_operations_are_those_of_etcd(clients):
     assert "too many operations" in same(clients, "Txn", TXN(success=[get(key=b"t")] * 5000))[2]
 
 
+def test_nested_txns_with_thousands_of_gets_are_those_of_etcd(clients):
+    fill(clients, b"n")
+    revision = same(clients, "Range", RANGE(key=b"n"))[1].header.revision
+    chance = random.Random(38)
+
+    def read():
+        first = chance.randrange(20)
+        end = chance.choice([b"", b"", b"n%04d" % (first + 3)])
+        return get(key=b"n%04d" % first, range_end=end, revision=chance.choice([0, 0, revision - chance.randrange(9)]))
+
+    def part(*writes):
+        condition = {"key": b"n%04d" % chance.randrange(20), "target": "MOD", "result": "LESS",
+                     "mod_revision": revision - 15}
+        branch = [*(read() for _ in range(20)), *writes, *(read() for _ in range(20))]
+        return {"request_txn": {"compare": [condition], "success": branch, "failure": branch[10:30]}}
+
+    parts = [part() for _ in range(40)]
+    writing = [*parts[:20], part(put(b"n0003", b"new", prev_kv=True)), part(delete(b"n0005", b"n0009")), *parts[20:]]
+    for operations in (parts, writing):
+        assert "future revision" in same(clients, "Txn", TXN(success=[*operations, get(key=b"n", revision=1 << 40)]))[2]
+        answer = same(clients, "Txn", TXN(success=[*operations, get(key=b"n", range_end=b"o")]))[1]
+        assert {each.response_txn.succeeded for each in answer.responses[:-1]} == {False, True}
+    assert answer.header.revision == revision + 1
+
+
+def test_a_nested_txn_with_thousands_of_gets_does_not_go_through_the_log(clients):
+    def index():
+        return clients[0].maintenance("Status", message("StatusRequest")()).raftIndex
+
+    before = index()
+    assert len(clients[0].kv("Txn", TXN(success=[nested([get(key=b"k")] * 50)] * 50)).responses) == 50
+    assert index() == before
+
+
 def test_a_small_txn_for_4_gb_is_refused_without_building_them(clients, servers):
     client = clients[0]
     client.kv("Put", message("PutRequest")(key=b"large", value=b"v" * 1_000_000))

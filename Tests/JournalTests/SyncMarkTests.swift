@@ -86,7 +86,8 @@ import Testing
         bytes[18] ^= 1
         try write(bytes, to: "/wal/synced", on: disk)
         #expect(try evidence(on: disk) == nil)
-        _ = try DurableLog.recover(in: "/wal", from: .zero, options: LogOptions(segmentSize: 4096), disk: disk)
+        _ = try DurableLog.recover(
+            in: "/wal", from: .zero, options: LogOptions(segmentSize: 4096), disk: disk)
         #expect(disk.list("/wal")?.count == 1)
     }
 }

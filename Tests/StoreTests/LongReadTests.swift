@@ -191,7 +191,9 @@ import Testing
                 answer.responses.map(\.responseRange.kvs.count).suffix(2) == (holds ? [1, 3000] : [1000]))
         }
         let future = txn(then: [get("k", "l"), get("k", revision: 99)])
-        #expect(throws: ReadError.refused(.futureRevision)) { try message(read(future, machine), of: machine) }
+        #expect(throws: ReadError.refused(.futureRevision)) {
+            try message(read(future, machine), of: machine)
+        }
     }
 
     private func read(_ request: TxnRequest, _ machine: Machine) throws -> LongRead {
@@ -232,7 +234,8 @@ import Testing
     private func mixed(_ reads: [RequestOp], isLong: Bool) -> TxnRequest {
         var remove = del("k11", "k12")
         remove.requestDeleteRange.prevKv = true
-        let padding = Array(repeating: nested(then: Array(repeating: get("a"), count: 50)), count: isLong ? 30 : 0)
+        let padding = Array(
+            repeating: nested(then: Array(repeating: get("a"), count: 50)), count: isLong ? 30 : 0)
         let never = [compare("a", .version, .less, .version(0))]
         let inner = txn(never, then: padding, else: [get("k10001"), del("none"), remove] + reads)
         return txn(then: [
@@ -258,7 +261,9 @@ import Testing
     }
 
     @Test(arguments: [([9, 7, 99, 8, 2], StoreError.futureRevision), ([9, 7, 8, 2, 99], .compacted)])
-    func `the first Range that cannot be read refuses a long Txn`(revisions: [Int64], error: StoreError) throws {
+    func `the first Range that cannot be read refuses a long Txn`(revisions: [Int64], error: StoreError)
+        throws
+    {
         let machine = try filled()
         try machine.compact(5)
         let (before, reads) = (machine.revision, revisions.map { get("a", revision: $0) })

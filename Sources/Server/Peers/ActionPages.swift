@@ -79,7 +79,9 @@ final class ActionPages: WebApplication {
                 isPromotion
                     ? .text(404, "membership: ID not found") : .text(400, "error unmarshalling request"))
         }
-        if case .timeToLive(let lease, wantsKeys: true) = wanted, lessor.keyCount(of: lease) > ReadWork.portion {
+        if case .timeToLive(let lease, wantsKeys: true) = wanted,
+            lessor.keyCount(of: lease) > ReadWork.portion
+        {
             return tellManyKeys(of: lease, responder)
         }
         let admit = { [queries] isFromMember in

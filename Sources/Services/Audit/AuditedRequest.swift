@@ -46,7 +46,9 @@ struct AuditedRequest {
             let range = try read(DeleteRangeRequest.self)
             return key(range.key, range.rangeEnd)
         case .txn:
-            guard let transaction = try? unsafe Transaction(decoding: request.span.bytes) else { return [] }
+            let decoded = try? unsafe Transaction(
+                decoding: request.span.bytes, at: request.indices, omitsRanges: true)
+            guard let transaction = decoded else { return [] }
             return changes(of: transaction, answer: answer.flatMap { try? Fields(decoding: $0) })
         case .lock: return key(try read(LockRequest.self).name)
         case .unlock: return key(try read(UnlockRequest.self).key)
@@ -107,7 +109,8 @@ struct AuditedRequest {
             switch operation {
             case .put(let put): changes.append(.key(Array(request[put.key])))
             case .deleteRange(let command): changes.append(.key(command.key, command.rangeEnd))
-            case .transaction(let nested): changes += self.changes(of: nested, answer: nestedAnswers.popFirst())
+            case .transaction(let nested):
+                changes += self.changes(of: nested, answer: nestedAnswers.popFirst())
             case .range, .empty: break
             }
         }

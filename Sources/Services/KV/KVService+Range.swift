@@ -159,7 +159,8 @@ extension KVService {
         }
     }
 
-    private func beginLongRead(_ call: GRPCCall, _ transaction: ReadOnlyTransaction, _ authRevision: UInt64?) {
+    private func beginLongRead(_ call: GRPCCall, _ transaction: ReadOnlyTransaction, _ authRevision: UInt64?)
+    {
         let read = LongRead(transaction, in: context.keyspace, room: context.sortRoom)
         do { try checkPermissions(of: authRevision) } catch { return responder.finish(call, .txn, error) }
         turns.add(LongReadCall(self, call, .readOnly(transaction), read))

@@ -51,7 +51,8 @@ final class LongRequests {
             let value = work()
             result.withLock { $0 = value }
         }
-        waiting[call.id] = Waiting(call: call, method: method, bytes: size, errand: errand, refused: refused) {
+        waiting[call.id] = Waiting(call: call, method: method, bytes: size, errand: errand, refused: refused)
+        {
             if let value = result.withLock({ $0 }) { then(value) }
         }
         order.append(call.id, to: Self.lane(of: call))

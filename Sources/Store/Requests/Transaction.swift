@@ -69,7 +69,9 @@ package struct Transaction: Sendable, Equatable {
             case 1: operation = .range(try RangeQuery(decoding: bytes, at: at))
             case 2: operation = .put(try PutCommand(decoding: bytes, at: at))
             case 3: operation = .deleteRange(try DeleteRangeCommand(decoding: bytes, at: at))
-            case 4: operation = .transaction(try Transaction(decoding: bytes, at: at, depth: depth + 1, omitsRanges))
+            case 4:
+                operation = .transaction(
+                    try Transaction(decoding: bytes, at: at, depth: depth + 1, omitsRanges))
             default: break
             }
         }
@@ -174,7 +176,8 @@ private struct RangeOmission {
     /// Takes the RequestOp at `range`. One that is malformed or unusual is not omitted.
     mutating func omits(_ bytes: borrowing RawSpan, _ range: Range<Int>) -> Bool {
         var cursor = WireCursor(range: range)
-        guard let only = try? cursor.nextInlined(in: bytes), only.number == 1, case .bytes(let at) = only.value,
+        guard let only = try? cursor.nextInlined(in: bytes), only.number == 1,
+            case .bytes(let at) = only.value,
             at.upperBound == range.upperBound
         else { return false }
         var (hasKey, revision) = (false, Int64(0))

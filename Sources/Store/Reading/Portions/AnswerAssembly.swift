@@ -61,7 +61,11 @@ struct AnswerAssembly {
         if current == nil { take(try steps.next(&work)) }
         if case (let kind, let message, var measure)? = current.take() {
             try measure.advance(&work, pin, room)
-            if measure.isDone { append(kind, message, measure.result) } else { current = (kind, message, measure) }
+            if measure.isDone {
+                append(kind, message, measure.result)
+            } else {
+                current = (kind, message, measure)
+            }
         }
         guard pin.isIntact else { throw .compacted(pin.currentRevision) }
         if !isSecond, pieces.count > Self.keptPiecesMax || last.count > Self.keptBytesMax { dropPieces() }

@@ -17,7 +17,8 @@ package final class LongRead {
 
     package convenience init(_ answer: DeferredAnswer, room: SortRoom) {
         let outline = OutlineSteps(answer)
-        let steps: any AnswerSteps = answer.omitted.map { TransactionSteps($0, outline, answer.pin) } ?? outline
+        let steps: any AnswerSteps =
+            answer.omitted.map { TransactionSteps($0, outline, answer.pin) } ?? outline
         self.init(steps, revision: answer.revision, answer.pin, room)
     }
 

@@ -95,7 +95,9 @@ struct TransactionSteps: AnswerSteps {
         var (rest, chosen) = (range, (number: 0, at: range))
         while let (field, end) = request.firstField(at: rest) {
             rest = end..<range.upperBound
-            guard case .bytes(let at) = field.value, field.number <= RequestOp.Field.requestTxn else { continue }
+            guard case .bytes(let at) = field.value, field.number <= RequestOp.Field.requestTxn else {
+                continue
+            }
             chosen = (field.number, at)
         }
         switch chosen.number {
