@@ -5,8 +5,8 @@ import Store
 
 /// Damages the stored files of members, several at once and in different parts.
 ///
-/// The members that are whole stay a majority, except at the end of a run that `damagesMajority`. After a loss
-/// of power the last records of a log are not zeroed, because nothing could tell that from the loss of power.
+/// The members that are whole stay a majority, except at the end of a run that `damagesMajority`. After a
+/// loss of power the last records of a log are not zeroed, because that looks like an interrupted write.
 struct DiskDamage {
     private enum Part: CaseIterable {
         case logBit, logBits, logCut, logZeroed, lastSegment, log, snapshots, state, everything

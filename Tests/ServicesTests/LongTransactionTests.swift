@@ -18,7 +18,9 @@ import Testing
     @Test func `is only for a user who may read each key`() throws {
         let member = try TestMember.withAuthentication()
         let token = try member.login("u", "pw")
-        func ask(_ key: String) throws -> TxnResponse { try member.call(.txn, request(last: key), token: token) }
+        func ask(_ key: String) throws -> TxnResponse {
+            try member.call(.txn, request(last: key), token: token)
+        }
         #expect(try ask("c").responses.count == 51)
         #expect(throws: TestMember.Failure(code: 7, text: "etcdserver: permission denied")) { try ask("z") }
         #expect(member.services.isDrained && member.memory.usedBytes == 0)

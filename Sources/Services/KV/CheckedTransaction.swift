@@ -12,8 +12,8 @@ struct CheckedTransaction: Sendable {
     let quotaCost: Int
     let verdict: Verdict
 
-    /// Nil for bytes that are no TxnRequest. `isLong` is for one with many fields. That would hold up the log,
-    /// so it is read without it even if it has nested Txns, unless it is `forLog`.
+    /// Nil for bytes that are no TxnRequest. `isLong` is for one with many fields. That would hold up the
+    /// log, so it is read without it even if it has nested Txns, unless it is `forLog`.
     @inline(__always) init?(
         _ bytes: borrowing RawSpan, operationsMax: Int, isLong: Bool = false, forLog: Bool = false
     ) {

@@ -78,8 +78,8 @@ package struct Transaction: Sendable, Equatable {
         return operation
     }
 
-    /// True if all operations of both branches are Ranges. Such a Txn does not go through the log. As in etcd,
-    /// one that contains another Txn does even if it `changesNothing`, unless it has very many fields.
+    /// True if all operations of both branches are Ranges. Such a Txn does not go through the log. As in
+    /// etcd, one that contains another Txn does even if it `changesNothing`, unless it has very many fields.
     package var isReadOnly: Bool {
         func reads(_ operation: Operation) -> Bool { if case .range = operation { true } else { false } }
         return success.allSatisfy(reads) && failure.allSatisfy(reads)
