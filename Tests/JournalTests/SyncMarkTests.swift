@@ -1,5 +1,6 @@
 import Raft
 import Simulation
+import TestSupport
 import Testing
 
 @testable import Journal
