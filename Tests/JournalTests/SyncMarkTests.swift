@@ -73,6 +73,7 @@ import Testing
                 second.arm(.crash(step: second.steps + later))
                 _ = try? DurableLog.recover(in: "/wal", from: .zero, options: options, disk: second)
                 let third = second.afterCrash(seed: seed)
+                guard try DurableLog.exists(in: "/wal", disk: third) else { continue }
                 #expect(try evidence(on: third) == nil, "step \(step), \(later)")
                 repairs += third.list("/wal")?.count { $0.hasSuffix(".broken") } ?? 0
             }

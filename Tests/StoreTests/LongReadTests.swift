@@ -232,7 +232,7 @@ import Testing
 
     /// Writes, and Ranges that see them, beside 4,500 fields in a branch that is taken or not.
     private func mixed(_ reads: [RequestOp], isLong: Bool) -> TxnRequest {
-        var remove = del("k11", "k12")
+        var remove = del("k105", "l")
         remove.requestDeleteRange.prevKv = true
         let padding = Array(
             repeating: nested(then: Array(repeating: get("a"), count: 50)), count: isLong ? 30 : 0)
