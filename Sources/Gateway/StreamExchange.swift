@@ -99,7 +99,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
             values = reader
             take(batch, isWhole: isWhole)
             if !batch.isLast || !later.isEmpty || isWhole != isBodyWhole { readValues() }
-            if batch.isLast { setPaused(false) }
+            if batch.isLast || values != nil { setPaused(false) }
         }
     }
 

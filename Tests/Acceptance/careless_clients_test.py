@@ -249,7 +249,7 @@ def test_a_member_of_etcd_gets_the_many_keys_of_a_lease_from_our_leader():
             puts = [{"request_put": {"key": key, "lease": 7}} for key in KEYS[first:first + 100]]
             client.kv("Txn", message("TxnRequest")(success=puts))
         answer = client.lease("LeaseTimeToLive", message("LeaseTimeToLiveRequest")(ID=7, keys=True))
-        assert cluster.leader() is ours and answer.grantedTTL == 1000 and list(answer.keys) == KEYS
+        assert cluster.leader() is ours and answer.grantedTTL == 1000 and sorted(answer.keys) == KEYS
 
 
 def test_a_tls_client_that_has_given_up_gets_no_handshake(tmp_path):

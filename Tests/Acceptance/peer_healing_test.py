@@ -86,6 +86,9 @@ def zero_from(path, offset):
 def test_a_member_whose_log_has_lost_what_no_database_has_elects_nobody(harm):
     with Cluster(*QUICK, "--backend-batch-interval=60s") as cluster:
         ids, holder, (victim, laggard) = cluster.ids(), cluster.leader(), cluster.followers()
+        for each in cluster.members:
+            # From now on its database knows the members, and gets nothing more.
+            each.client().maintenance("Hash", message("HashRequest")())
         laggard.kill()
         end = last_record_end(segments(victim)[-1])
         put_many(holder, KEYS)
@@ -95,8 +98,7 @@ def test_a_member_whose_log_has_lost_what_no_database_has_elects_nobody(harm):
         laggard.start(wait=False)
         line = victim.start(wait=False).logged("has lost data, and heals")[0]
         assert f"{segments(victim)[0].name} at offset {end}, but it was synced up to" in line
-        # By then the two would have elected one of them.
-        victim.logged("the member is healing")
+        victim.logged(f"an answer of member {ids[holder.name]}")
         holder.start(wait=False)
         assert_whole(cluster, ids)
 

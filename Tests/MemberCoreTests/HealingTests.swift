@@ -85,6 +85,15 @@ import Testing
         #expect(try heal(home).amnesia == .everything)
     }
 
+    @Test func `one of three voters never goes on with a log that is cut`() throws {
+        let home = try home()
+        truncate(home.directory.wal + "/0000000000000000-0000000000000000.wal", 4096)
+        var recovery = home.recovery()
+        recovery.acceptsShortLog = true
+        let error = try #require(throws: BootError.self) { _ = try recovery.run() }
+        #expect("\(error)".hasSuffix("but the file is cut: it had 64000000 bytes"))
+    }
+
     @Test func `a second loss adds to the first`() throws {
         let home = try home()
         try flip("entry-9", in: home.directory.wal)

@@ -13,11 +13,14 @@ extension DirectoryRecovery {
     var stopMark: PromiseFile { PromiseFile(.stopped, in: directory, on: disk) }
 
     /// Throws when the log has less than it had when it was closed, or when it was last synced.
-    func refuseCut(_ log: LogOutline) throws(BootError) {
+    func refuseCut(_ log: LogOutline, _ state: StoredState) throws(BootError) {
         guard forcedPeerURL == nil else { return }
         guard let closed = try stopMark.read()?.promises else {
-            if let shortfall = log.shortfall, !acceptsShortLog { throw .lost(.logShort(shortfall)) }
-            return
+            guard let shortfall = log.shortfall else { return }
+            // Each change that is not applied yet may add a voter.
+            let later = log.changes.count { $0.index > state.consistentIndex }
+            if acceptsShortLog, (state.configuration?.voters.count ?? 0) + later <= 2 { return }
+            throw .lost(.logShort(shortfall))
         }
         let hasVote =
             log.state.term > closed.term || (log.state.term, log.state.vote) == (closed.term, closed.vote)

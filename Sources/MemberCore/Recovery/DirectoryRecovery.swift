@@ -31,7 +31,7 @@ package struct DirectoryRecovery {
     var isConverting = true
     /// False refuses a member that is healing, for a caller that would not keep it from voting.
     var isHealable = true
-    /// True goes on with a log that has less than it had synced, if nothing else proves a loss.
+    /// True goes on with a log that has less than it had synced, in a cluster of one or two voters.
     package var acceptsShortLog = false
     /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
     package var forcedPeerURL: String?
@@ -120,7 +120,7 @@ package struct DirectoryRecovery {
         let (database, outline) = try database(opener, file)
         let state = database.state
         try refuseLostEnd(outline, state)
-        try refuseCut(outline)
+        try refuseCut(outline, state)
         // The database contains everything up to its consistent index. So the log is read from the newest
         // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
         let base = outline.snapshots.map(\.id).filter { $0.index <= state.consistentIndex }.max() ?? .zero

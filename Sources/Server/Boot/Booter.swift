@@ -59,12 +59,13 @@ struct Booter {
     /// Starts a member of a cluster with one or two voters, as etcd would. A sole voter has nothing better
     /// than what is left. Of two voters, the other has every committed entry, and wins the election.
     private func recoverShortLog(_ loss: BootError.Loss) throws(BootError) -> Boot {
+        var recovery = recovery
+        recovery.acceptsShortLog = true
+        let boot = try recovery.run()
         logger.error(
             "the log has lost its end; the member cannot heal, and goes on with what is left",
             metadata: ["error": "\(loss.text)"])
-        var recovery = recovery
-        recovery.acceptsShortLog = true
-        return try recovery.run()
+        return boot
     }
 
     var recovery: DirectoryRecovery {
