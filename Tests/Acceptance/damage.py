@@ -21,6 +21,13 @@ def count_keys(server):
     return answer.count
 
 
+def flush(server):
+    """Returns when its database has all that it has applied, which a backup waits for."""
+    client = Client(server.endpoint)
+    assert list(client.channel.unary_stream("/etcdserverpb.Maintenance/Snapshot")(b"", timeout=60))
+    client.close()
+
+
 def segments(server):
     return sorted((server.data / "d/member/wal").glob("*.wal"))
 

@@ -9,6 +9,7 @@ import random
 
 import pytest
 
+from damage import flush
 from rpc import Client, message
 from servers import OURS, REAL, Server
 
@@ -45,8 +46,7 @@ def measure(binary, size):
         filled, writes = status(), []
         for _ in range(ROUNDS):
             revision = put(chance.sample(range(count), count // 4))
-            # This commits what was put.
-            client.maintenance("Hash", message("HashRequest")())
+            flush(server)
             before = written(server)
             client.compact(revision, physical=True)
             writes.append(written(server) - before)

@@ -8,11 +8,10 @@ import pytest
 
 from advice_test import KEYS, cut_log, damage_log, delete_log, has_keys
 from clusters import Cluster
-from damage import PUT, count_keys, last_record_end, put_many, segments
+from damage import PUT, count_keys, flush, last_record_end, put_many, segments
 from doctor_test import findings
 from healing_test import EVERYTHING, database
 from moving import insist, revert
-from rpc import message
 from servers import OURS, REAL, Server, eventually
 from tools import run
 
@@ -27,7 +26,7 @@ def delete_state(member):
 def crash(member):
     """Kills it when its database has all keys, so that only the log knows its vote."""
     eventually(lambda: has_keys(member))
-    member.client().maintenance("Hash", message("HashRequest")())
+    flush(member)
     member.kill()
 
 
@@ -88,16 +87,17 @@ def test_a_member_whose_log_has_lost_what_no_database_has_elects_nobody(harm):
         ids, holder, (victim, laggard) = cluster.ids(), cluster.leader(), cluster.followers()
         for each in cluster.members:
             # From now on its database knows the members, and gets nothing more.
-            each.client().maintenance("Hash", message("HashRequest")())
+            flush(each)
         laggard.kill()
-        end = last_record_end(segments(victim)[-1])
+        (segment,) = segments(victim)
+        end = last_record_end(segment)
         put_many(holder, KEYS)
         victim.kill()
         holder.kill()
-        harm(segments(victim)[-1], end)
+        harm(segment, end)
         laggard.start(wait=False)
         line = victim.start(wait=False).logged("has lost data, and heals")[0]
-        assert f"{segments(victim)[0].name} at offset {end}, but it was synced up to" in line
+        assert f"{segment.name} at offset {end}, but it was synced up to" in line
         victim.logged(f"an answer of member {ids[holder.name]}")
         holder.start(wait=False)
         assert_whole(cluster, ids)
