@@ -11,8 +11,10 @@ public func begin(_: UnsafeMutableRawPointer?, _: UnsafeMutableRawPointer?) -> C
                 var transaction = try environment.write()
                 for number in 0..<count {
                     let size = number == 7 ? 5000 : 100
-                    try transaction.put(
-                        .key, Array("k\(number)".utf8), [UInt8](repeating: UInt8(round), count: size))
+                    let value = [UInt8](repeating: UInt8(round), count: size)
+                    // Revisions are only appended. Each other put would write their whole block again.
+                    try transaction.put(.key, Array("k\(1000 * round + 1000 + number)".utf8), value)
+                    try transaction.put(.lease, Array("k\(number)".utf8), value)
                 }
                 try transaction.put(.meta, Array("consistent_index".utf8), [0, 0, 0, 0, 0, 0, 0, 5])
                 try transaction.put(.authUsers, Array("root".utf8), [10, 4, 114, 111, 111, 116])
