@@ -9,12 +9,12 @@ public func begin(_: UnsafeMutableRawPointer?, _: UnsafeMutableRawPointer?) -> C
             let environment = try Environment(path: path)
             for round in 0..<3 {
                 var transaction = try environment.write()
-                for number in 0..<count {
-                    let size = number == 7 ? 5000 : 100
-                    let value = [UInt8](repeating: UInt8(round), count: size)
-                    // Revisions are only appended. Each other put would write their whole block again.
-                    try transaction.put(.key, Array("k\(1000 * round + 1000 + number)".utf8), value)
-                    try transaction.put(.lease, Array("k\(number)".utf8), value)
+                // Revisions are appended in one run. Any other put would write their whole block again.
+                for (bucket, first) in [(Bucket.key, 1000 + 100 * round), (.lease, 1000)] {
+                    for number in 0..<count {
+                        let value = [UInt8](repeating: UInt8(round), count: number == 7 ? 5000 : 100)
+                        try transaction.put(bucket, Array("k\(first + number)".utf8), value)
+                    }
                 }
                 try transaction.put(.meta, Array("consistent_index".utf8), [0, 0, 0, 0, 0, 0, 0, 5])
                 try transaction.put(.authUsers, Array("root".utf8), [10, 4, 114, 111, 111, 116])
