@@ -9,7 +9,7 @@ public func begin(_: UnsafeMutableRawPointer?, _: UnsafeMutableRawPointer?) -> C
             let environment = try Environment(path: path)
             for round in 0..<3 {
                 var transaction = try environment.write()
-                // Revisions are appended in one run. Any other put would write their whole block again.
+                // Revisions are only appended.
                 for (bucket, first) in [(Bucket.key, 1000 + 100 * round), (.lease, 1000)] {
                     for number in 0..<count {
                         let value = [UInt8](repeating: UInt8(round), count: number == 7 ? 5000 : 100)
