@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 LONGEST = [
     "migrate_page", "write_once", "differential", "etcdctl_commands", "membership", "operations_members",
     "divergence", "names", "etcd_snapshots", "revert", "versions",
-    "peer_healing", "archive",
+    "peer_healing", "archive", "moving_metrics", "crash", "snapshot", "operations_backup", "ends", "doctor",
     "benchmark_watch", "failover", "takeover", "benchmark", "cluster_etcdctl", "advice", "auth", "round_trip",
     "bad_input", "lifecycle", "proxy", "damaged_files", "operations_space", "operations_page", "tls_cluster",
 ]
