@@ -168,9 +168,10 @@ struct SegmentReader {
         }
     }
 
-    /// Loads `count` bytes of the file from `position` on, and returns their place in the buffer. `position`
-    /// must not lie before the record at `offset`.
+    /// Loads `count` bytes of the file from `position` on, and returns their place in the buffer.
     private mutating func load(_ count: Int, at position: UInt64) throws(JournalError) -> Int {
+        // `passOver` goes back to the length word, which may have left the buffer.
+        if position < bufferOffset { (buffer, bufferOffset) = ([], position) }
         if position + UInt64(count) > bufferOffset + UInt64(buffer.count) {
             let kept = Int(min(max(position, bufferOffset) - bufferOffset, UInt64(buffer.count)))
             buffer.removeFirst(kept)

@@ -149,6 +149,21 @@ private func place(_ error: JournalError) -> (path: String, offset: UInt64)? {
         #expect(again.report.repair == nil)
     }
 
+    @Test func `a damaged record is passed over wherever it lies between two reads`() throws {
+        let disk = SimulatedDisk()
+        let options = LogOptions(segmentSize: 3 << 20, preparation: .onTheSpot)
+        var log = try DurableLog.create(in: "/wal", metadata: someone, options: options, disk: disk)
+        for index: UInt64 in 1...3 {
+            let entries = [entry(index, [UInt8](repeating: 1, count: 700_000))]
+            try log.save(entries, hardState: state(term: 1, commit: index), mustSync: true)
+        }
+        try log.close()
+        var bytes = try contents(segment, on: disk)
+        bytes[Limits.readChunkSize] ^= 3
+        try write(bytes, to: segment, on: disk)
+        #expect(LogSalvage(of: "/wal", disk: disk).promises?.last == entryID(1, 3))
+    }
+
     @Test func `on a disk that is nearly full a log is repaired and continued without copy and reserve`()
         throws
     {
