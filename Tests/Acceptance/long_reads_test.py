@@ -167,6 +167,14 @@ def test_a_nested_txn_with_thousands_of_gets_does_not_go_through_the_log(clients
     assert index() == before
 
 
+def test_such_a_txn_is_refused_as_by_etcd_while_the_store_is_corrupt():
+    with Server(OURS) as ours, Server(REAL) as real:
+        both = [Client(server.start().endpoint) for server in (ours, real)]
+        for client in both:
+            client.maintenance("Alarm", message("AlarmRequest")(action="ACTIVATE", memberID=1, alarm="CORRUPT"))
+        assert "corrupt cluster" in same(both, "Txn", TXN(success=[nested([get(key=b"k")] * 50)] * 50))[2]
+
+
 def test_a_small_txn_for_4_gb_is_refused_without_building_them(clients, servers):
     client = clients[0]
     client.kv("Put", message("PutRequest")(key=b"large", value=b"v" * 1_000_000))

@@ -103,17 +103,21 @@ def test_a_member_whose_log_has_lost_what_no_database_has_elects_nobody(harm):
         assert_whole(cluster, ids)
 
 
-def test_a_sole_voter_says_that_its_log_has_lost_its_end_and_goes_on():
-    with Server(OURS, *QUICK, "--backend-batch-interval=60s") as server:
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_a_sole_voter_goes_on_with_a_log_that_has_lost_its_end_and_ours_says_so(binary):
+    with Server(binary, *QUICK, "--backend-batch-interval=60s") as server:
         put_many(server.start(), 3)
         end = last_record_end(segments(server)[-1])
         put_many(server, 20)
         server.kill()
         zero_from(segments(server)[-1], end)
-        assert f"at offset {end}" in server.start().logged("goes on with what is left")[0]
-        assert count_keys(server) == 3
-        server.kill()
-        assert len(server.start().logged("goes on with what is left")) == 1
+        # etcd may have committed its database meanwhile, for another reason than the interval.
+        assert count_keys(server.start()) >= 3
+        if binary == OURS:
+            assert count_keys(server) == 3
+            assert f"at offset {end}" in server.logged("goes on with what is left")[0]
+            server.kill()
+            assert len(server.start().logged("goes on with what is left")) == 1
 
 
 def test_members_heal_from_different_damages_at_once(tmp_path):
