@@ -159,9 +159,16 @@ private func precedes(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPo
 
 /// The tree of one bucket, built from its leaves: the unfinished page of each level.
 private struct TreeBuilder {
+    private typealias Child = (firstKey: [UInt8], number: UInt64)
+
     private var leaf: PageBuilder
     /// Branches, the lowest first.
     private var branches: [PageBuilder] = []
+    /// For each level the child for which its branch has no room.
+    ///
+    /// bbolt panics when it rebalances below a branch with one child. So this one waits for a second, with
+    /// which it begins the next branch. If none comes it joins the full branch, which then overflows.
+    private var waiting: [Child?] = []
 
     init(pageSize: Int, isCounting: Bool) {
         leaf = PageBuilder(isBranch: false, pageSize: pageSize, isCounting: isCounting)
@@ -189,31 +196,40 @@ private struct TreeBuilder {
         // A branch with one child, at the top, stands for that child.
         while true {
             if level == branches.count - 1, let child = branches[level].onlyChild {
-                branches = []
+                (branches, waiting) = ([], [])
                 return child
             }
+            if let child = waiting[level].take() { append(child, level: level) }
             let page = Self.write(&branches[level], &next, &output)
             level += 1
             add(page, level: level, &next, &output)
         }
     }
 
-    private mutating func add(
-        _ page: (firstKey: [UInt8], number: UInt64), level: Int, _ next: inout UInt64, _ output: inout [UInt8]
-    ) {
+    private mutating func add(_ page: Child, level: Int, _ next: inout UInt64, _ output: inout [UInt8]) {
         if level == branches.count {
             branches.append(PageBuilder(isBranch: true, pageSize: leaf.pageSize, isCounting: isCounting))
+            waiting.append(nil)
         }
-        if !branches[level].hasRoom(for: page.firstKey.count) {
+        if let first = waiting[level].take() {
             let full = Self.write(&branches[level], &next, &output)
             add(full, level: level + 1, &next, &output)
+            append(first, level: level)
         }
-        unsafe branches[level].append(key: page.firstKey.span.bytes, value: RawSpan(), payload: page.number)
+        if branches[level].hasRoom(for: page.firstKey.count) {
+            append(page, level: level)
+        } else {
+            waiting[level] = page
+        }
     }
 
-    private static func write(
-        _ page: inout PageBuilder, _ next: inout UInt64, _ output: inout [UInt8]
-    ) -> (firstKey: [UInt8], number: UInt64) {
+    private mutating func append(_ child: Child, level: Int) {
+        unsafe branches[level].append(key: child.firstKey.span.bytes, value: RawSpan(), payload: child.number)
+    }
+
+    private static func write(_ page: inout PageBuilder, _ next: inout UInt64, _ output: inout [UInt8])
+        -> Child
+    {
         let (firstKey, number) = (page.firstKey, next)
         next += page.write(as: number, to: &output)
         return (firstKey, number)
