@@ -1,0 +1,106 @@
+"""The power fails under real processes on ext4: see power-disk.c. POWER_ROUNDS (40) and POWER_SEED choose the run."""
+
+import contextlib
+import os
+import pathlib
+import random
+
+import pytest
+
+from clusters import Cluster
+from damage import count_keys, put_many
+from load import Watcher, Writers, assert_nothing_lost
+from operations import start_together
+from servers import OURS, Server, eventually
+from shipped import running, shell, succeeds
+from tools import run
+
+pytestmark = pytest.mark.release
+
+ROUNDS = int(os.environ.get("POWER_ROUNDS", "40"))
+SEED = int(os.environ.get("POWER_SEED", "1"))
+
+
+class Disks:
+    """Three disks with one supply of power. `folders` are the places at which they are mounted."""
+
+    def __init__(self, parent):
+        self.control = parent / "disks/control"
+        self.images = [parent / f"disks/{number}" for number in range(3)]
+        self.folders = [parent / f"mounted-{number}" for number in range(3)]
+
+    def mount(self):
+        for image, folder in zip(self.images, self.folders, strict=True):
+            # The journal of ext4 is to be committed by the syncs of the programs, and not by its clock.
+            shell(f"mount --mkdir -o loop,commit=600,noinit_itable {image} {folder}")
+
+    def unmount(self):
+        for folder in self.folders:
+            succeeds(f"umount {folder}")
+        eventually(lambda: str(self.control.parent) not in shell("losetup --list"))
+
+    def state(self):
+        """Whether the power is off, and the bytes that all cuts have lost."""
+        return [int(each) for each in self.control.read_text().split()]
+
+    def cut(self, flushes=1):
+        self.control.write_text(f"cut {flushes}")
+
+    def reboot(self, seed=0):
+        self.unmount()
+        self.control.write_text(f"on {seed}")
+        self.mount()
+
+
+@pytest.fixture
+def disks(tmp_path):
+    source, disks = pathlib.Path(__file__).with_name("power-disk.c"), Disks(tmp_path)
+    shell(f"gcc -O2 -Wall -Werror -I/usr/include/fuse3 {source} -lfuse3 -o power-disk && mkdir disks", cwd=tmp_path)
+    with running([tmp_path / "power-disk", tmp_path / "disks"], tmp_path / "power-disk.log"):
+        eventually(disks.control.exists)
+        try:
+            for image in disks.images:
+                shell(f"mkfs.ext4 -q -F -E lazy_journal_init,lazy_itable_init {image}")
+            disks.mount()
+            yield disks
+        finally:
+            disks.unmount()
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(disks, size):
+    chance, cluster = random.Random(SEED), Cluster("--snapshot-count=100", size=size)
+    for member, folder in zip(cluster.members, disks.folders, strict=False):
+        member.data = folder
+    with cluster:
+        with Writers(cluster.members, seed=SEED, timeout=5) as writers:
+            for _ in range(ROUNDS):
+                writers.wait_for_more(20, seconds=120)
+                disks.cut(chance.randrange(1, 150))
+                if chance.randrange(3) == 0:
+                    chance.choice(cluster.members).etcdctl("defrag")
+                eventually(lambda: disks.state()[0], 120)
+                for member in cluster.members:
+                    member.kill()
+                disks.reboot(chance.randrange(1 << 30))
+                start_together(cluster.members)
+        assert len(writers.latencies) == writers.count, "a revision was acknowledged twice"
+        with contextlib.ExitStack() as stack:
+            assert_nothing_lost(writers, [stack.enter_context(Watcher(each)) for each in cluster.members], cluster)
+        assert disks.state()[1] > 0
+        assert not [each.name for each in cluster.members if "has lost data" in each.log_text()]
+
+
+def test_a_backup_and_a_restore_are_on_the_disk_when_their_commands_end(disks):
+    backup = disks.folders[0] / "backup.db"
+    with Server(OURS) as server:
+        put_many(server.start(), 30)
+        assert run("etcdctl", "--endpoints", server.endpoint, "snapshot", "save", backup)[0] == 0
+    disks.cut()
+    disks.reboot()
+    assert backup.exists()
+    assert run("etcdutl", "snapshot", "restore", backup, "--data-dir", disks.folders[0] / "d")[0] == 0
+    disks.cut()
+    disks.reboot()
+    with Server(OURS, data=disks.folders[0]) as server:
+        assert count_keys(server.start()) == 30
