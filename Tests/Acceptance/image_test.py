@@ -88,6 +88,25 @@ def test_podman_runs_one_member_and_its_volume_keeps_the_data():
     assert revision == 3
 
 
+@on_own_machine
+def test_any_user_can_keep_the_data_in_a_named_volume(dockerd):
+    start, ask = (each.replace("podman", "docker") for each in examples("containers", "One member"))
+    with dockerd():
+        shell(start.replace("docker run", "docker run --user 1234:1234"))
+        eventually(lambda: succeeds(ask))
+        shell("docker rm --force etcd")
+
+
+def test_the_image_names_its_media_types_and_its_platform():
+    def read(name):
+        return json.loads(shell(f"tar --extract --to-stdout --file *.oci.tar {name}", cwd=PACKAGE))
+
+    (entry,) = read("index.json")["manifests"]
+    assert read("index.json")["mediaType"] == "application/vnd.oci.image.index.v1+json"
+    assert read("blobs/" + entry["digest"].replace(":", "/"))["mediaType"] == entry["mediaType"]
+    assert entry["platform"] == {"os": "linux", "architecture": shell("dpkg --print-architecture").strip()}
+
+
 def static_pod(name):
     return yaml.safe_load(pathlib.Path(f"/etc/kubernetes/manifests/{name}.yaml").read_text())["spec"]
 

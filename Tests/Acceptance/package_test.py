@@ -2,6 +2,7 @@
 
 import contextlib
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -25,6 +26,7 @@ def debian(tmp_path_factory):
         mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
         debootstrap --variant=minbase --include=systemd "$VERSION_CODENAME" {root} "$mirror"
         chroot {root} apt-get install --yes --no-install-recommends bash-completion fish zsh mandoc
+        chroot {root} apt-get install --yes --no-install-recommends --download-only etcd-server etcd-client
         echo 'APT::Get::Assume-Yes "true";' >{root}/etc/apt/apt.conf.d/yes""")
     yield root
     shutil.rmtree(root)
@@ -75,6 +77,8 @@ def test_the_package_serves(debian, tmp_path):
         run(examples("install", "One member")[0])
         assert_serves_and_helps(run)
         assert run("for page in /usr/share/man/man1/etcd*; do mandoc -T lint -W warning $page; done") == ""
+        assert {"ENVIRONMENT", "FILES", "EXAMPLES"} <= set(run("mman -T ascii etcd | sed 's/.\\x08//g'").splitlines())
+        assert "ready to serve" in run("journalctl --sync && journalctl -t etcd")
 
 
 def test_the_tar_archive_serves(debian, tmp_path):
@@ -93,3 +97,32 @@ def test_the_package_upgrades_one_that_had_the_version_of_etcd(debian, tmp_path)
         run("systemctl enable --now etcd && etcdctl put a b && systemctl stop etcd")
         assert "1 upgraded" in run("apt-get install ./swift-etcd_*.deb")
         assert run("systemctl start etcd && etcdctl get a && tail -1 /etc/etcd/etcd.conf") == "a\nb\nETCD_MAX_WALS=7\n"
+
+
+def test_data_of_debians_etcd_survives_root_a_purge_and_a_kill(debian, tmp_path):
+    with booted(debian, tmp_path) as run:
+        run("""apt-get install --no-install-recommends etcd-server etcd-client; systemctl stop etcd
+            echo ETCD_DATA_DIR=/srv/etcd >>/etc/default/etcd
+            systemd-run --unit by-hand --service-type=notify etcd --data-dir /srv/etcd
+            etcdctl put a b; systemctl stop by-hand
+            apt-get install ./swift-etcd_*.deb; etcd --check; systemctl start etcd; systemctl stop etcd
+            apt-get purge '~c'; test -d /var/lib/etcd/default/member; systemctl is-enabled etcd
+            etcdutl defrag --data-dir /srv/etcd
+            systemctl start etcd; systemctl kill --signal=KILL etcd""")
+        assert eventually(lambda: run("etcdctl get a || true"), 60) == "a\nb\n"
+
+
+def test_the_check_and_systemd_agree_on_what_the_sandbox_allows(debian, tmp_path):
+    with booted(debian, tmp_path) as run:
+        run("""apt-get install ./swift-etcd_*.deb
+            install -d -o etcd /var/log/etcd
+            echo ETCD_AUDIT_LOG=/var/log/etcd/audit >>/etc/etcd/etcd.conf""")
+        line = re.search("add `(.*?)`", run("! etcd --check"))[1]
+        run("! systemctl start etcd")
+        run(f"""mkdir /etc/systemd/system/etcd.service.d
+            printf '[Service]\\n{line}\\n' >/etc/systemd/system/etcd.service.d/override.conf
+            etcd --check; systemctl daemon-reload; systemctl restart etcd; etcdctl put a b""")
+
+
+def test_lintian_finds_no_error():
+    shell(f"lintian --allow-root --fail-on error {shipped('*.deb')}")
