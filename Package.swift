@@ -75,14 +75,15 @@ let package = Package(
         .target(
             name: "EtcdAPI", dependencies: ["Wire", protobuf], exclude: ["Protos", "README.md"],
             swiftSettings: common),
-        module("Backend", ["CLMDB", "CPlatform"]),
+        module("FileOwner", []),
+        module("Backend", ["FileOwner", "CLMDB", "CPlatform"]),
         module("Bolt", ["CPlatform"]),
         module("HPACK", []),
         module("GoFlags", ["Wire"]),
         module("Net", ["CPlatform", heap]),
-        module("TLS", ["Net", "COpenSSL", "CPlatform"]),
+        module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform"]),
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
-        module("Telemetry", ["Wire", "CPlatform", "CZlib", logging]),
+        module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", logging]),
 
         // Floor 1.
         module("Raft", []),
@@ -90,7 +91,7 @@ let package = Package(
 
         // Floor 2.
         module("Replication", ["Raft"]),
-        module("Journal", ["Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
+        module("Journal", ["FileOwner", "Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
         module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform"]),
@@ -119,7 +120,7 @@ let package = Package(
             "Transfer",
             [
                 "Archive", "Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire", "COpenSSL",
-                "CPlatform",
+                "CPlatform", "FileOwner",
             ]),
         module(
             "DaemonConfiguration", ["GoFlags", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
@@ -144,7 +145,7 @@ let package = Package(
         module(
             "Server",
             [
-                "MemberCore", "Archive",
+                "MemberCore", "Archive", "FileOwner",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,

@@ -1,3 +1,4 @@
+import CLMDB
 import Glibc
 
 extension BackendError: CustomStringConvertible {
@@ -13,6 +14,9 @@ extension BackendError: CustomStringConvertible {
         case .database(let call, EIO):
             "database: \(call): \(text(of: EIO)) (LMDB says so of a full disk, too: no space left on device?)"
         case .database(let call, let code) where code > 0: "database: \(call): \(text(of: code))"
+        case .database(let call, let code) where code == MDB_BAD_TXN || code == MDB_KEYEXIST:
+            "database: \(call) failed with LMDB's code \(code), which points to a bug in this server and not "
+                + "to the disk"
         case .database(let call, let code): "database: \(call) failed with LMDB's code \(code)"
         case .full: "database: no space left on device"
         case .tooManyReaders: "database: all reader slots are taken"

@@ -3,8 +3,8 @@ import Invariants
 
 /// Fills a fresh database file record by record (restore from a snapshot), then puts it in place.
 ///
-/// Written without syncs in transactions of 64 MB (LMDB 0.9.24 leaks when a transaction outgrows its
-/// dirty list), and synced once at the end: until `finish` or `Environment.replace` the file has a
+/// Written without syncs in transactions of 8 MB, because LMDB keeps the pages of a transaction in memory,
+/// and synced once at the end: until `finish` or `Environment.replace` the file has a
 /// temporary name and counts for nothing; left over by a crash, the next open removes it.
 package struct BulkLoad: ~Copyable {
     private let path: String
@@ -17,7 +17,7 @@ package struct BulkLoad: ~Copyable {
     private var pendingBytes = 0
     private var isHandedOver = false
 
-    private static let transactionBytesMax = 64 << 20
+    private static let transactionBytesMax = 8 << 20
     private static let editBytesMax = 4 << 20
 
     /// Begins a file beside `path`, which is left alone until the end and may be open meanwhile.

@@ -1,5 +1,4 @@
 import CLMDB
-import Glibc
 import Synchronization
 
 /// Makes the errors for damage of one database, and tells its owner of each, whichever thread finds it.
@@ -25,14 +24,14 @@ extension Generation {
     func offset(of address: UInt) -> Int? { map.contains(address) ? Int(address - map.lowerBound) : nil }
 
     /// Throws the error for a result of LMDB. Those that a sound file never gives are damage.
+    /// `MDB_BAD_TXN` and `MDB_KEYEXIST` are not among them: a wrong call gives them too.
     @inline(__always) func check(_ call: String, _ code: Int32) throws(BackendError) {
         if code != MDB_SUCCESS { try fail(call, code) }
     }
 
     private func fail(_ call: String, _ code: Int32) throws(BackendError) {
         switch code {
-        case MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_CURSOR_FULL, MDB_PAGE_FULL, MDB_INCOMPATIBLE, MDB_KEYEXIST,
-            MDB_NOTFOUND, MDB_BAD_TXN:
+        case MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_CURSOR_FULL, MDB_PAGE_FULL, MDB_INCOMPATIBLE, MDB_NOTFOUND:
             throw unsafe damage(at: nil)
         // Only another process can have made the file larger than the map, and none writes beside a member.
         case MDB_MAP_RESIZED where isReserving: throw unsafe damage(at: nil)
@@ -51,9 +50,6 @@ extension Generation {
     }
 }
 
-/// The database whose map is watched for faults.
-private let watched = Mutex<Environment?>(nil)
-
 extension Environment {
     /// From now on `handler` is called with any damage, on the thread that finds it, which may hold any lock.
     /// If it returns, the error is thrown, or the process ends where LMDB cannot go on.
@@ -62,21 +58,7 @@ extension Environment {
     /// page, or LMDB has followed a damaged one. So this is for one database of a process.
     package func onDamage(_ handler: @escaping @Sendable (BackendError) -> Void) {
         watch.handler.withLock { $0 = handler }
-        watched.withLock { $0 = self }
-        var action = sigaction()
-        action.sa_flags = SA_SIGINFO
-        unsafe action.__sigaction_handler.sa_sigaction = { number, information, _ in
-            // Only LMDB, checksums and copies read the map, so the thread is not inside the allocator.
-            let address = unsafe UInt(bitPattern: information?.pointee._sifields._sigfault.si_addr)
-            if let generation = watched.withLock({ $0 })?.generation,
-                let offset = generation.offset(of: address)
-            {
-                _ = generation.watch.report(offset: offset)
-            }
-            signal(number, SIG_DFL)
-            raise(number)
-        }
-        for number in [SIGBUS, SIGSEGV] { unsafe sigaction(number, &action, nil) }
+        MapFaults.report(in: generation)
     }
 
     /// Reports that records which are sound contradict what the caller knows of them.

@@ -8,7 +8,7 @@ import Synchronization
 /// Reads from any thread; writes and `defragment` from one thread (the flush thread). Flags: MDB_NOSUBDIR,
 /// MDB_NOTLS, synced commits (0 of 600 simulated power cuts left a broken image; 464 did with MDB_NOSYNC).
 /// Files: `<path>`, `<path>-lock` (LMDB's reader table), `<path>.lock` (ours),
-/// and while it works `<path>.tmp.<random>`.
+/// and while it works `<path>.new.<random>`.
 package final class Environment: Sendable {
     /// How to open.
     package struct Options: Sendable {
@@ -245,6 +245,7 @@ package final class Environment: Sendable {
         let (old, new) = (generation, successor.generation)
         try successor.place(over: path)
         swap { current.withLock { $0 = new } }
+        MapFaults.follow(new)
         old.retire()
         commitsUntilRecount.store(0, ordering: .relaxed)
         measure(new)

@@ -1,8 +1,9 @@
 import Glibc
 
-/// A name beside `path` for a file that is being written; `removeLeftovers` knows its form.
+/// A name beside `path` for a file that is being written; `removeLeftovers` knows its form. etcd and its
+/// `etcdctl backup` would delete a `db.tmp*`, the name in earlier releases, even while the member runs.
 func temporaryPath(for path: String) -> String {
-    path + ".tmp." + String(UInt64.random(in: .min ... .max), radix: 16)
+    path + ".new." + String(UInt64.random(in: .min ... .max), radix: 16)
 }
 
 /// Removes what an interrupted defragmentation or restore left beside `path`.
@@ -16,7 +17,9 @@ package func removeLeftovers(of path: String) throws(BackendError) {
         let found = unsafe withUnsafePointer(to: &entry.pointee.d_name) { tuple in
             unsafe tuple.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
         }
-        if found.hasPrefix(name + ".tmp.") { leftovers.append(directory + "/" + found) }
+        if found.hasPrefix(name + ".new.") || found.hasPrefix(name + ".tmp.") {
+            leftovers.append(directory + "/" + found)
+        }
     }
     unsafe closedir(stream)
     for leftover in leftovers { unsafe unlink(leftover) }

@@ -1,4 +1,5 @@
 import CLMDB
+import FileOwner
 import Glibc
 import Synchronization
 
@@ -122,6 +123,7 @@ import Synchronization
                 throw .corrupted(path: path, offset: 0)
             }
             try Backend.check("mdb_env_open", code)
+            if flags & MDB_RDONLY == 0 { for file in [path, path + "-lock"] { leaveToOwner(file) } }
             // LMDB leaves this descriptor open for the next program.
             var descriptor: mdb_filehandle_t = -1
             if unsafe mdb_env_get_fd(environment, &descriptor) == 0 {

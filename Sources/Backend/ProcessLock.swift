@@ -1,3 +1,4 @@
+import FileOwner
 import Glibc
 
 /// The exclusive claim on one database file: `flock` on `<path>.lock`.
@@ -18,6 +19,7 @@ package final class ProcessLock: Sendable {
             if code == EWOULDBLOCK { throw .locked(path: path) }
             throw .system(call: "flock", path: file, errno: code)
         }
+        leaveToOwner(file)
         self.descriptor = descriptor
     }
 

@@ -75,6 +75,9 @@ extension Examination {
         if let count = metrics.value("etcd_disk_broken_copies"), count > 0 {
             texts.append("has healed from damage: check its disk, then delete wal.broken and db.broken")
         }
+        if let count = metrics.value("etcd_disk_broken_snapshots"), count > 0 {
+            texts.append("keeps a damaged snapshot: check its disk, then delete member/snap/*.snap.broken")
+        }
         return texts.map { .warning(name, $0, next: healingLog) }
     }
 

@@ -61,7 +61,7 @@ extension SnapshotDirectory {
         // The span does not outlive the bytes.
         try unsafe disk.write(file, at: 0, bytes.span.bytes)
         try disk.sync(file)
-        try disk.rename(temporary, to: path(of: snapshot.metadata.id))
+        try disk.rename(temporary, to: usualPath(of: snapshot.metadata.id))
         try disk.syncDirectory(path)
     }
 

@@ -28,7 +28,7 @@ package struct ReceivedSnapshot: ~Copyable {
             throw .snapshotCorrupt(path: file.path, offset: 0, .name)
         }
         var summary = reader.summary
-        summary.path = directory.path(of: position)
+        summary.path = directory.usualPath(of: position)
         try file.name(summary.path)
         try directory.sync()
         return summary

@@ -25,10 +25,18 @@ package struct SnapshotDirectory: Sendable {
 
     /// The positions there are files of, newest first; none of them is checked.
     package func snapshots() throws(JournalError) -> [EntryID] {
-        try list().compactMap(Self.position(of:)).sorted(by: >)
+        let names = try list()
+        return (Self.positions(among: names) + Self.displaced(among: names)).sorted(by: >)
     }
 
-    package func path(of snapshot: EntryID) -> String { joined(path, Self.name(of: snapshot)) }
+    /// Where the file is now, which is not the usual place if a program of etcd has renamed it.
+    package func path(of snapshot: EntryID) -> String {
+        let (usual, broken) = (usualPath(of: snapshot), usualPath(of: snapshot) + Self.brokenSuffix)
+        guard (try? disk.identity(broken)) != nil, let names = try? list() else { return usual }
+        return Self.displaced(among: names).contains(snapshot) ? broken : usual
+    }
+
+    func usualPath(of snapshot: EntryID) -> String { joined(path, Self.name(of: snapshot)) }
 
     /// Whether the file has no names but those of snapshots here, so that it may grow. A name that was set
     /// aside means damage, and a hard link that a user has made must keep its newest snapshot.
@@ -40,7 +48,7 @@ package struct SnapshotDirectory: Sendable {
 
     /// Removes the files of unfinished writers (`tmp…`). To be called at start only.
     package func removeTemporaries() throws(JournalError) {
-        for name in try list() where name.hasPrefix(Self.temporaryPrefix) {
+        for name in try list().sorted() where name.hasPrefix(Self.temporaryPrefix) {
             try onDisk { () throws(DiskError) in try disk.remove(joined(path, name)) }
         }
     }
@@ -92,17 +100,6 @@ package struct SnapshotDirectory: Sendable {
         return choice
     }
 
-    /// Renames a damaged file to `<name>.broken`, so that it is never tried again and never purged.
-    package func setAside(_ snapshot: EntryID) throws(JournalError) {
-        let path = path(of: snapshot)
-        do throws(DiskError) {
-            try disk.rename(path, to: path + ".broken")
-            try disk.syncDirectory(self.path)
-        } catch {
-            throw .disk(error)
-        }
-    }
-
     /// Removes the oldest files beyond `maxSnapshots` (0: none); the newest stays in any case, and so do
     /// those that are `held`. Only after the newest is recorded in the log. Returns the paths removed.
     package func purge(
@@ -112,22 +109,19 @@ package struct SnapshotDirectory: Sendable {
         var removed: [String] = []
         for id in try snapshots().dropFirst(maxSnapshots).reversed() where !held.contains(id) {
             let path = path(of: id)
-            // An open file is freed by `close`, which does that without delaying the log.
-            let file = try? disk.open(path, .readWrite)
-            defer { if let file { disk.close(file) } }
-            try onDisk { () throws(DiskError) in try disk.remove(path) }
+            try remove(path)
+            // A damaged file of this position would count as a snapshot again.
+            if (try? disk.identity(path + Self.brokenSuffix)) != nil { try remove(path + Self.brokenSuffix) }
             removed.append(path)
         }
         return removed
     }
 
-    /// Undoes `setAside`, if the file is there and its name is free. A real etcd sets aside every file of
-    /// this server that it finds.
-    package func takeBack(_ snapshot: EntryID) throws(JournalError) {
-        let (name, names) = (Self.name(of: snapshot), try list())
-        guard names.contains(name + ".broken"), !names.contains(name) else { return }
-        let path = path(of: snapshot)
-        try onDisk { () throws(DiskError) in try disk.rename(path + ".broken", to: path) }
+    func remove(_ path: String) throws(JournalError) {
+        // An open file is freed by `close`, which does that without delaying the log.
+        let file = try? disk.open(path, .readWrite)
+        defer { if let file { disk.close(file) } }
+        try onDisk { () throws(DiskError) in try disk.remove(path) }
     }
 
     /// Where the file `name` is written until it is complete. A start removes what is left there.
@@ -144,9 +138,15 @@ package struct SnapshotDirectory: Sendable {
     var linkingPath: String { temporaryPath(of: "linked" + Self.suffix) }
 
     /// The snapshot with whose name that of a file begins, as in `<name>.broken`.
-    static func position(namedBy path: String) -> EntryID? {
+    package static func position(namedBy path: String) -> EntryID? {
         let name = path.split(separator: "/").last ?? ""
         return position(of: String(name.prefix(33 + suffix.count)))
+    }
+
+    /// The snapshots whose names are there with `ending` behind them.
+    static func positions(among names: Set<String>, ending: String = "") -> [EntryID] {
+        names.filter { $0.hasSuffix(ending) }.compactMap { position(of: String($0.dropLast(ending.count))) }
+            .sorted()
     }
 
     private static func position(of name: String) -> EntryID? {
@@ -162,7 +162,7 @@ package struct SnapshotDirectory: Sendable {
         hex16(id.term.rawValue) + "-" + hex16(id.index.rawValue) + suffix
     }
 
-    private func list() throws(JournalError) -> [String] {
-        do throws(DiskError) { return try disk.list(path) ?? [] } catch { throw .disk(error) }
+    func list() throws(JournalError) -> Set<String> {
+        do throws(DiskError) { return Set(try disk.list(path) ?? []) } catch { throw .disk(error) }
     }
 }

@@ -76,7 +76,7 @@ package struct SnapshotWriter: ~Copyable {
     package consuming func finish() throws(JournalError) -> SnapshotSummary {
         encoder.add(block.bytes)
         let footer = encoder.finish(recordCount: recordCount)
-        let path = directory.path(of: metadata.id)
+        let path = directory.usualPath(of: metadata.id)
         try file.append(encoder.takeOutput())
         if let sectionStart {
             let label = SnapshotSection(id: metadata.id, list: (file.size - footer.fileSize)..<file.size)

@@ -1,4 +1,5 @@
 import CPlatform
+import FileOwner
 import Glibc
 import Synchronization
 
@@ -7,7 +8,15 @@ package final class SystemDisk: Disk {
     /// All instances share it, because they share the drive.
     private static let backlog = Atomic<UInt64>(0)
 
-    package init() {}
+    /// For a backup, which stays its maker's in whatever folder it lies.
+    package static let keepingFiles = SystemDisk(isForOwners: false)
+
+    /// Whether root gives new files to the owners of their folders.
+    private let isForOwners: Bool
+
+    package convenience init() { self.init(isForOwners: true) }
+
+    private init(isForOwners: Bool) { self.isForOwners = isForOwners }
 
     package func open(_ path: String, _ access: FileAccess) throws(DiskError) -> OpenFile {
         let result: Int32
@@ -18,6 +27,7 @@ package final class SystemDisk: Disk {
             result = unsafe platform_open(path, O_RDWR | O_CREAT | O_TRUNC, permissions)
             // A file that was there keeps its mode otherwise. Some file systems have no modes and refuse.
             if result >= 0 { _ = fchmod(result, permissions) }
+            if result >= 0, isForOwners { leaveToOwner(path) }
         }
         guard result >= 0 else { throw DiskError(.open, path: path, errno: -result) }
         return OpenFile(descriptor: result, path: path)
@@ -155,6 +165,7 @@ package final class SystemDisk: Disk {
         guard unsafe mkdir(path, 0o700) == 0 else {
             throw DiskError(.createDirectory, path: path, errno: errno)
         }
+        if isForOwners { leaveToOwner(path) }
     }
 
     package func rename(_ from: String, to: String) throws(DiskError) {

@@ -1,10 +1,11 @@
 import ArgumentParser
-import Glibc
+import DaemonConfiguration
 import Logging
 import MemberCore
 import Raft
 import Store
 import Terminal
+import Wire
 
 /// The way back in place (docs/operating/migrate.md).
 struct Revert: ParsableCommand {
@@ -14,6 +15,11 @@ struct Revert: ParsableCommand {
     @OptionGroup var common: CommonOptions
     @Option(name: .customLong("data-dir"), help: "The member's data directory.")
     var dataDirectory: String
+    @Option(
+        name: .customLong("quota-backend-bytes"), parsing: .unconditional,
+        help: "The quota that etcd will have (0: 2 GiB). A database that would not fit is refused.",
+        transform: goNumber)
+    var quota: Int64?
     @Option(name: .customLong("wal-dir"), help: "The directory of the log, if the member has that flag.")
     var walDirectory = ""
     @Option(name: .customLong("target-version"), help: "The etcd that is to run there: 3.4, 3.5, 3.6 or 3.7.")
@@ -24,10 +30,13 @@ struct Revert: ParsableCommand {
             throw ValidationError("--target-version \(targetVersion): expected 3.4, 3.5, 3.6 or 3.7")
         }
         let directory = DataDirectory(root: dataDirectory, wal: walDirectory)
-        becomeOwner(of: directory.snapshots)
-        let reversion = Reversion(
+        var reversion = Reversion(
             of: directory, to: ClusterVersion(major: version.major, minor: version.minor),
             logger: Logger(label: "revert") { _ in SwiftLogNoOpLogHandler() })
+        if let quota, quota >= 0 {
+            reversion.quota =
+                quota == 0 ? UInt64(ServerConfiguration.Storage.defaultQuotaBytes) : UInt64(quota)
+        }
         var bar: ProgressBar?
         let report = try common.waiting(while: Self.isLocked) { () throws(Reversion.Failure) in
             defer { bar?.finish() }
@@ -36,6 +45,7 @@ struct Revert: ParsableCommand {
                 bar?.update(done)
             }
         }
+        if let report { tellSize(of: report) }
         Output.standard().line(
             report.map {
                 "\(dataDirectory) is now a data directory of etcd: member \($0.member.hex), "
@@ -47,14 +57,11 @@ struct Revert: ParsableCommand {
         if case .boot(.databaseLocked) = failure { true } else { false }
     }
 
-    /// Root works as the user whose member this is, because that user could not open files of root.
-    private func becomeOwner(of path: String) {
-        var status = stat()
-        guard geteuid() == 0, unsafe stat(path, &status) == 0, status.st_uid != 0 else { return }
-        if setegid(status.st_gid) == 0, seteuid(status.st_uid) == 0, unsafe stat(path, &status) == 0 {
-            return
-        }
-        _ = (seteuid(0), setegid(getgid()))
-        report("The owner of \(path) cannot reach it from here. Give the new files to that user with chown.")
+    /// The quota of the member is not stored, so without the flag the operator has to compare.
+    private func tellSize(of report: Reversion.Report) {
+        guard quota == nil, !common.quiet else { return }
+        Terminal.report(
+            "The database has \(sizeText(report.size)) in the format of etcd, which needs a "
+                + "--quota-backend-bytes of at least \(Reversion.quota(for: report.size)) for it.")
     }
 }

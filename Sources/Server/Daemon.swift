@@ -19,6 +19,7 @@ package enum Daemon {
     package static func main(commit: String) -> Never {
         var inputs = StartInputs.process()
         inputs.commit = commit
+        StartCheck.addServiceSettings(to: &inputs)
         switch StartCommand.parse(inputs) {
         case .print(let text):
             write(text, to: STDOUT_FILENO)

@@ -1,5 +1,6 @@
 import COpenSSL
 import CPlatform
+import FileOwner
 import Glibc
 
 /// Makes certificates that are signed by their own key only, for members whose operator wants encryption and
@@ -83,17 +84,23 @@ package enum SelfSigned {
         guard descriptor >= 0, let file = unsafe BIO_new_fd(descriptor, 1) else {
             throw problem("open \(draft)")
         }
+        leaveToOwner(draft)
         let isWritten = unsafe body(file) == 1
         unsafe BIO_free(file)
         guard isWritten, unsafe rename(draft, path) == 0 else { throw problem("write \(path)") }
     }
 
     private static func makeDirectories(_ path: String) -> Bool {
-        if unsafe mkdir(path, 0o700) == 0 || errno == EEXIST { return true }
+        func make() -> Bool {
+            guard unsafe mkdir(path, 0o700) == 0 else { return errno == EEXIST }
+            leaveToOwner(path)
+            return true
+        }
+        if make() { return true }
         guard errno == ENOENT, let slash = path.lastIndex(of: "/"), slash != path.startIndex else {
             return false
         }
-        return unsafe makeDirectories(String(path[..<slash])) && (mkdir(path, 0o700) == 0 || errno == EEXIST)
+        return makeDirectories(String(path[..<slash])) && make()
     }
 
     private static func problem(_ call: String) -> TLSError {

@@ -1,3 +1,4 @@
+import FileOwner
 import Glibc
 
 /// An output that cannot be opened.
@@ -34,6 +35,7 @@ enum LogOutput: Sendable {
             }
             let file = unsafe open(name, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
             guard file >= 0 else { throw LogOutputError(name: name, number: errno) }
+            leaveToOwner(name)
             self = .descriptor(file)
         }
     }

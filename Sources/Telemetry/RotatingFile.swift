@@ -1,4 +1,5 @@
 import CZlib
+import FileOwner
 import Glibc
 import Synchronization
 
@@ -46,6 +47,7 @@ final class RotatingFile: Sendable {
         let descriptor = unsafe Glibc.open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode)
         if descriptor < 0 { return nil }
         if mode & 0o077 == 0 { makePrivate(descriptor) }
+        leaveToOwner(path)
         return Current(descriptor: descriptor, bytes: max(0, Int(lseek(descriptor, 0, SEEK_END))))
     }
 

@@ -60,6 +60,7 @@ package struct MemberMetrics: Sendable {
     package let toReplace: Labelled<Gauge>
     /// Label: the file of a certificate. Days until it expires.
     package let certificateDays: Labelled<Gauge>
+    package let certificateSeconds: Labelled<Gauge>
     package let quotaBytes: Gauge
     package let authRevision: ComputedGauge
     package let learnerPromoteSuccesses: Counter
@@ -69,6 +70,9 @@ package struct MemberMetrics: Sendable {
         hasLeader = r.gauge("etcd_server_has_leader", "1 while a leader is known.")
         certificateDays = r.gauges(
             "etcd_server_certificate_expiry_days", "Days until the certificates in a file expire.", "file")
+        certificateSeconds = r.gauges(
+            "etcd_server_certificate_expiry_seconds", "Seconds until the certificates in a file expire.",
+            "file")
         isLeader = r.gauge("etcd_server_is_leader", "1 while this member leads.")
         isLearner = r.gauge("etcd_server_is_learner", "1 while this member is a learner.")
         leaderChanges = r.counter(

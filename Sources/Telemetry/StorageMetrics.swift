@@ -53,6 +53,7 @@ package struct SnapshotMetrics: Sendable {
     package let databaseFsyncDuration: Histogram
     package let databaseSaveDuration: Histogram
     package let appliesInProgress: Gauge
+    package let damaged: Gauge
 
     init(_ r: MetricsRegistry) {
         let usual = Histogram.Buckets.exponential(0.001, 2, 14)
@@ -68,6 +69,7 @@ package struct SnapshotMetrics: Sendable {
         databaseSaveDuration = r.histogram(
             "etcd_snap_db_save_total_duration_seconds", "Time to take over a received database.",
             .exponential(0.1, 2, 10))
+        damaged = r.gauge("etcd_disk_broken_snapshots", "Damaged snapshots that are kept aside.")
         appliesInProgress = r.gauge(
             "etcd_server_snapshot_apply_in_progress_total", "1 while a received snapshot is applied.")
     }

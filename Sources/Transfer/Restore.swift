@@ -1,5 +1,6 @@
 import Archive
 import Backend
+import FileOwner
 import Glibc
 import Invariants
 import Journal
@@ -244,4 +245,5 @@ private func makeDirectory(_ path: String) throws(TransferError) {
     guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else {
         throw .system(call: "mkdir", path: path, errno: errno)
     }
+    leaveToOwner(path)
 }

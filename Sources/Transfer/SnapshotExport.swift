@@ -8,7 +8,7 @@ package enum SnapshotExport {
     package static func run(
         _ source: StateSource, to path: String, progress: (UInt64) -> Void = { _ in }
     ) throws(TransferError) -> UInt64 {
-        let (disk, part) = (SystemDisk(), path + ".part")
+        let (disk, part) = (SystemDisk.keepingFiles, path + ".part")
         let file: OpenFile
         // Others may have a file of that name open.
         unsafe unlink(part)

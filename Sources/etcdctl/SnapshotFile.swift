@@ -69,5 +69,17 @@ final class SnapshotFile: Sendable {
         if unsafe rename(partPath, path) != 0 {
             throw Exit(.io, "could not rename \(partPath) to \(path) (\(Self.problem()))")
         }
+        try syncFolder()
+    }
+
+    /// Makes the name durable, unless the folder may not be read or its file system has no such call.
+    private func syncFolder() throws(Exit) {
+        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+        let descriptor = unsafe open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard descriptor >= 0 else { return }
+        defer { close(descriptor) }
+        if fsync(descriptor) != 0, ![EINVAL, ENOTSUP, ENOSYS].contains(errno) {
+            throw Exit(.io, "could not sync \(folder) (\(Self.problem()))")
+        }
     }
 }

@@ -185,7 +185,7 @@ def test_without_any_sound_snapshot_the_log_alone_serves(server):
 
 def test_what_was_half_written_is_removed_at_the_next_start(server):
     folder = server.data / "d/member/snap"
-    names = ["tmp-0000000000000002-0000000000000064.snap", "db.tmp.123abc", "db.tmp.123abc-lock"]
+    names = ["tmp-0000000000000002-0000000000000064.snap", "db.tmp.123abc", "db.tmp.123abc-lock", "db.new.123abc"]
     for name in names:
         (folder / name).write_bytes(os.urandom(1000))
     everything_is_there(server)

@@ -34,7 +34,7 @@ def assert_opens_whole(server, expected):
     server.kill()
     assert "rebuilt" not in server.log_text()
     assert formats(server) == (2, 2)
-    assert not list((server.data / "d/member").rglob("db.tmp*"))
+    assert not list((server.data / "d/member").rglob("db.new*"))
 
 
 def survives(server, calls, fault, step):
@@ -62,7 +62,7 @@ def test_a_crash_or_a_full_disk_at_any_step_of_the_conversion_loses_nothing(tmp_
                 states.add(formats(server))
                 assert list(hash_of(server.start())) == expected[0], (calls, step)
                 server.kill()
-                assert formats(server) == (2, 2) and not list((server.data / "d/member").rglob("db.tmp*"))
+                assert formats(server) == (2, 2) and not list((server.data / "d/member").rglob("db.new*"))
         assert "rebuilt" not in server.log_text()
     assert states == {(1, 1), (2, 1), (2, 2)}
 

@@ -153,10 +153,12 @@ systemctl enable --now etcd
 ETCDCTL_API=3 etcdctl --endpoints={endpoint} put kept value""")
 
 
-def test_debians_etcd_as_it_is_installed_is_taken_over(tmp_path, packages):
-    script = debian("etcd1", "", "localhost:2379") + section("Come from etcd", "etcd1")
-    output = run(tmp_path, packages, script + check("etcd1", "localhost:2379", is_ours=True))
-    assert "do not purge the package etcd-server" in output
+def test_debians_etcd_is_taken_over_with_files_of_root_and_may_be_purged(tmp_path, packages):
+    run(tmp_path, packages, "".join([
+        debian("etcd1", "", "localhost:2379"), on("etcd1", "systemctl stop etcd; chown -R root: /var/lib/etcd/default"),
+        section("Come from etcd", "etcd1"),
+        on("etcd1", "systemctl stop etcd; apt-get purge etcd-server; systemctl start etcd"),
+        check("etcd1", "localhost:2379", is_ours=True)]))
 
 
 def test_a_cluster_of_debians_etcd_comes_over_and_goes_back(tmp_path, packages):
@@ -212,4 +214,13 @@ def test_where_debians_etcd_never_ran_the_package_keeps_its_own_settings(tmp_pat
     run(tmp_path, packages, on("etcd1", """apt-get install ./swift-etcd_*.deb
 systemctl enable --now etcd
 etcdctl endpoint health
-[ -d /var/lib/etcd/default.etcd/member ]"""))
+[ -d /var/lib/etcd/default.etcd/member ]
+etcd --check | grep 'default.etcd holds member'
+install -d -o etcd /var/log/etcd
+echo 'DAEMON_ARGS="--max-wals 7 --audit-log=/var/log/etcd/audit"' >>/etc/etcd/etcd.conf
+(! etcd --check) | grep 'problem: --audit-log.*ReadWritePaths=/var/log/etcd'
+printf '[Service]\\nLogsDirectory=etcd' | install -D /dev/stdin /etc/systemd/system/etcd.service.d/logs.conf
+etcd --check
+chown root /var/lib/etcd/default.etcd/member/wal/*.wal
+(! etcd --check) | grep 'problem: the user etcd cannot use'
+"""))

@@ -25,7 +25,8 @@ REASONS = {
     "etcd_debugging_store_.*": "etcd's version 2 store, which does not exist here",
     "etcd_server_heartbeat_send_failures_total": "the machine of the test may be quick enough",
     "etcd_server_slow_read_indexes_total": "answers to read rounds come in time",
-    "etcd_server_certificate_expiry_days": "the members have no certificates",
+    "etcd_disk_broken_snapshots": "no snapshot is damaged: see own_files_test.py",
+    "etcd_server_certificate_expiry_(days|seconds)": "the members have no certificates",
     "etcd_network_peer_received_failures_total": "no member sends what cannot be read",
     "etcd_debugging_mvcc_slow_watcher_total|etcd_debugging_mvcc_pending_events_total":
         "watched only for a moment: see the test of a slow reader",

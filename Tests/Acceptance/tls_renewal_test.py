@@ -97,6 +97,7 @@ def test_half_written_files_change_nothing_and_revoked_clients_are_shut_out(pki,
         server.start()
         metric = f'etcd_server_certificate_expiry_days{{file="{own[0]}"}} 9.'
         eventually(lambda: metric in server.get("/metrics")[1])
+        assert f'etcd_server_certificate_expiry_seconds{{file="{own[0]}"}} 86' in server.get("/metrics")[1]
         assert '"flag":"--cert-file"' in server.logged("a certificate expires soon")[0]
         whole = own[1].read_text()
         own[1].write_text(whole[:100])

@@ -45,12 +45,6 @@ struct EtcdTakeover {
     func run() throws(BootError) {
         if let database = try candidates().first { return try run(database) }
         let found = try unfinished()
-        // 1. An operator renames `db.etcd` to `db`, long after the takeover, and starts etcd.
-        // 2. That etcd ends, because the log is purged. Before that it sets our snapshots aside.
-        let snapshots = SnapshotDirectory(directory.snapshots, disk: disk)
-        for record in log.snapshots where record.id.index > found.consistentIndex {
-            try journal { () throws(JournalError) in try snapshots.takeBack(record.id) }
-        }
         let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
         try rebuilder.catchUp(from: found.consistentIndex, of: .etcd)
     }

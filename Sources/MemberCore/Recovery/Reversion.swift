@@ -20,12 +20,16 @@ package struct Reversion {
     private let target: ClusterVersion
     private let logger: Logger
     private let disk = SystemDisk()
+    /// The --quota-backend-bytes of the etcd that is to run there.
+    package var quota = UInt64.max
 
     /// What etcd will find.
     package struct Report: Sendable {
         package var member: MemberID
         package var index: LogIndex
         package var revision: Int64
+        /// The bytes of the database, which may be twice those of ours.
+        package var size: UInt64
     }
 
     /// Why the directory is still this server's.
@@ -33,6 +37,7 @@ package struct Reversion {
         case boot(BootError)
         case transfer(TransferError)
         case noMember(DataDirectory)
+        case quota(UInt64, size: UInt64)
         /// The member has applied no entry, or its database is older than its snapshots.
         case unfinished
         case version(cluster: ClusterVersion, target: ClusterVersion)
@@ -47,6 +52,10 @@ package struct Reversion {
         self.target = target
         self.logger = logger
     }
+
+    /// The smallest quota under which etcd takes writes with a database of `size` bytes. The file has no free
+    /// page, so even a compaction makes it grow at first.
+    package static func quota(for size: UInt64) -> UInt64 { size + max(size / 10, 1 << 20) }
 
     /// Returns nil if the directory is etcd's already. `progress` gets the bytes of the new database that are
     /// written, and the size that it will have.
@@ -79,14 +88,16 @@ package struct Reversion {
             throw Failure.unfinished
         }
         try check(restart, clusterVersion: state.clusterVersion)
+        let view = try BoltView(of: environment)
+        guard Self.quota(for: view.size) <= quota else { throw Failure.quota(quota, size: view.size) }
         let report = Report(
             member: boot.metadata.memberID, index: state.consistentIndex,
-            revision: boot.keyspace.currentRevision)
+            revision: boot.keyspace.currentRevision, size: view.size)
 
         let snapshots = SnapshotDirectory(directory.snapshots)
         let temporary = snapshots.temporaryPath(of: "db")
         defer { try? disk.remove(temporary) }
-        try write(BoltView(of: environment), to: temporary, progress)
+        try write(view, to: temporary, progress)
         let tree = V2Tree.encode(
             members: state.members, removed: state.removed, clusterVersion: state.clusterVersion)
         try snapshots.save(EtcdSnapshotFile(metadata: restart.applied, store: tree))
@@ -140,7 +151,8 @@ package struct Reversion {
         for name in (try? disk.list(directory.snapshots)) ?? [] {
             let path = directory.snapshots + "/" + name
             let isOwn = name.hasPrefix("db.etcd") || name == "db-lock" || name == "db.lock"
-            if isOwn || name.hasSuffix(".snap") && path != snapshot { try? disk.remove(path) }
+            let isSnapshot = SnapshotDirectory.position(namedBy: name) != nil
+            if isOwn || isSnapshot && path != snapshot { try? disk.remove(path) }
         }
     }
 }
@@ -163,6 +175,10 @@ extension Reversion.Failure: CustomStringConvertible {
         switch self {
         case .boot(let error): return error.description
         case .transfer(let error): return error.description
+        case .quota(let quota, let size):
+            return "in the format of etcd the database has \(size) bytes, which leaves no room under a quota "
+                + "of \(quota). Give etcd and this command a --quota-backend-bytes of at least "
+                + "\(Reversion.quota(for: size)), or start the member again, delete keys and compact"
         case .noMember(let directory):
             return
                 "there is no log in \(directory.wal). Name the member's data directory with --data-dir, and "

@@ -57,8 +57,8 @@ package struct Space {
 
     private func demand(_ needed: UInt64) -> String {
         let megabyte: UInt64 = 1_000_000
-        return
-            "a start needs \((needed + megabyte - 1) / megabyte) MB of free space in \(path), and there are "
-            + "\(free / megabyte) MB"
+        let found = SystemDisk().freeBytes(at: path).map { "there are \($0 / megabyte) MB" }
+        return "a start needs \((needed + megabyte - 1) / megabyte) MB of free space in \(path), and "
+            + (found ?? "it is not known how much there is")
     }
 }

@@ -59,10 +59,9 @@ package struct Scrubber {
         // For each file the parts that were found sound: it has several names, which share them.
         var verified: [UInt64?: Set<Int>] = [:]
         for id in snapshots {
-            let path = folder.path(of: id)
-            let node = try? disk.identity(path).node
+            let node = try? disk.identity(folder.path(of: id)).node
             let found = findings { () throws(JournalError) in
-                try readSnapshot(at: path, verified: &verified[node, default: []])
+                try readSnapshot(at: folder.path(of: id), verified: &verified[node, default: []])
             }
             // It may have been purged meanwhile.
             if (try? folder.snapshots().contains(id)) == false { continue }

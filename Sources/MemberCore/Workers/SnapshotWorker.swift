@@ -26,6 +26,9 @@ package struct SnapshotWorker {
     private var verificationBegan: Instant?
     private var verificationDue = Instant(nanoseconds: .min)
     package private(set) var isStopping = false
+    /// Whether the log has recorded a snapshot. From then on it may lack its beginning, and the database can
+    /// only be rebuilt from a file. That of an etcd, which a takeover finds, holds no keys.
+    package var isFileNeeded = false
 
     /// `newest` is the newest file the log has recorded. `snapshotsMax` files are kept; 0 keeps all.
     package init(directory: SnapshotDirectory, newest: SnapshotMetadata?, snapshotsMax: Int, logger: Logger) {
@@ -67,6 +70,30 @@ package struct SnapshotWorker {
         verificationDue = Instant(nanoseconds: began.nanoseconds + Int64(period))
     }
 
+    /// Undoes what others have done to the directory, and has a snapshot made if one is needed and there is
+    /// none. Has to be called at the start, and then now and again. Returns the number of damaged snapshots
+    /// that are kept.
+    package mutating func inspect(into outbox: inout Outbox) -> Int {
+        do throws(JournalError) {
+            for path in try directory.takeBack() {
+                logger.warning(
+                    "another program has renamed a snapshot; it has its name again",
+                    metadata: ["path": "\(path)"])
+            }
+            if let base, try !directory.snapshots().contains(base) {
+                logger.warning(
+                    "snapshot is missing; a new one is made",
+                    metadata: ["path": "\(directory.path(of: base))"])
+                peers.forgetNewest()
+            }
+            if base == nil, isFileNeeded { outbox.send(.replica(.event(.snapshotDemanded))) }
+            return try directory.damaged().count
+        } catch {
+            logger.error("failed to inspect the snapshots", metadata: ["error": "\(describe(error))"])
+            return 0
+        }
+    }
+
     /// The file that was due is complete on disk.
     package mutating func saved(_ summary: SnapshotSummary, cost: SnapshotCost, into outbox: inout Outbox) {
         filesDue -= 1
@@ -97,6 +124,7 @@ package struct SnapshotWorker {
     /// Gives a recorded file to the members that wait for it, and removes older files.
     private mutating func take(_ metadata: SnapshotMetadata, into outbox: inout Outbox) {
         let verdict = peers.recorded(metadata)
+        isFileNeeded = true
         purge()
         if let newest = peers.newest {
             for member in verdict.served { give(newest, to: member, into: &outbox) }
@@ -151,7 +179,8 @@ package struct SnapshotWorker {
 
     private func purge() {
         do throws(JournalError) {
-            for path in try directory.purge(maxSnapshots: snapshotsMax, held: peers.held) {
+            let old = try directory.purge(maxSnapshots: snapshotsMax, held: peers.held)
+            for path in try old + directory.purgeDamaged() {
                 logger.info("purged", metadata: ["path": "\(path)"])
             }
         } catch {

@@ -1,3 +1,4 @@
+import FileOwner
 import Glibc
 import MemberCore
 
@@ -34,7 +35,10 @@ extension DataDirectory {
         if errno == ENOENT {
             let above = Self.parent(of: path)
             if above != path { try makeDirectory(above) }
-            if unsafe mkdir(path, 0o700) == 0 { return try sync(above) }
+            if unsafe mkdir(path, 0o700) == 0 {
+                leaveToOwner(path)
+                return try sync(above)
+            }
             if errno == EEXIST { return }
         }
         throw .system("cannot access data directory: mkdir \(path): \(text(of: errno))")

@@ -15,10 +15,7 @@ extension StartCheck {
         } catch {
             flags.add(.problem, "\(error)")
         }
-        let streams = ["", "default", "stderr", "stdout", "systemd/journal"]
-        let logs =
-            configuration.logs.outputs.map { ("log-outputs", $0) } + [("audit-log", configuration.logs.audit)]
-        for (flag, path) in logs where !streams.contains(path) {
+        for (flag, path) in logFiles {
             guard let reason = obstacle(toWriting: path) else { continue }
             flags.add(.problem, "--\(flag): \(reason). Make its folder, and let this user write there")
         }
@@ -27,6 +24,14 @@ extension StartCheck {
         if !archive.isEmpty, let reason = obstacle(toWriting: archive) {
             flags.add(.warning, "--archive-dir: \(reason). Make the folder, and let this user write there")
         }
+    }
+
+    /// The logs that are files, each with its flag.
+    var logFiles: [(String, String)] {
+        let streams = ["", "default", "stderr", "stdout", "systemd/journal"]
+        let logs =
+            configuration.logs.outputs.map { ("log-outputs", $0) } + [("audit-log", configuration.logs.audit)]
+        return logs.filter { !streams.contains($0.1) }
     }
 
     /// The reason why a file can neither be written nor be created, or nil if it can.

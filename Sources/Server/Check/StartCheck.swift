@@ -70,6 +70,9 @@ struct StartCheck {
     private var points: [CheckPoint] { [flags, addresses, certificates, data, space, peers, releases] }
 
     private mutating func checkEverything() {
+        enterService()
+        checkOwners()
+        checkFileSystem()
         checkFiles()
         checkListeners()
         let security = loadCertificates()

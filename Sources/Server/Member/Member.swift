@@ -100,6 +100,7 @@ final class Member: Sendable {
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
         let (environment, newestFile) = (booted.environment, booted.newestFile)
+        let hasRecord = booted.lastSnapshot > LogIndex(0)
         let snapshotsMax = Int(configuration.consensus.snapshotsMax)
         let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
         let journaler = journaler(of: booted.intoLog())
@@ -121,9 +122,10 @@ final class Member: Sendable {
         let snapshots = SnapshotDirectory(
             directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots))
         try threads.start("snapshot") { [store, links, telemetry] in
-            let worker = SnapshotWorker(
+            var worker = SnapshotWorker(
                 directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
             )
+            worker.isFileNeeded = hasRecord
             var thread = SnapshotThread(
                 worker, keyspace: store.keyspace, switchboard: links.switchboard,
                 metrics: telemetry.metrics.snapshots)

@@ -16,6 +16,7 @@ struct Renewal {
     private let stop: StopSignal
     private let logger: Logger
     private let daysLeft: Labelled<Gauge>
+    private let secondsLeft: Labelled<Gauge>
     /// The errors that were logged since the last successful renewal.
     private var refused: Set<String> = []
     /// For each file the number of remaining days in the last warning.
@@ -53,6 +54,7 @@ struct Renewal {
         self.stop = stop
         self.logger = logger
         daysLeft = metrics.member.certificateDays
+        secondsLeft = metrics.member.certificateSeconds
     }
 
     /// Whether there is anything to renew.
@@ -107,6 +109,7 @@ struct Renewal {
         for use in security.uses {
             for expiry in use.identity.current.expiries where told.insert(expiry.file).inserted {
                 let left = Double(expiry.seconds - now) / 86_400
+                secondsLeft.with(expiry.file).set(Double(expiry.seconds - now))
                 daysLeft.with(expiry.file).set((left * 100).rounded(.down) / 100)
                 let days = Int(left.rounded(.down))
                 if days < 1 { isEnding = true }

@@ -22,6 +22,7 @@ struct SnapshotThread {
     private static let urgentShare = 0.5
     /// The steps by which the priority of the thread is lower than that of the others.
     private static let niceness: Int32 = 5
+    private static let inspectionInterval = Duration.seconds(5)
 
     init(_ worker: SnapshotWorker, keyspace: Keyspace, switchboard: Switchboard, metrics: SnapshotMetrics) {
         self.worker = worker
@@ -33,8 +34,14 @@ struct SnapshotThread {
     /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
     mutating func run() {
         platform_thread_stand_back(Self.niceness)
+        var inspection = MonotonicTime.now()
         while !worker.isStopping {
-            switchboard.snapshotBell.wait()
+            if MonotonicTime.now() >= inspection {
+                metrics.damaged.set(worker.inspect(into: &outbox))
+                switchboard.deliver(&outbox)
+                inspection = MonotonicTime.now() + Self.inspectionInterval
+            }
+            switchboard.snapshotBell.wait(timeout: max(.zero, inspection - MonotonicTime.now()))
             takeInputs()
             while worker.isFileDue { write() }
         }
