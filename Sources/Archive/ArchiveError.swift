@@ -51,6 +51,8 @@ package enum ArchiveError: Error, Equatable, Sendable {
     case noArchive(String)
     /// The files are of several clusters, or of several histories of one, and the target does not decide.
     case ambiguous(Target, [MomentSpan])
+    /// The times in the archive do not decide between these moments.
+    case uncertain(Timestamp, [Moment])
     /// `spans` is what can be had instead.
     case unavailable(Target, spans: [MomentSpan], damage: [Damage])
     /// Applying the entries gave `revision`, and not what the member had at this moment.
@@ -71,6 +73,10 @@ extension ArchiveError: CustomStringConvertible {
         case .ambiguous(let target, let spans):
             "the archive holds more than one cluster or history, so \(target.text) is ambiguous. "
                 + "Name one of these folders instead:" + lines(spans)
+        case .uncertain(let time, let moments):
+            "the moment of \(time) is uncertain: a clock was wrong, or entries were archived late. "
+                + "Give --to-revision with one of these, or one in between:"
+                + lines(moments.map { "revision \($0.revision), archived with the time \($0.time)" })
         case .unavailable(let target, let spans, let damage):
             "the archive cannot give \(target.text):" + (damage.isEmpty ? target.absence : lines(damage))
                 + (spans.isEmpty

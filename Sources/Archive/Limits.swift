@@ -25,9 +25,10 @@ enum Limits {
     static let reserveSize: UInt64 = 256 << 20
     /// A start takes at most this much from the log to continue a run. With more missing there is a gap.
     static let resumeSize = 64 << 20
-    /// Two logs count as the same when this many entries are equal. Every request has an id of its own, and
-    /// a start makes one, so that only the empty entries of elections can be equal by chance.
+    /// Two logs count as the same when this many entries are equal, and a request is among them.
     static let comparedEntries: UInt64 = 16
+    /// Clocks that differ by no more than this count as equal.
+    static let clockTolerance = Duration.seconds(1)
     /// How many folders deep runs are looked for.
     static let depthMax = 4
 }

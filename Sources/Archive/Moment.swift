@@ -22,6 +22,8 @@ package struct Batch: Equatable, Sendable {
     /// Consecutive. A batch without entries stands for a gap that ends at `end`.
     package var entries: [Entry]
     package var end: Moment
+    /// True if a start took the entries from the log. They were applied at some time before that of `end`.
+    var isLate = false
 
     package init(_ entries: [Entry], end: Moment) {
         self.entries = entries
@@ -34,8 +36,16 @@ package struct Batch: Equatable, Sendable {
     /// The batch without its entries up to `index`.
     func after(_ index: LogIndex) -> Batch {
         guard let first = entries.first, first.index <= index else { return self }
-        return Batch(Array(entries.drop { $0.index <= index }), end: end)
+        var rest = self
+        rest.entries = Array(entries.drop { $0.index <= index })
+        return rest
     }
+}
+
+extension Entry {
+    /// A request has an id of its own, so two logs that have it are of one history up to there. The entries
+    /// of elections and of a founding are the same in many histories.
+    var isRequest: Bool { kind == .normal && !data.isEmpty }
 }
 
 /// The moment that a restore asks for.

@@ -5,6 +5,9 @@ package struct Timestamp: Comparable, Sendable, CustomStringConvertible {
     /// Since 1970 in UTC.
     package var microseconds: Int64
 
+    /// Later than any time of a clock.
+    static let latest = Timestamp(microseconds: .max)
+
     package init(microseconds: Int64) { self.microseconds = microseconds }
 
     /// Reads `2026-11-22T09:05:54Z` or `2026-11-22 10:05:54.312+01:00`. The zone may lack its colon, as in

@@ -128,6 +128,27 @@ struct ArchiverTests {
         withExtendedLifetime(scratch) {}
     }
 
+    @Test func `a run ends when other entries are applied than the log had at the start`() throws {
+        let scratch = Scratch()
+        try Member(archive).write(files: 5)
+        let wal = try log((1...5).map { Member.entry($0) }, in: scratch)
+        let member = try Member(archive, start: Member.moment(3, at: 100), log: wal).write(files: 0)
+        member.history = "other"
+        try member.write(files: 4)
+        #expect(member.gaps == 1 && archive.revisions == [1...6, 5...8])
+        withExtendedLifetime(scratch) {}
+    }
+
+    @Test func `a time among entries that a start took from the log is uncertain`() throws {
+        let scratch = Scratch()
+        try Member(archive).write(files: 5)
+        let wal = try log((1...8).map { Member.entry($0) }, in: scratch)
+        try Member(archive, start: Member.moment(8, at: 100), log: wal).write(files: 1)
+        #expect(archive.refusal(.time(Member.time(50)))?.contains("revision 9, archived") == true)
+        #expect(try archive.restored(.time(Member.time(100))) == "first 8")
+        withExtendedLifetime(scratch) {}
+    }
+
     @Test(arguments: [3, 8] as [UInt64])
     func `a start does not continue a run from which its log has parted`(last: UInt64) throws {
         let scratch = Scratch()

@@ -78,6 +78,33 @@ struct CatalogTests {
         #expect(try archive.restored(.time(Member.time(8))) == "first 8")
     }
 
+    /// A member that applies entry n at the n-th of these seconds.
+    private func write(id: UInt64, at times: [UInt64]) throws {
+        let member = try Member(archive, id: id).write(files: 0)
+        for time in times {
+            member.moment.time = Member.time(time - 1)
+            try member.write(files: 1)
+        }
+    }
+
+    @Test(
+        arguments: [
+            ([[10, 20, 900, 40, 50]], nil), ([[10, 20, 30, 40, 5, 60]], nil),
+            ([[10, 900, 910, 920, 50]], nil),
+            ([[10, 20, 900, 40, 50], [10, 20, 30, 40, 50]], 3), ([[20, 10, 30, 40]], 3),
+            ([[4, 14, 24, 34], [10, 20, 30, 40]], nil),
+            ([[4, 14, 24, 34], [10, 20, 30, 40], [10, 20, 30, 40]], 3),
+            ([[10, 20, 30, 40], [10, 39, 39, 40]], 3), ([[10, 20, 30], [10, 20, 90], [10, 20, 90]], nil),
+            ([[10, 20, 35], [10, 20, 36], [10, 20, 36]], 3),
+        ] as [([[UInt64]], Int?)])
+    func `a time is given only if the clocks decide it`(clocks: [[UInt64]], index: Int?) throws {
+        for (place, times) in clocks.enumerated() { try write(id: UInt64(place + 1), at: times) }
+        let target = Target.time(Member.time(35))
+        #expect((try? archive.restored(target)) == index.map { "first \($0)" })
+        if index == nil { #expect(archive.refusal(target)?.contains("is uncertain") == true) }
+        #expect(try archive.restored(.newest) == "first \(clocks[0].count)")
+    }
+
     @Test func `a restored cluster with the same ids is told from the lost one`() throws {
         try Member(archive).write(files: 9)
         try Member(archive, history: "second", start: Member.moment(1, revision: 5, at: 100)).write(files: 2)

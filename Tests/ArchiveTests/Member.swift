@@ -65,8 +65,8 @@ final class Member {
     let scratch = Scratch()
     let queue: ArchiveQueue
     let archiver: Archiver
-    private let history: String
-    private(set) var moment: Moment
+    var history: String
+    var moment: Moment
 
     /// Members with the same `history` have the same entries.
     init(

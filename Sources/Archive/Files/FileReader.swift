@@ -136,8 +136,10 @@ final class FileReader {
             let end = Moment(
                 index: index, revision: fields.number(1), compacted: fields.number(2),
                 time: Timestamp(microseconds: fields.number(3)))
-            defer { entries = [] }
-            return body(Batch(entries, end: end)) ? .goOn : .stop
+            var batch = Batch(entries, end: end)
+            batch.isLate = fields.number(4) != 0
+            entries = []
+            return body(batch) ? .goOn : .stop
         }
         if isWhole, index != header.to.index || !entries.isEmpty { throw Damage(path, at: offset, .content) }
     }

@@ -35,7 +35,7 @@ struct Block {
 /// The numbers of the fields in a block, which is a protobuf message.
 enum Field {
     static let entry = 1
-    /// Ends a batch: 1 revision, 2 compacted revision, 3 time.
+    /// Ends a batch: 1 revision, 2 compacted revision, 3 time, 4 whether it is late.
     static let moment = 2
     /// Holds for all records up to the next one.
     static let bucket = 3
@@ -95,6 +95,7 @@ package final class FileWriter {
         message.appendField(1, batch.end.revision)
         message.appendField(2, batch.end.compacted)
         message.appendField(3, batch.end.time.microseconds)
+        if batch.isLate { message.appendField(4, 1 as Int64) }
         records.appendField(Field.moment, always: message)
     }
 

@@ -42,7 +42,7 @@ extension Catalog {
                 switch target {
                 case .revision(let revision): try route(toRevision: revision)
                 case .time(let time): try route(toTime: time, target)
-                case .newest: try route(toTime: Timestamp(microseconds: .max), target)
+                case .newest: try route(toTime: .latest, target)
                 }
             }
             if runs.map(\.damage) != before { continue }
@@ -89,33 +89,52 @@ extension Catalog {
         return Route(run: best.run, base: base, last: best.to)
     }
 
-    /// The history is the one that was written last up to that time. Of its members the one counts that was
-    /// furthest, because one that lags applies old entries late.
     private func route(toTime time: Timestamp, _ target: Target) throws(ArchiveError) -> Route? {
+        let history = try history(at: time, target)
+        let vote = ClockVote(history, at: time)
+        let winners = try vote.winners()
+        // Where files tell of later entries and none has the next one, that may have been before the time.
+        guard let index = winners.first?.moment.index,
+            !history.contains(where: { $0.run.lastIndex ?? index > index })
+                || winners.contains(where: { $0.moment.time == time || $0.stretch.to.index > index })
+        else {
+            if vote.undecided.isEmpty { return nil }
+            throw .uncertain(time, vote.undecided.distinct)
+        }
+        for winner in winners {
+            guard let base = winner.stretch.bases.last(where: { $0.end.index <= index }) else { continue }
+            // A stretch that ends before two histories part belongs to both.
+            let begun = history.filter { $0.from.time <= time }
+            if begun.contains(where: { $0.kinship(with: winner.stretch) == .different }) {
+                throw .ambiguous(target, spans)
+            }
+            return Route(run: winner.stretch.run, base: base, last: winner.moment)
+        }
+        return nil
+    }
+
+    /// The stretches of the history that was written last up to `time`.
+    private func history(at time: Timestamp, _ target: Target) throws(ArchiveError) -> [Stretch] {
         let all = stretches
         let begun = all.filter { $0.from.time <= time }
-        guard let leading = begun.max(by: { $0.to.time < $1.to.time }) else { return nil }
-        var history: [Stretch] = []
+        guard let leading = begun.max(by: { $0.to.time < $1.to.time }) else { return [] }
+        var (history, hidesKeys) = ([Stretch](), false)
         for stretch in all {
             let kinship = stretch.kinship(with: leading)
             if kinship == .same {
                 history.append(stretch)
-            } else if stretch.from.time <= time, kinship == .unclear || stretch.to.time > leading.from.time {
-                throw .ambiguous(target, spans)
+            } else if stretch.from.time <= time {
+                if kinship == .unclear || stretch.to.time > leading.from.time {
+                    throw .ambiguous(target, spans)
+                }
+                if stretch.to.revision > 1 { hidesKeys = true }
             }
         }
-        let reached = history.compactMap { stretch in stretch.moment(at: time).map { (stretch, $0) } }
-        guard let index = reached.map(\.1.index).max() else { return nil }
-        let furthest = reached.filter { $0.1.index == index }
-        // Where files tell of later entries and none has the next one, that may have been before the time.
-        let isLast = !history.contains { $0.run.lastIndex ?? index > index }
-        guard isLast || furthest.contains(where: { $0.1.time == time || $0.0.to.index > index }) else {
-            return nil
+        // A member that has lost its directory founds an empty cluster by itself. Unlike a restore, that is
+        // nobody's decision to give the earlier keys up.
+        if hidesKeys, time >= leading.to.time, history.contains(where: { $0.from.revision <= 1 }) {
+            throw .ambiguous(target, spans)
         }
-        for (stretch, moment) in furthest {
-            guard let base = stretch.bases.last(where: { $0.end.index <= index }) else { continue }
-            return Route(run: stretch.run, base: base, last: moment)
-        }
-        return nil
+        return history
     }
 }

@@ -25,21 +25,6 @@ struct Stretch {
         return MomentSpan(folder: run.folder, first: base.end.index == to.index ? to : base.end, last: to)
     }
 
-    /// The last moment that is not later than `time`, or nil if the stretch begins later.
-    func moment(at time: Timestamp) -> Moment? {
-        guard from.time <= time else { return nil }
-        let inside = run.files.filter {
-            !$0.isBase && from.index <= $0.from.index && $0.end.index <= to.index
-        }
-        guard let file = inside.first(where: { $0.end.time > time }) else { return to }
-        var found = file.from
-        run.forEachBatch(after: found.index) { _, batch in
-            if batch.end.time <= time { found = batch.end }
-            return batch.end.time <= time && batch.end.index < to.index
-        }
-        return found
-    }
-
     /// Whether two stretches with the same id of the cluster are parts of one log. They need not be: a
     /// restored cluster has the ids of the lost one if it has its URLs and its token.
     enum Kinship {
@@ -51,11 +36,9 @@ struct Stretch {
     func kinship(with other: Stretch) -> Kinship {
         if run === other.run { return .same }
         guard to.index <= other.to.index else { return other.kinship(with: self) }
-        if to.index < other.from.index {
-            if to.revision > other.from.revision { return .different }
-            return from.time > other.to.time ? .unclear : .same
-        }
-        if to.index == other.from.index { return to.revision == other.from.revision ? .same : .different }
+        let unproven: Kinship = to.index < other.to.index && from.time > other.to.time ? .unclear : .same
+        if to.index < other.from.index { return to.revision > other.from.revision ? .different : unproven }
+        if to.index == other.from.index { return to.revision == other.from.revision ? unproven : .different }
         let start = max(from.index, other.from.index, to.index.lowered(by: Limits.comparedEntries))
         var isInside = false
         other.run.forEachBatch(after: to.index.lowered(by: 1)) { before, batch in
@@ -65,7 +48,8 @@ struct Stretch {
         let (own, others) = (
             run.entries(after: start, through: to.index), other.run.entries(after: start, through: to.index)
         )
-        return isInside && own == others ? .same : .different
+        guard isInside, own == others else { return .different }
+        return own.contains(where: \.isRequest) ? .same : unproven
     }
 }
 

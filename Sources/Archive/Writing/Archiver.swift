@@ -23,6 +23,15 @@ package final class Archiver {
         /// Where the run begins.
         let start: LogIndex
         var base: FileHeader?
+        /// Entries of the run from before the start, which the member has to apply again.
+        var expected: [Entry] = []
+
+        func isContinued(by batch: Batch) -> Bool {
+            guard let first = batch.entries.first?.index else { return false }
+            return expected.allSatisfy {
+                $0.index < first || $0.index > batch.end.index || batch.entries[Int($0.index - first)] == $0
+            }
+        }
     }
 
     private static let entriesName = "entries.part"
@@ -70,14 +79,16 @@ package final class Archiver {
             pending += queue.take()
             var current = try open(at: now)
             while let first = pending.first {
-                if first.end.index <= position.index {
-                    // The run has these entries from before the start.
-                    release(pending.prefix { $0.end.index <= position.index }.count)
-                } else if first.entries.isEmpty {
+                if !current.isContinued(by: first) {
+                    if !first.entries.isEmpty { events.append(.broken(folder: current.run.folder)) }
                     position = first.end
                     release(1)
                     endRun()
                     current = try open(at: now)
+                } else if first.end.index <= position.index {
+                    // The run has these entries from before the start.
+                    let known = pending.prefix { $0.end.index <= position.index }
+                    release(known.prefix(while: current.isContinued).count)
                 } else {
                     var size = 0
                     let batches = pending.prefix { batch in
@@ -250,10 +261,19 @@ extension Archiver {
         guard let run = runs.last(where: { $0.lastIndex ?? LogIndex(0) > LogIndex(0) }) else { return }
         guard run === runs.last, let origin = run.origin,
             let found = Resumption(run, start: start, logDirectory: settings.logDirectory)
-        else { return events.append(.broken(folder: run.folder)) }
+        else {
+            // No moment is missing if the new run begins where that one ends.
+            let end = run.stretches.last?.span?.last
+            if end?.index != position.index || end?.revision != position.revision {
+                events.append(.broken(folder: run.folder))
+            }
+            return
+        }
         for name in Self.temporaryNames { try? disk.remove(run.folder + "/" + name) }
-        let resumed = Current(run: run, origin: origin, start: found.end.index, base: found.base)
-        let missing = Batch(found.missing, end: position)
+        let resumed = Current(
+            run: run, origin: origin, start: found.end.index, base: found.base, expected: found.expected)
+        var missing = Batch(found.missing, end: position)
+        missing.isLate = true
         position = found.end
         do throws(ArchiveError) {
             if !missing.entries.isEmpty { try write([missing], to: resumed) }

@@ -4,13 +4,17 @@ import Raft
 /// How a member that starts continues its last run, so that a restart needs no base and leaves no gap.
 ///
 /// The run may end before the database, if the member was killed, or behind it, because the database lags.
-/// The member's log has the entries in between, and proves that the run is of the same history.
+/// The member's log has the entries in between, and proves that the run is of the same history. A run
+/// that ends with a base alone has no such proof, and is not continued.
 struct Resumption {
     /// The last moment of the run.
     let end: Moment
     let base: FileHeader
     /// The entries from there to the moment of the start.
     let missing: [Entry]
+    /// The last entries of the run, as far as the member has not applied them yet. They are in its log, but
+    /// if that is an old copy, a leader may still replace them.
+    let expected: [Entry]
 
     /// `start` is the last entry that the database holds. Nil if the run cannot be continued.
     init?(_ run: Run, start: EntryID, logDirectory: String) {
@@ -21,13 +25,15 @@ struct Resumption {
         let from = max(stretch.from.index, end.lowered(by: Limits.comparedEntries))
         let last = max(end, start.index)
         let logged = Self.entries(in: logDirectory, after: from, through: last, on: run.disk)
-        guard logged.count == Int(last - from),
-            logged.prefix(Int(end - from)).elementsEqual(run.entries(after: from, through: end))
+        let archived = run.entries(after: from, through: end)
+        guard archived.contains(where: \.isRequest), logged.count == Int(last - from),
+            logged.prefix(Int(end - from)).elementsEqual(archived)
         else { return nil }
         // A log may keep entries that were never committed, if a snapshot has overtaken them.
         guard start.index <= end || logged.last?.id == start else { return nil }
         self.end = stretch.to
         self.base = base.header
+        expected = archived.filter { $0.index > start.index }
         missing = Array(logged.dropFirst(Int(end - from)))
     }
 

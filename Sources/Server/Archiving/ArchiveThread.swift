@@ -14,6 +14,7 @@ struct ArchiveThread {
 
     private let archiver: Archiver
     private let link: ArchiveLink
+    private var clock = RetentionClock()
     private var writeDue = MonotonicTime.now()
     private var tidyDue = MonotonicTime.now()
     private var copyDue = MonotonicTime.now()
@@ -43,7 +44,8 @@ struct ArchiveThread {
         isWritable = attempt(.entries) { () throws(ArchiveError) in try archiver.writeEntries(at: .now()) }
         if MonotonicTime.now() >= tidyDue || (archiver.isOverSize && !wasOverSize) {
             tidyDue = MonotonicTime.now() + Self.tidyInterval
-            attempt(.retention) { () throws(ArchiveError) in try archiver.tidy(at: .now()) }
+            let now = clock.now()
+            attempt(.retention) { () throws(ArchiveError) in try archiver.tidy(at: now) }
             link.status.note(isOverSize: archiver.isOverSize && archiver.hasBase)
         }
         if isWritable { exchangeBase() }
@@ -68,8 +70,9 @@ struct ArchiveThread {
     /// True if there is more to copy.
     private mutating func copy() -> Bool {
         var hasMore = false
+        let now = clock.now()
         let isDone = attempt(.copy) { [archiver] () throws(ArchiveError) in
-            hasMore = try archiver.copy(at: .now())
+            hasMore = try archiver.copy(at: now)
         }
         if !isDone { copyDue = MonotonicTime.now() + Self.copyPause }
         return hasMore

@@ -1,0 +1,60 @@
+import Raft
+
+/// Decides from the clocks of several members which moment one history had at a time.
+///
+/// A member that lags applies entries late, so the one that was furthest counts. But a member whose clock is
+/// slow seems to be furthest too. The difference is that a lag ends, and a wrong clock stays wrong.
+struct ClockVote {
+    /// The moment that one member had at the time, by its own clock.
+    struct Reading {
+        let stretch: Stretch
+        let moment: Moment
+    }
+
+    private let time: Timestamp
+    private var readings: [Reading] = []
+    /// The moments between which the times of single members do not decide. These members have no vote.
+    private(set) var undecided: [Moment] = []
+
+    init(_ history: [Stretch], at time: Timestamp) {
+        self.time = time
+        for stretch in history {
+            let moments = time == .latest ? [stretch.to] : stretch.moments(at: time)
+            if moments.count == 1 {
+                readings.append(Reading(stretch: stretch, moment: moments[0]))
+            } else {
+                undecided += moments
+            }
+        }
+    }
+
+    /// The readings of the moment that wins, the one written last first. Empty if nobody has a vote.
+    func winners() throws(ArchiveError) -> [Reading] {
+        var left = readings.sorted { ($0.moment.index, $0.moment.time) > ($1.moment.index, $1.moment.time) }
+        while let furthest = left.first {
+            let index = furthest.moment.index
+            let winners = left.filter { $0.moment.index == index }
+            let delays = left.dropFirst(winners.count).compactMap { other in
+                other.stretch.time(of: index).map { (reading: other, delay: $0 - time) }
+            }
+            let against = delays.filter { $0.delay > Limits.clockTolerance }.map(\.reading)
+            let support = winners.count + delays.count - against.count
+            let lasting = against.filter { other in
+                isSlow(furthest, beside: other, at: min(furthest.stretch.to.index, other.stretch.to.index))
+            }
+            if support > against.count || (support == against.count && lasting.isEmpty) { return winners }
+            guard lasting.count(where: { isSlow(furthest, beside: $0, at: $0.moment.index) }) > support else {
+                throw .uncertain(time, (against + winners).map(\.moment).distinct)
+            }
+            left.removeFirst(winners.count)
+        }
+        return []
+    }
+
+    private func isSlow(_ reading: Reading, beside other: Reading, at index: LogIndex) -> Bool {
+        guard let own = reading.stretch.time(of: index), let others = other.stretch.time(of: index) else {
+            return false
+        }
+        return others - own > Limits.clockTolerance
+    }
+}
