@@ -175,7 +175,7 @@ let package = Package(
             "OfflineCommands",
             [
                 "MemberCore", "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft",
-                "Archive", "Telemetry", "Terminal", "Wire", arguments, logging,
+                "Archive", "Journal", "Telemetry", "Terminal", "Wire", arguments, logging,
             ]),
         .executableTarget(
             name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),

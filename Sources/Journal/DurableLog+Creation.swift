@@ -8,28 +8,24 @@ extension DurableLog {
         try segmentNames(in: directory, disk: disk).isEmpty == false
     }
 
-    /// Makes a new log in `directory`, which must not exist or be empty; its parent must exist.
+    /// Makes a new log in `directory`, which may be a mount point or a link; its parent must exist.
     ///
-    /// Everything is built in `<directory>.tmp`, which is then renamed: after a crash there is a whole log
-    /// or none. A left-over `.tmp` directory is removed first.
+    /// The first segment gets its name when its head is synced: after a crash there is a whole log or none.
     package static func create(
         in directory: String, metadata: LogMetadata, options: LogOptions = LogOptions(),
         disk: any Disk = SystemDisk()
     ) throws(JournalError) -> DurableLog {
         let directory = withoutTrailingSlashes(directory)
         guard try !exists(in: directory, disk: disk) else { throw .alreadyExists(directory: directory) }
-        let temporary = directory + ".tmp"
         let name = SegmentName(sequence: 0, firstIndex: LogIndex(0))
         let file: OpenFile
         do throws(DiskError) {
-            try removeFlatDirectory(temporary, disk: disk)
+            if try disk.list(directory) == nil { try disk.createDirectory(directory) }
             try? disk.remove(joined(directory, SyncMark.fileName))  // of a log that was deleted
-            try disk.createDirectory(temporary)
             // Named like any segment made ahead: it is no log's yet.
             file = try SegmentPreparation.prepare(
-                disk: disk, path: joined(temporary, "0.tmp"), options: options)
+                disk: disk, path: joined(directory, "0.tmp"), options: options)
         } catch {
-            try? removeFlatDirectory(temporary, disk: disk)  // the failure to report is the first
             throw .disk(error)
         }
         // From here on the log owns the file and closes it when anything throws.
@@ -40,15 +36,14 @@ extension DurableLog {
         do throws(JournalError) {
             try log.writeFirstHead()
             do throws(DiskError) {
-                try disk.rename(file.path, to: joined(temporary, name.text))
-                try disk.syncDirectory(temporary)
-                try disk.rename(temporary, to: directory)
+                try disk.rename(file.path, to: joined(directory, name.text))
+                try disk.syncDirectory(directory)
                 try disk.syncDirectory(parent(of: directory))
             } catch {
                 throw JournalError.disk(error)
             }
         } catch {
-            try? removeFlatDirectory(temporary, disk: disk)  // the failure to report is the first
+            try? disk.remove(file.path)  // the failure to report is the first
             throw error
         }
         log.segments[0].file.path = joined(directory, name.text)

@@ -12,7 +12,11 @@ package struct LogOutline: Sendable {
     /// The lowest index that the oldest segment can contain.
     private let firstIndex: LogIndex
     /// The member whose log this is.
-    package private(set) var memberID: MemberID?
+    package private(set) var metadata: LogMetadata?
+    /// The oldest entry from which on the log has all.
+    package private(set) var firstEntry: LogIndex?
+    /// The entry at the index that the caller has asked for, if the log has one.
+    package private(set) var noted: EntryPrint?
     package private(set) var state = HardState()
     /// The last entry or snapshot.
     package private(set) var last = EntryID.zero
@@ -31,15 +35,19 @@ package struct LogOutline: Sendable {
 
     /// Reads all segments. The log ends at a record that a crash has torn, and `DurableLog.recover` cuts it
     /// off there.
-    package init(of directory: String, disk: any Disk = SystemDisk()) throws(JournalError) {
+    package init(
+        of directory: String, noting index: LogIndex? = nil, disk: any Disk = SystemDisk()
+    ) throws(JournalError) {
         self.directory = directory
         var audit = LogAudit()
         // The mark is read first, because that of a running member would get ahead.
         let mark = SyncMark.read(in: directory, disk: disk)
         var reader = try LogReader(in: directory, disk: disk)
         firstIndex = reader.segments[0].firstIndex
+        var lastHead: Int?
         do throws(JournalError) {
             while let record = try reader.next() {
+                if record.kind == .metadata { lastHead = record.segment }
                 let path = reader.path
                 try reader.withData { bytes throws(JournalError) in
                     let content: LogContent
@@ -52,16 +60,21 @@ package struct LogOutline: Sendable {
                         replace(by: snapshot.id)
                     } else if case .entry(let id, let kind, let data) = content {
                         note(id, kind, bytes.extracting(data))
+                        if id.index == index { noted = EntryPrint(id, data: bytes.extracting(data)) }
                     }
                 }
             }
         } catch .torn {
             // A torn record was never acknowledged, unless the mark says otherwise.
         }
+        // A segment gets its name only when its head is synced.
+        guard lastHead == reader.segment else { throw .malformed(path: reader.path, offset: 0, .structure) }
         shortfall = mark?.shortfall(of: reader)
-        (memberID, state, last) = (audit.metadata?.memberID, audit.state, audit.last)
+        (metadata, state, firstEntry, last) = (audit.metadata, audit.state, audit.firstIndex, audit.last)
         snapshots = audit.snapshots.filter { $0.id.index <= audit.state.commit }
     }
+
+    package var memberID: MemberID? { metadata?.memberID }
 
     private mutating func note(_ id: EntryID, _ kind: Entry.Kind, _ data: borrowing RawSpan) {
         drop(from: id.index)
@@ -83,6 +96,7 @@ package struct LogOutline: Sendable {
     private mutating func drop(from index: LogIndex) {
         while let change = changes.last, change.index >= index { changes.removeLast() }
         while let term = terms.last, term.index >= index { terms.removeLast() }
+        if let entry = noted, entry.id.index >= index { noted = nil }
     }
 
     /// Returns the term of the entry at `index`, or nil if the log ends before it.

@@ -1,83 +1,154 @@
 import Raft
 import Wire
 
-/// What a log still tells that cannot be recovered, because a record is damaged or its beginning is needed
-/// and gone.
+/// What a log still tells that cannot be recovered, because records are damaged or missing.
 ///
-/// The reading goes on behind one record with a wrong checksum. The next record then proves by its own
-/// checksum that it is the successor. The last hard state and the last entry count, so the damaged record
-/// does not matter if one of each follows it.
+/// The reading goes on behind every hole, where a record proves by its checksum that it follows the one
+/// before it. The last hard state and the last entry count, so a hole does not matter if one of each follows
+/// it, and if the state at `base` has the entries that were in it.
 package struct LogSalvage {
-    /// Nil if the beginning of the log is damaged.
+    /// Nil if the beginning of every segment is damaged.
     package private(set) var metadata: LogMetadata?
-    private var state: HardState?
-    private var last: EntryID?
-    /// The entries from the index of `base` on, without a gap.
-    private var run: [Entry] = []
-    private let base: EntryID?
+    /// The entries that follow `base` without a gap. The log once ended with them, or went on from them.
+    package private(set) var entries: [Entry] = []
+    /// The last hard state that could be read.
+    package private(set) var state = HardState()
+    /// The last entry or received snapshot that could be read.
+    package private(set) var last = EntryID.zero
+    /// The entry that was written last at the index that the caller has asked for.
+    package private(set) var noted: EntryPrint?
 
-    /// With a `base`, the entries behind it are kept.
-    package init(of directory: String, after base: EntryID? = nil, disk: any Disk = SystemDisk()) {
+    private let base: EntryID
+    private let notedIndex: LogIndex?
+    private var linkedCommit = LogIndex(0)
+    private var certainty = Certainty()
+
+    /// What the records since the last hole have shown.
+    private struct Certainty {
+        var hasState = false
+        var hasLast = false
+        /// The log ends with `entries` at this point.
+        var isLinked = false
+        var hasEnd = false
+        /// The hole has bytes that are no zeros.
+        var isGarbled = false
+    }
+
+    /// `base` is the position of a state that is whole. All entries behind it are read into memory.
+    package init(
+        of directory: String, after base: EntryID = .zero, noting index: LogIndex? = nil,
+        disk: any Disk = SystemDisk()
+    ) {
         self.base = base
-        if !read(directory, disk) { (state, last) = (nil, nil) }
+        notedIndex = index
+        let names = (try? DurableLog.segmentNames(in: directory, disk: disk)) ?? []
+        let mark = SyncMark.read(in: directory, disk: disk)
+        certainty.hasLast = names.first?.sequence == 0
+        certainty.isGarbled = names.isEmpty
+        var checksum: UInt32 = 0
+        for name in names {
+            do {
+                let file = try disk.open(joined(directory, name.text), .read)
+                defer { disk.close(file) }
+                var reader = try SegmentReader(
+                    disk: disk, file: file, isLast: name == names.last, checksum: checksum)
+                try read(&reader, name, mark)
+                checksum = reader.checksum
+            } catch {
+                noteHole(isGarbled: true)
+            }
+        }
     }
 
     /// Nil if the end of the log is not certain.
     package var promises: Promises? {
-        guard let state, let last else { return nil }
+        guard certainty.hasEnd, certainty.hasState, certainty.hasLast else { return nil }
         // A crash may have come between entries and the hard state of their term (`Origin`).
         let term = max(state.term, last.term)
         return Promises(term: term, vote: term == state.term ? state.vote : nil, last: last)
     }
 
-    /// All entries behind `base` and the commit index, or nil if one of them is lost.
-    package var rest: (entries: [Entry], commit: LogIndex)? {
-        guard let state, let last, run.first?.id == base, run.last?.id == last else { return nil }
-        return (Array(run.dropFirst()), min(state.commit, last.index))
-    }
+    /// The last of `entries`, or else `base`.
+    package var kept: EntryID { entries.last?.id ?? base }
 
-    /// Returns whether the end of the log was reached.
-    private mutating func read(_ directory: String, _ disk: any Disk) -> Bool {
-        guard var reader = try? LogReader(in: directory, disk: disk) else { return false }
-        let mark = SyncMark.read(in: directory, disk: disk)
-        var isDamaged = false
+    /// How far `entries` are known to be committed.
+    package var commit: LogIndex { max(base.index, min(linkedCommit, kept.index)) }
+
+    /// Whether the files have no trace of an entry behind `kept`. False if there are no files.
+    package var isExhaustive: Bool { last.index <= kept.index && !certainty.isGarbled }
+
+    private mutating func read(
+        _ reader: inout SegmentReader, _ name: SegmentName, _ mark: SyncMark?
+    ) throws(JournalError) {
+        var previous: RecordKind?
         while true {
             do throws(JournalError) {
-                guard let record = try reader.next() else { return mark?.shortfall(of: reader) == nil }
-                guard reader.withData({ take(record.kind, $0) }) else { return false }
+                while let record = try reader.next() {
+                    let isInPlace = previous != .checksum || record.kind == .metadata
+                    if !isInPlace || !reader.withData(of: record, { add(record.kind, $0) }) {
+                        noteHole(isGarbled: true)
+                    }
+                    previous = record.kind
+                }
+                if !reader.isLast { return }
             } catch .torn {
-                return mark?.shortfall(of: reader) == nil
+                // It is judged like an end.
             } catch {
-                let segment = reader.segment
-                guard case .corrupt = error, !isDamaged, (try? reader.passOver()) == true,
-                    reader.segment == segment
-                else { return false }
-                (isDamaged, state, last, run) = (true, nil, nil, [])
+                noteHole(isGarbled: true)
+                previous = nil
+                if try reader.resume() { continue } else { return }
             }
+            // Sound records behind the end of all that was synced are the rest of a torn write.
+            let shortfall = mark?.evidence(sequence: name.sequence, offset: reader.offset, size: reader.size)
+            if shortfall == nil, last.index >= base.index, previous != nil, previous != .checksum {
+                return certainty.hasEnd = true
+            }
+            noteHole(isGarbled: certainty.isGarbled)
+            previous = nil
+            guard try reader.resume() else { return }
         }
     }
 
-    /// Returns false for a record that no log has there.
-    private mutating func take(_ kind: RecordKind, _ data: borrowing RawSpan) -> Bool {
+    private mutating func noteHole(isGarbled: Bool) { certainty = Certainty(isGarbled: isGarbled) }
+
+    /// Returns false for a record that no log has there. No checksum covers its kind or its place.
+    private mutating func add(_ kind: RecordKind, _ data: borrowing RawSpan) -> Bool {
         guard let content = try? LogContent(kind, decoding: data) else { return false }
         switch content {
         case .checksum: break
-        case .metadata(let found): metadata = metadata ?? found
+        case .metadata(let found):
+            metadata = metadata ?? found
+            return metadata == found
         case .state(let found):
-            guard found.mayFollow(state ?? HardState()) else { return false }
-            state = found
+            guard found.mayFollow(state) else { return false }
+            (state, certainty.hasState) = (found, true)
+            if certainty.isLinked { linkedCommit = found.commit }
         case .entry(let id, let kind, let range):
-            last = id
-            while let replaced = run.last, replaced.index >= id.index { run.removeLast() }
-            guard let base, id.index == run.last.map({ $0.index + 1 }) ?? base.index else { break }
-            run.append(Entry(id: id, kind: kind, data: data.extracting(range).copied()))
+            guard id.index > state.commit, (1..<Limits.termEnd).contains(id.term.rawValue),
+                kind == .normal || !range.isEmpty, certainty.hasLast ? id.index <= last.index + 1 : id > last
+            else { return false }
+            (last, certainty.hasLast, certainty.isGarbled) = (id, true, false)
+            if id.index == notedIndex { noted = EntryPrint(id, data: data.extracting(range)) }
+            link(id, kind, data.extracting(range))
         case .snapshot(let snapshot):
             // One that the leader has sent replaces all entries. One of this member says nothing of the end.
-            last = last.map { max($0, snapshot.id) }
-            guard let base, snapshot.id.index >= base.index, !run.contains(where: { $0.id == snapshot.id })
-            else { break }
-            run = [Entry(id: snapshot.id, data: [])]
+            let id = snapshot.id
+            if id == base, entries.isEmpty { certainty.isLinked = true }
+            if id.index > base.index, !entries.contains(where: { $0.id == id }) { certainty.isLinked = false }
+            if id > last || id.index > last.index { last = id }
         }
         return true
+    }
+
+    private mutating func link(_ id: EntryID, _ kind: Entry.Kind, _ data: borrowing RawSpan) {
+        guard id.index > base.index else { return (entries, certainty.isLinked) = ([], id == base) }
+        guard id.index <= kept.index + 1 else { return certainty.isLinked = false }
+        let place = Int(id.index - base.index) - 1
+        let before = place == 0 ? base : entries[place - 1].id
+        // Neighbours of one term are of one leader, whatever a hole between their records has held.
+        guard certainty.isLinked || before.term == id.term || before == .zero else { return }
+        entries.removeLast(entries.count - place)
+        entries.append(Entry(id: id, kind: kind, data: data.copied()))
+        certainty.isLinked = true
     }
 }

@@ -97,7 +97,7 @@ extension DurableLog {
                 throw .broken(directory: directory, from: snapshot, by: later)
             }
             let last = held[held.count - 1].file
-            try makeAppendable(last, from: end.offset, options: options, disk: disk)
+            let erasure = try makeAppendable(last, from: end.offset, options: options, disk: disk)
             let buffer = try buffer(ending: last, at: end.offset, checksum: end.checksum, disk: disk)
             if options.bypassesCache { disk.bypassCache(last) }
             var report = RecoveryReport()
@@ -105,7 +105,7 @@ extension DurableLog {
             report.recordCount = replay.recordCount
             report.offset = end.offset
             report.snapshots = replay.snapshots
-            report.repair = repair
+            report.repair = repair ?? erasure
             let log = DurableLog(
                 directory: directory, metadata: metadata, disk: disk, options: options, segments: held,
                 buffer: buffer, hardState: replay.state ?? HardState(), lastIndex: replay.lastIndex,

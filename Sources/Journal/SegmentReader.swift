@@ -77,6 +77,22 @@ struct SegmentReader {
         return true
     }
 
+    /// Moves behind the first thing from here on that has the form of a record. False if there is none.
+    mutating func resume() throws(JournalError) -> Bool {
+        while offset + 8 <= size {
+            let count = Int(min(size - offset, UInt64(Limits.blockSize)))
+            let start = try load(count, at: offset)
+            if isZero(start..<(start + count)) {
+                offset += UInt64(count)
+            } else if try passOver() {
+                return true
+            } else {
+                offset += 8
+            }
+        }
+        return false
+    }
+
     /// Returns the next record, or nil at the end of the segment. Throws `.torn` if the log may be cut off
     /// here.
     mutating func next() throws(JournalError) -> Record? {

@@ -43,16 +43,15 @@ struct SyncMark {
 
     /// Compares the mark with a log that `reader` has read to its end. Nil if nothing is missing.
     func shortfall(of reader: borrowing LogReader) -> LogShortfall? {
-        let last = reader.segments[reader.segment].sequence
-        let found: LogShortfall.Evidence? =
-            if last != sequence {
-                last < sequence ? .segment(sequence) : nil
-            } else if reader.offset < end {
-                .records(through: end)
-            } else {
-                reader.size < reserved ? .size(reserved) : nil
-            }
-        return found.map { LogShortfall(path: reader.path, offset: reader.offset, evidence: $0) }
+        evidence(sequence: reader.segments[reader.segment].sequence, offset: reader.offset, size: reader.size)
+            .map { LogShortfall(path: reader.path, offset: reader.offset, evidence: $0) }
+    }
+
+    /// The same for a log whose last segment has that number and size, and ends at `offset`.
+    func evidence(sequence last: UInt64, offset: UInt64, size: UInt64) -> LogShortfall.Evidence? {
+        if last != sequence { return last < sequence ? .segment(sequence) : nil }
+        if offset < end { return .records(through: end) }
+        return size < reserved ? .size(reserved) : nil
     }
 }
 

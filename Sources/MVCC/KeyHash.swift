@@ -68,7 +68,7 @@ extension DeletedRecord {
     }
 }
 
-private func crc32c(_ value: UInt32, _ bytes: [UInt8]) -> UInt32 {
+func crc32c(_ value: UInt32, _ bytes: [UInt8]) -> UInt32 {
     unsafe bytes.withUnsafeBytes { unsafe crc32c(value, $0) }
 }
 

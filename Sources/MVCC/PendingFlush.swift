@@ -54,6 +54,7 @@ struct PendingFlush {
     var position: UInt64 = 0
     /// The term of the entry at `position`, if that is an index of the log.
     var term: UInt64? = nil
+    var stamp: HistoryStamp? = nil
     /// Compactions whose deletions the next flushes make.
     var compactions: [Compaction] = []
     /// Compactions that the next `enqueueFlush` takes along.
@@ -97,7 +98,11 @@ struct PendingFlush {
     /// What bucket meta says of the position.
     var positionChanges: [BucketChange] {
         guard let term else { return [] }
-        return BucketChange.position(index: position, term: term)
+        var changes = BucketChange.position(index: position, term: term)
+        if let stamp {
+            changes.append(BucketChange(.meta, key: MetaKey.stamp, value: stamp.record(at: position)))
+        }
+        return changes
     }
 }
 
@@ -106,8 +111,10 @@ extension Keyspace {
     /// written in one transaction. The apply thread calls it, and only between two entries of the log.
     ///
     /// `position` (for example the index of the last entry) comes back in `FlushReport.position`. With the
-    /// `term` of that entry both are stored in bucket meta, once per flush.
-    package func enqueueFlush(_ changes: [BucketChange], position: UInt64, term: UInt64? = nil) {
+    /// `term` of that entry both are stored in bucket meta, once per flush, and so is `stamp`.
+    package func enqueueFlush(
+        _ changes: [BucketChange], position: UInt64, term: UInt64? = nil, stamp: HistoryStamp? = nil
+    ) {
         let through = currentRevision
         pending.withLock { pending in
             if !changes.isEmpty { pending.add(changes) }
@@ -118,6 +125,7 @@ extension Keyspace {
             pending.through = through
             pending.position = position
             pending.term = term
+            pending.stamp = stamp
         }
     }
 
@@ -199,6 +207,8 @@ package enum MetaKey {
     /// Index and term of the last entry applied, 8 bytes each, big-endian.
     package static let consistentIndex = Array("consistent_index".utf8)
     package static let term = Array("term".utf8)
+    /// The `HistoryStamp`. It never leaves the files of this server.
+    package static let stamp = Array("lastRequest".utf8)
     /// What Maintenance.Hash leaves out.
-    package static let unhashed = [consistentIndex, term, Array("storageVersion".utf8)]
+    package static let unhashed = [consistentIndex, term, stamp, Array("storageVersion".utf8)]
 }

@@ -19,6 +19,7 @@ package final class MemberStatus: Sendable {
 
     private struct State {
         var standing = Standing()
+        var stalemate = Stalemate()
         /// True while this member is the only one, and leads.
         var isSoleLeader = false
         /// The term whose first entry this member has applied as its leader.
@@ -39,6 +40,11 @@ package final class MemberStatus: Sendable {
     package init() {}
 
     package var standing: Standing { state.withLock { $0.standing } }
+
+    /// As of the last tick at which the member was healing.
+    package var stalemate: Stalemate { state.withLock { $0.stalemate } }
+
+    func publish(_ stalemate: Stalemate) { state.withLock { $0.stalemate = stalemate } }
 
     /// How often the leader has changed.
     package var leaderChanges: UInt64 { state.withLock { $0.leaderChanges } }

@@ -12,8 +12,8 @@ package struct Etcdutl: ParsableCommand {
         commandName: "etcdutl",
         abstract: "Works on data directories and snapshots, without a running member.",
         subcommands: [
-            SnapshotCommand.self, Defrag.self, HashKV.self, Migrate.self, Revert.self, Completion.self,
-            ShowVersion.self,
+            SnapshotCommand.self, Defrag.self, HashKV.self, Migrate.self, Revert.self, Furthest.self,
+            Completion.self, ShowVersion.self,
         ])
 
     package init() {}

@@ -6,6 +6,18 @@ package enum Amnesia: Equatable, Sendable {
     case everything
 }
 
+/// What is known of the log and the state that a member with `Amnesia` has kept.
+package struct Remains: Equatable, Sendable {
+    /// True if they are all that its disks can ever give: no entry lies behind a hole, or in a log that may
+    /// only be out of reach.
+    package var isExhaustive = false
+    /// False if no log has vouched for the state, which may then be that of an earlier cluster with the same
+    /// ids. The member does not lead before it has followed a leader of a later term.
+    package var isProven = true
+
+    package init() {}
+}
+
 /// All that a member can have promised the others, without the entries themselves.
 package struct Promises: Equatable, Sendable {
     package var term: Term
@@ -31,15 +43,23 @@ package enum HealingStage: Equatable, Sendable {
 
 /// The state of a node while it heals.
 struct Healing {
-    let amnesia: Amnesia
+    var amnesia: Amnesia
+    var remains: Remains
     /// The voters that have told their term since the start.
     private(set) var witnesses: [MemberID] = []
     /// A leader of this term or an earlier one may rely on what this member has forgotten.
     private(set) var formerTerm = Term(0)
     /// The ticks for which such a leader has been heard.
     var ticks: UInt64 = 0
+    /// The ticks since any leader was heard, and what the other voters have told of their logs since.
+    var leaderlessTicks: UInt64 = 0
+    var ends: [LogEnd] = []
 
-    init(_ amnesia: Amnesia) { self.amnesia = amnesia }
+    init(_ amnesia: Amnesia, _ remains: Remains, term: Term) {
+        self.amnesia = amnesia
+        self.remains = remains
+        if !remains.isProven { formerTerm = term }
+    }
 
     /// Only the first answer counts, because a later one may have the term that this member has asked for.
     mutating func take(_ term: Term, of witness: MemberID) {

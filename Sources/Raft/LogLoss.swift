@@ -23,4 +23,7 @@ package struct LogLoss: Equatable, Sendable {
     package var acknowledged: LogIndex
     /// The last entry that the log has.
     package var last: LogIndex
+    /// Set if the proof is of another kind: at this index, which is committed here, the leader has another
+    /// entry. The files of the two are then of different histories.
+    package var contradicted: LogIndex?
 }

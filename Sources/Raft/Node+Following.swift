@@ -28,6 +28,7 @@ extension Node {
 
     private mutating func take(_ append: Message.Append, from leader: MemberID) {
         if append.previous.index < log.committed {
+            if append.entries.contains(where: { partsHistory($0.id, of: leader) }) { return }
             // The message is old or was repeated. The committed entries are equal in any case (Raft §5.4).
             return send(.appendAccepted(log.committed), to: leader, revealing: .log)
         }
@@ -50,7 +51,17 @@ extension Node {
         send(.appendAccepted(last), to: leader, revealing: .log)
     }
 
+    /// Notes a `LogLoss` if the leader has this entry where another one is committed here.
+    private mutating func partsHistory(_ id: EntryID, of leader: MemberID) -> Bool {
+        guard id.index <= log.committed, id.term > Term(0),
+            log.term(at: id.index).map({ $0 != id.term }) ?? (id.term > log.compacted.term)
+        else { return false }
+        loss = LogLoss(leader: leader, acknowledged: log.committed, last: log.last, contradicted: id.index)
+        return true
+    }
+
     private mutating func reject(_ append: Message.Append, from leader: MemberID) {
+        if partsHistory(append.previous, of: leader) { return }
         let hint = log.conflict(at: append.previous) ?? log.compacted
         let answer = Message.Payload.appendRejected(rejected: append.previous.index, hint: hint)
         send(answer, to: leader, revealing: .ballot)

@@ -27,11 +27,11 @@ extension Node {
         return leader == nil || term <= healing.formerTerm ? .leader : .entries
     }
 
-    private var otherVoters: [MemberID] {
+    var otherVoters: [MemberID] {
         roster.configuration.members.filter { $0 != settings.id && roster.configuration.isVoter($0) }
     }
 
-    private var unheardVoters: [MemberID] {
+    var unheardVoters: [MemberID] {
         guard let healing, healing.amnesia == .everything else { return [] }
         return otherVoters.filter { !healing.witnesses.contains($0) }
     }
@@ -42,6 +42,7 @@ extension Node {
             send(.preVote(last: .zero), to: voter, term: Term(1), revealing: .ballot)
         }
         if let leader, let healing, term <= healing.formerTerm { endTerm(of: leader, after: healing.ticks) }
+        tickStalemate()
     }
 
     /// A leader never takes back what a member has acknowledged in its term, so a new term has to begin. A
@@ -58,14 +59,20 @@ extension Node {
 
     /// Has to be called for every message before the term rules.
     mutating func noteAnswer(_ message: Message) {
-        guard healing?.amnesia == .everything, case .preVoteResponse = message.payload else { return }
-        healing?.take(message.term, of: message.from)
+        switch message.payload {
+        case .preVoteResponse where healing?.amnesia == .everything:
+            healing?.take(message.term, of: message.from)
+        case .preVote(let last), .vote(let last, _): noteEnd(last, in: message)
+        default: break
+        }
     }
 
     /// Whether a message of the present leader is passed over, because that leader may take this member for
     /// having entries that it has lost.
     mutating func distrusts(_ message: Message) -> Bool {
         guard let amnesia = healing?.amnesia else { return false }
+        healing?.leaderlessTicks = 0
+        healing?.ends.removeAll()
         if case .heartbeat(let commit, _) = message.payload, commit > log.last {
             // More is lost than was known, which is a `LogLoss`.
             if case .entries(let last) = amnesia, commit > last.index { return false }
@@ -89,7 +96,8 @@ extension Node {
         guard let healing, applying.restore == nil else { return }
         switch healing.amnesia {
         case .entries(let last):
-            guard let term = log.term(at: log.persisted), EntryID(term: term, index: log.persisted) >= last
+            guard let term = log.term(at: log.persisted), EntryID(term: term, index: log.persisted) >= last,
+                healing.remains.isProven || term > healing.formerTerm
             else { return }
         case .everything:
             // The entry must be applied, so that the voters which were asked are the present ones.

@@ -32,6 +32,8 @@ package struct Node: Sendable {
     var loss: LogLoss?
     /// Set while this member may lack something that it has promised.
     var healing: Healing?
+    /// See `Stalemate`.
+    var abandonedAfter: LogIndex?
     /// What keeps this member from the work of a leader.
     var impediment: Impediment?
     /// The hard state in the newest write that the driver was given.
@@ -58,7 +60,7 @@ package struct Node: Sendable {
             last: origin.log.last)
         if case .restart(let restart) = start {
             clock.quietTicks = settings.quietTicks
-            healing = restart.amnesia.map(Healing.init)
+            healing = restart.amnesia.map { Healing($0, restart.remains, term: origin.term) }
             status.healing = healingStage
         }
         clock.redraw(electionTicks: settings.electionTicks, isAlone: isSoleVoter)

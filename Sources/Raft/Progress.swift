@@ -174,7 +174,9 @@ struct Progress {
         next = max(min(rejected, hint + 1), match + 1)
         // The member may not have received the commit index that it was sent last.
         toldCommit = min(toldCommit, match)
-        isAwaitingAnswer = false
+        // A member that has lost what it acknowledged rejects the same append again and again. So that one
+        // is repeated only after a heartbeat.
+        isAwaitingAnswer = rejected <= match
         return true
     }
 

@@ -85,6 +85,8 @@ extension Node {
         package var applied: SnapshotMetadata
         /// Set if this is less than the member once had.
         package var amnesia: Amnesia?
+        /// It counts only with `amnesia`.
+        package var remains = Remains()
 
         package init(
             hardState: HardState, compacted: EntryID, entries: [Entry], applied: SnapshotMetadata

@@ -82,6 +82,7 @@ package struct Replica: Sendable {
     package var status: Node.Status { node.status }
     package var configuration: ConfigurationState { node.configuration }
     package var promises: Promises? { node.promises }
+    package var stalemate: Stalemate { node.stalemate }
     /// How far the log of each member is, as this leader knows it.
     package var progress: [Node.MemberProgress] { node.progress }
 

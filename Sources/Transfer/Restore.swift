@@ -24,6 +24,8 @@ package struct RestorePlan: Sendable {
     package var skipsHashCheck = false
     /// Added to the newest revision, which then counts as compacted.
     package var bumpRevision: Int64?
+    /// Tells the log of this restore from that of any other, even of the same backup.
+    package var nonce = UInt64.random(in: 1 << 63 ... .max)
 
     package init(source: String, dataDirectory: String, members: [ClusterMember], localID: MemberID) {
         self.source = source
@@ -35,6 +37,17 @@ package struct RestorePlan: Sendable {
     var wal: String { walDirectory ?? dataDirectory + "/member/wal" }
     var snapshots: String { dataDirectory + "/member/snap" }
     var database: String { snapshots + "/db" }
+
+    /// The entries with which the log begins. They are never applied or sent.
+    var entries: [Entry] {
+        members.enumerated().map { offset, member in
+            let change = ConfigurationEntry(
+                id: nonce, change: ConfigurationChange(.addNode, member.id), context: Array(member.json.utf8))
+            return Entry(
+                id: EntryID(term: Term(1), index: LogIndex(UInt64(offset + 1))), kind: .configurationChange,
+                data: change.data(kind: .configurationChange))
+        }
+    }
 }
 
 /// What a restore did.
@@ -53,7 +66,7 @@ package struct RestoreReport: Sendable {
 /// Makes the data directory of a member of a new cluster from any state: keys with their
 /// revisions, leases, users, roles and alarms as they are; members, log and raft position new.
 ///
-/// Order: database written, synced and named; then its `.snap` file; then the log, whose directory appears
+/// Order: database written, synced and named; then its `.snap` file; then the log, which appears
 /// whole or not at all. A restore that was interrupted leaves no log, and is begun again on an empty
 /// directory.
 package struct Restore {
@@ -163,6 +176,9 @@ package struct Restore {
             for change in StoredState.changes(toPosition: position) {
                 if let value = change.value { try transaction.put(change.bucket, change.key, value) }
             }
+            let index = position.id.index.rawValue
+            let stamp = HistoryStamp(index: index, term: 1, data: plan.entries[plan.members.count - 1].data)
+            try transaction.put(.meta, MetaKey.stamp, stamp.record(at: index))
             if let bump {
                 // Without key or value, as etcd leaves it there: HashKV includes it.
                 try transaction.put(.key, bump.storedBytes, [])
@@ -211,17 +227,10 @@ package struct Restore {
 
     private func writeLog(_ position: SnapshotMetadata, clusterID: UInt64) throws(TransferError) {
         let metadata = LogMetadata(memberID: plan.localID, clusterID: clusterID)
-        let entries = plan.members.enumerated().map { offset, member in
-            Entry(
-                id: EntryID(term: Term(1), index: LogIndex(UInt64(offset + 1))), kind: .configurationChange,
-                data: ConfigurationEntry(
-                    id: 0, change: ConfigurationChange(.addNode, member.id), context: Array(member.json.utf8)
-                ).data(kind: .configurationChange))
-        }
         let state = HardState(term: Term(1), vote: plan.members[0].id, commit: position.id.index)
         do throws(JournalError) {
             var log = try DurableLog.create(in: plan.wal, metadata: metadata)
-            try log.save(entries, hardState: state, mustSync: true)
+            try log.save(plan.entries, hardState: state, mustSync: true)
             try log.saveSnapshot(position)
             try log.close()
         } catch {

@@ -192,6 +192,11 @@ package final class StateSource {
         }
     }
 
+    /// The `HistoryStamp` tells of a log, and is no part of the state.
+    private static func isStamp(_ bucket: Bucket, _ key: borrowing RawSpan) -> Bool {
+        bucket == .meta ? copy(of: key) == MetaKey.stamp : false
+    }
+
     /// The records of one view of a database.
     static func forEach(
         in transaction: borrowing ReadTransaction, path: String,
@@ -210,7 +215,7 @@ package final class StateSource {
                         goesOn = unsafe revision.withEtcdBytes {
                             unsafe body(bucket, RawSpan(_unsafeBytes: $0), value)
                         }
-                    } else {
+                    } else if !isStamp(bucket, key) {
                         goesOn = body(bucket, key, value)
                     }
                     return goesOn
@@ -237,7 +242,7 @@ package final class StateSource {
                 throw .unknownBucket(path: path, name: reader.bucket)
             }
             let goesOn = try reader.withRecord { key, value throws(TransferError) in
-                guard bucket == .key else { return body(bucket, key, value) }
+                guard bucket == .key else { return isStamp(bucket, key) ? true : body(bucket, key, value) }
                 guard let revision = EtcdRevisionKey(stored: key) else {
                     throw .badRevisionKey(path: path, key: copy(of: key))
                 }

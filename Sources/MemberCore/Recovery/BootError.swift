@@ -27,6 +27,10 @@ package enum BootError: Error, Equatable {
     case database(String)
     /// --wal-dir names a folder without a log, and the usual one has a log.
     case logElsewhere(named: String, found: String)
+    /// A restore has written its log into the usual folder, and --wal-dir names the one from before.
+    case restoredElsewhere(DataDirectory, found: String)
+    /// The file at `path` does not belong to the log.
+    case otherHistory(path: String, DataDirectory)
     /// The log is empty, and of another member than the one that is to be founded.
     case logOfAnother(MemberID, DataDirectory)
     /// The member was removed from its cluster.
@@ -37,7 +41,7 @@ package enum BootError: Error, Equatable {
     case lost(Loss, advice: String? = nil)
 
     /// What is missing or damaged, and cannot be made from the other files of the directory.
-    package enum Loss: Equatable, Sendable {
+    package enum Loss: Error, Equatable {
         case logDamaged(JournalError)
         /// `trace` is a file that only a member with a log leaves.
         case logMissing(DataDirectory, trace: String)
@@ -90,6 +94,15 @@ extension BootError: CustomStringConvertible {
         case .logElsewhere(let named, let found):
             "there is no log in \(named), but one in \(found): move its files there, or start without "
                 + "--wal-dir"
+        case .restoredElsewhere(let directory, let found):
+            "the data directory was restored with its log in \(found), but --wal-dir names the log from "
+                + "before the restore. Put the new one there: `\(directory.movingLogAway) && "
+                + "mv \(found.shellWord)/* \(directory.wal.shellWord)`"
+        case .otherHistory(let path, let directory):
+            "\(path) does not belong to the log in \(directory.wal): one of them is of another member or "
+                + "cluster, or from before a restore. Both are left as they are. If the log is the right "
+                + "one: `mv \(path.shellWord) \((path + ".foreign").shellWord)`. Otherwise put the right "
+                + "log there, or go on without one: `\(directory.movingLogAway)`"
         case .logOfAnother(let member, let directory):
             "the empty log in \(directory.wal) is of member \(member.hex), "
                 + "which --initial-cluster does not name; remove \(directory.member) to found another"
@@ -102,6 +115,14 @@ extension BootError: CustomStringConvertible {
                 + "Start it as usual beside them until it has healed, or use another member"
         case .lost(let loss, let advice): loss.text + (advice.map { ". " + $0 } ?? "")
         }
+    }
+}
+
+extension DataDirectory {
+    /// The command that leaves no log in its folder, which may be a mount point.
+    fileprivate var movingLogAway: String {
+        "mv \(wal.shellWord)/*.wal \"$(mktemp -d \((wal + "/old.XXXX").shellWord))\" && "
+            + "rm -f \((wal + "/synced").shellWord)"
     }
 }
 

@@ -3,6 +3,7 @@ import Glibc
 import Journal
 import Logging
 import Transfer
+import Wire
 
 /// The number of the format in which a member stores its database, log and snapshots (docs/formats.md).
 ///
@@ -15,6 +16,8 @@ import Transfer
 /// A release that stores anything so that an earlier one would misread it raises `newest`, and converts what
 /// it finds of a lower number at start. `member/format` has the number; without that file it is 1. Every
 /// number has an archive in Tests/Acceptance/Formats that each later release must open whole.
+///
+/// A flipped bit turns 2 into 3 or 6. So from format 3 on the line has the number twice, with a blank between.
 struct DataFormat {
     static let newest = FormatFile.newest
 
@@ -38,10 +41,19 @@ struct DataFormat {
             bytes = Array("1".utf8)
         }
         let found = String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
-        guard let number = Int(found), (1...Self.newest).contains(number) else {
+        let flips = zip(bytes, "2\n".utf8).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount }
+        if let number = Int(found), (1...Self.newest).contains(number) {
+            self.number = number
+        } else if bytes.count == 2, flips == 1 {
+            // As without the file, the database tells its format, and the file is written anew.
+            number = 1
+        } else if Int(found) ?? 0 > Self.newest {
             throw .laterFormat(path: path, found: found)
+        } else {
+            throw .database(
+                "\(path) is damaged at offset 0: it should have the number of a format. Unless a later "
+                    + "release has run on this directory: `rm \(path.shellWord)`")
         }
-        self.number = number
     }
 
     /// Has to be called before a member runs on a database of the newest format.

@@ -20,6 +20,8 @@ struct DatabaseOpener {
         /// The system or the configuration is.
         case other(BackendError)
 
+        init(_ error: BackendError) { self = error.isDamage ? .damaged(describe(error)) : .other(error) }
+
         var bootError: BootError {
             switch self {
             case .damaged(let reason): .database(reason)
@@ -34,35 +36,29 @@ struct DatabaseOpener {
     let lock: ProcessLock
     let progress: () -> LoadProgress.Report
 
-    /// Reads everything that can show damage before it is used. `checked` is called when the pages of the
-    /// file are found sound; from then on it is in the page cache, if it fits.
-    func open(checked: () -> Void = {}) throws(Failure) -> OpenDatabase {
+    /// Reads everything that can show damage before it is used. `known` is called when the pages of the
+    /// file are found sound, before the keys are read; from then on it is in the page cache, if it fits.
+    func open(known: (StoredState) -> Void = { _ in }) throws(Failure) -> OpenDatabase {
         let environment: Environment
         do throws(BackendError) {
             environment = try Environment(path: path, options: options, lock: lock)
         } catch {
-            throw failure(error)
+            throw Failure(error)
         }
-        checked()
+        let state = try Self.state(of: environment)
+        known(state)
         let keyspace: Keyspace
         do throws(MVCCError) {
             keyspace = try Keyspace(environment: environment, progress: progress())
         } catch .backend(let error) {
-            throw failure(error)
+            throw Failure(error)
         } catch {
             throw .damaged("database \(path): \(describe(error))")
         }
-        let state: StoredState
-        do throws(StoredState.LoadError) {
-            state = try StoredState.load(from: environment)
-        } catch .backend(let error) {
-            throw failure(error)
-        } catch {
-            throw .damaged("database \(path): \(describe(error))")
+        guard state.consistentIndex > LogIndex(0) || keyspace.currentRevision <= 1 else {
+            throw .damaged("database \(path) has keys but no consistent index")
         }
-        let opened = OpenDatabase(environment: environment, keyspace: keyspace, state: state)
-        if let fault = contradiction(in: opened) { throw .damaged("database \(path) \(fault)") }
-        return opened
+        return OpenDatabase(environment: environment, keyspace: keyspace, state: state)
     }
 
     /// As above, for callers that cannot rebuild a damaged file.
@@ -70,20 +66,38 @@ struct DatabaseOpener {
         do throws(Failure) { return try open() } catch { throw error.bootError }
     }
 
+    /// Verifies every record without a lock and without an index of the keys.
+    static func inspect(_ path: String) throws(Failure) -> StoredState {
+        let environment: Environment
+        do throws(BackendError) {
+            environment = try Environment(reading: path)
+            _ = try environment.scrub { _ in true }
+        } catch {
+            throw Failure(error)
+        }
+        return try state(of: environment)
+    }
+
+    private static func state(of environment: Environment) throws(Failure) -> StoredState {
+        let state: StoredState
+        do throws(StoredState.LoadError) {
+            state = try StoredState.load(from: environment)
+        } catch .backend(let error) {
+            throw Failure(error)
+        } catch {
+            throw .damaged("database \(environment.path): \(describe(error))")
+        }
+        if let fault = contradiction(in: state) { throw .damaged("database \(environment.path) \(fault)") }
+        return state
+    }
+
     /// The first entry of every log is a configuration change, which leaves a configuration, a term and a
     /// member in the transaction that brings its index; keys come later.
-    private func contradiction(in database: OpenDatabase) -> String? {
-        let state = database.state
-        if state.consistentIndex == LogIndex(0) {
-            return database.keyspace.currentRevision > 1 ? "has keys but no consistent index" : nil
-        }
+    private static func contradiction(in state: StoredState) -> String? {
+        if state.consistentIndex == LogIndex(0) { return nil }
         if state.configuration?.voters.isEmpty ?? true { return "has a consistent index but no voters" }
         if state.consistentTerm == Term(0) { return "has a consistent index but no term" }
         if state.members.isEmpty { return "has a consistent index but no members" }
         return nil
-    }
-
-    private func failure(_ error: BackendError) -> Failure {
-        error.isDamage ? .damaged(describe(error)) : .other(error)
     }
 }

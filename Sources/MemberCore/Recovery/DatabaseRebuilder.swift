@@ -5,95 +5,82 @@ import Logging
 import Raft
 import Transfer
 
-/// Rebuilds the database. The log brings it up to date afterwards.
-///
-/// It begins with the newest sound snapshot, with the database of the etcd whose directory this was, or with
-/// nothing. The log must contain everything after that point (`LogOutline.completes`). Otherwise the start is
-/// refused before anything is changed.
+/// Carries out what a `StartPlan` has for the database. The log brings it up to date afterwards.
 struct DatabaseRebuilder {
-    let directory: DataDirectory
+    let survey: DirectorySurvey
     let disk: any Disk
-    let log: LogOutline
     let logger: Logger
 
+    /// From what a database is made anew. The log has everything after that (`LogOutline.completes`).
     enum Origin {
-        case snapshot(SnapshotSummary)
+        case snapshot(DirectorySurvey.Snapshot)
+        /// The database of the etcd whose directory this was.
         case etcd(EtcdDatabase)
         case log
+
+        var path: String? {
+            switch self {
+            case .snapshot(let snapshot): snapshot.summary.path
+            case .etcd(let database): database.source.path
+            case .log: nil
+            }
+        }
     }
 
-    /// Replaces the database, which must not be open. A damaged file is kept as `db.broken`, in place of an
-    /// earlier one, for an operator who wants to look at it, unless the disk is nearly full.
-    func rebuild(reason: String) throws(BootError) {
-        let origin = try origin(reason)
-        let path = directory.database
+    private var directory: DataDirectory { survey.directory }
+
+    /// The database must not be open, unless it is kept.
+    func run(_ step: StartPlan.DatabaseStep) throws(BootError) {
+        switch step {
+        case .keep: break
+        case .discard: try directory.space.requireMinimum()
+        case .takeOver(let database): try takeOver(database)
+        case .rebuild(let origin, let reason): try rebuild(from: origin, reason: reason)
+        case .catchUp(let snapshot, let index):
+            let reason = "it ends at index \(index.rawValue), before a snapshot the member has received"
+            report(reason, from: snapshot.summary.path)
+            try load(snapshot.summary, replaced: survey.isOfEtcd ? nil : directory.database)
+        }
+        let mark = DamageMark(in: directory)
+        if mark.reason != nil { try mark.remove() }
+    }
+
+    /// Renames the snapshots that the survey has found unusable.
+    func setRejectedAside() throws(BootError) {
+        let snapshots = SnapshotDirectory(directory.snapshots, disk: disk)
+        for (id, reason) in survey.spares.rejected {
+            logger.warning(
+                "snapshot cannot be used",
+                metadata: ["path": "\(snapshots.path(of: id))", "error": "\(reason)"])
+            try journal { () throws(JournalError) in try snapshots.setAside(id) }
+        }
+    }
+
+    /// Keeps a database as `db.broken`, in place of an earlier one, for an operator who wants to look at it.
+    static func setAside(_ path: String) throws(BootError) {
         do throws(DiskError) { try SystemDisk().rename(path, to: path + ".broken") } catch {
             guard error.errno == ENOENT else { throw .disk(error) }
         }
+    }
+
+    private func rebuild(from origin: Origin, reason: String) throws(BootError) {
+        let broken = directory.database + ".broken"
+        try Self.setAside(directory.database)
+        report(reason, from: origin.path ?? "none: from the log alone")
         switch origin {
-        case .snapshot(let snapshot):
-            report(reason, from: snapshot.path)
-            try load(snapshot, replaced: path + ".broken")
+        case .snapshot(let snapshot): try load(snapshot.summary, replaced: broken)
         case .etcd(let database):
-            report(reason, from: database.source.path)
-            giveUp(path + ".broken", for: database.source.size)
-            try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger).run(database)
+            giveUp(broken, for: database.source.size)
+            try takeOver(database)
         case .log:
-            report(reason, from: "none: from the log alone")
-            giveUp(path + ".broken", for: nil)
+            giveUp(broken, for: nil)
             try directory.space.requireMinimum()
         }
     }
 
-    /// Replaces a database that ends at `index` by the newest sound snapshot above it, if there is one: the
-    /// member has received it, and stopped before it replaced the database. The file must not be open.
-    func catchUp(from index: LogIndex, of file: DatabaseFile) throws(BootError) {
-        guard let snapshot = try snapshot(toCatchUpFrom: index) else { return }
-        let reason = "it ends at index \(index.rawValue), before a snapshot the member has received"
-        report(reason, from: snapshot.path)
-        let isNeedless = file == .own && log.completes(snapshot.metadata.id.index)
-        try load(snapshot, replaced: isNeedless ? directory.database : nil)
-    }
-
-    /// The snapshot that `catchUp` loads, or nil if the log alone completes the database.
-    func snapshot(toCatchUpFrom index: LogIndex) throws(BootError) -> SnapshotSummary? {
-        guard index <= log.last.index else {
-            throw .lost(.logBehindDatabase(directory, last: log.last.index, database: index))
-        }
-        if let snapshot = try newestSnapshot(above: index) { return snapshot }
-        guard log.completes(index) else { throw impossible("it ends at index \(index.rawValue)") }
-        return nil
-    }
-
-    func origin(_ reason: String) throws(BootError) -> Origin {
-        if let snapshot = try newestSnapshot(above: LogIndex(0)), log.completes(snapshot.metadata.id.index) {
-            return .snapshot(snapshot)
-        }
-        let takeover = EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger)
-        if let database = try takeover.candidates().first { return .etcd(database) }
-        guard log.completes(LogIndex(0)) else { throw impossible(reason) }
-        return .log
-    }
-
-    /// The error for a state that cannot be rebuilt.
-    private func impossible(_ reason: String) -> BootError {
-        .lost(.database(directory, reason: reason, recorded: log.snapshots.last?.id))
-    }
-
-    private func newestSnapshot(above index: LogIndex) throws(BootError) -> SnapshotSummary? {
-        let recorded = log.snapshots.map(\.id).filter { $0.index > index }
-        let choice = try journal { () throws(JournalError) in
-            try SnapshotDirectory(directory.snapshots, disk: disk).newest(
-                among: recorded, scrutiny: .everything)
-        }
-        for rejection in choice.rejected {
-            // The snapshots of etcd contain no keys and are not needed.
-            if case .etcdSnapshot = rejection.reason { continue }
-            logger.warning(
-                "snapshot cannot be used",
-                metadata: ["path": "\(rejection.path)", "error": "\(describe(rejection.reason))"])
-        }
-        return choice.snapshot
+    private func takeOver(_ database: EtcdDatabase) throws(BootError) {
+        guard let log = survey.outline else { fatalError("A takeover was planned without a sound log.") }
+        try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger).run(database)
     }
 
     private func report(_ reason: String, from origin: String) {

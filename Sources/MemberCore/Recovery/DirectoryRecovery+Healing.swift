@@ -1,123 +1,85 @@
-import Backend
 import Journal
 import Logging
 import Raft
 import Store
 
-/// Prepares a member that has lost part of its state to get it back from the others (`Node+Healing`).
+/// Replaces the log of a member that has lost part of its state (`Node+Healing`).
 ///
-/// 1. The mark `member/healing` is written. 2. The log is set aside. 3. A new log is made, which begins at
-/// the newest state that is whole. 4. The mark says so. A start after a crash before 4 begins again at 2.
+/// 1. The log gets a second name, `wal.broken`. 2. The mark `member/healing` says so. 3. A new log is made in
+/// the place of the old one. 4. The mark says that. A start after a crash between 2 and 4 surveys
+/// `wal.broken`, and so comes to the same plan.
 extension DirectoryRecovery {
     var healingMark: PromiseFile { PromiseFile(.healing, in: directory, on: disk) }
     var stopMark: PromiseFile { PromiseFile(.stopped, in: directory, on: disk) }
 
-    /// Throws when the log has less than it had when it was closed, or when it was last synced.
-    func refuseCut(_ log: LogOutline, _ state: StoredState) throws(BootError) {
-        guard forcedPeerURL == nil else { return }
-        guard let closed = try stopMark.read()?.promises else {
-            guard let shortfall = log.shortfall else { return }
-            // Each change that is not applied yet may add a voter.
-            let later = log.changes.count { $0.index > state.consistentIndex }
-            if acceptsShortLog, (state.configuration?.voters.count ?? 0) + later <= 2 { return }
-            throw .lost(.logShort(shortfall))
+    /// Leaves log and mark as the plan has them.
+    func prepareLog(_ plan: StartPlan, _ survey: DirectorySurvey) throws(BootError) {
+        guard case .replace(let identity, let base, let state, let entries) = plan.log, let mark = plan.mark
+        else { return try keepLog(plan, survey) }
+        if let loss = plan.loss {
+            let remedy = forcedPeerURL == nil ? "heals from the others" : "goes on with what is left"
+            logger.error(
+                "the member has lost data, and \(remedy)",
+                metadata: ["local-member-id": "\(identity.memberID.hex)", "error": "\(loss.text)"])
         }
-        let hasVote =
-            log.state.term > closed.term || (log.state.term, log.state.vote) == (closed.term, closed.vote)
-        if log.last < closed.last || !hasVote { throw .lost(.logCut(directory, last: log.last.index)) }
-    }
-
-    /// Makes the next `run` replace the log, after one that has ended with `loss`. The caller knows that the
-    /// other voters can elect a leader without this member.
-    package func beginHealing(_ loss: BootError.Loss, as identity: LogMetadata) throws(BootError) {
-        let lock = try lock()
-        defer { withExtendedLifetime(lock) {} }
-        var promises = try stopMark.read()?.promises
-        switch loss {
-        case .database, .logDamaged(.corrupt):
-            promises = promises ?? LogSalvage(of: directory.wal, disk: disk).promises
-        default: break
+        if survey.hasLog, survey.healing?.isLogKeptAside != true {
+            try journal { () throws(JournalError) in
+                // The log of a healing that has not ended may have the only copy of some entries.
+                if survey.mark?.remains.isExhaustive == false {
+                    try DurableLog.preserveBroken(of: directory.wal, disk: disk)
+                }
+                try DurableLog.keepAside(directory.wal, disk: disk)
+            }
         }
-        // The log of a member that is healing already does not tell everything.
-        switch (try healingMark.read()?.amnesia, promises?.last) {
-        case (.entries(let earlier)?, let last?): promises?.last = max(earlier, last)
-        case (.everything?, _): promises = nil
-        default: break
-        }
-        try PromiseFile.markLog(in: directory, of: identity, promises: promises, on: disk)
-    }
-
-    /// Replaces the log if that is due, and returns what the member has forgotten.
-    func continueHealing(_ opener: DatabaseOpener, _ file: DatabaseFile) throws(BootError) -> Amnesia? {
-        guard var mark = try healingMark.read() else { return nil }
-        guard isHealable else { throw .healing(directory) }
-        guard let identity = mark.identity else { return mark.amnesia }
-        let base = try newestState(opener, file)
-        // The state proves that the log was longer than it seemed.
-        if let base, let last = mark.promises?.last, base.id.index > last.index { mark.promises = nil }
+        var begun = mark
+        (begun.identity, begun.isLogKeptAside) = (identity, survey.hasLog)
+        begun.discardsState = survey.mark?.discardsState == true
+        try healingMark.write(begun)
+        if begun.discardsState { try discardState() }
         try journal { () throws(JournalError) in
-            try DurableLog.setAside(directory.wal, disk: disk)
-            try makeLog(identity, at: base, keeping: mark.promises)
+            if survey.hasLog || survey.healing?.isLogKeptAside == true {
+                try DurableLog.remove(in: directory.wal, disk: disk)
+            }
+            var log = try DurableLog.create(
+                in: directory.wal, metadata: identity, options: logOptions, disk: disk)
+            try log.save([], hardState: HardState(term: state.term, vote: state.vote), mustSync: true)
+            if let base { try log.saveSnapshot(base) }
+            try log.save(entries, hardState: state, mustSync: true)
+            try log.close()
         }
         try stopMark.remove()
-        try healingMark.write(nil, mark.promises)
+        try healingMark.write(mark)
         logger.warning(
-            "replaced the log; what it lacks will come from the other members",
+            "replaced the log\(forcedPeerURL == nil ? "; what it lacks will come from the other members" : "")",
             metadata: [
-                "kept-index": .stringConvertible(base?.id.index.rawValue ?? 0),
+                "kept-index": .stringConvertible((entries.last?.id ?? base?.id)?.index.rawValue ?? 0),
                 "vote-is-known": .stringConvertible(mark.promises != nil),
-                "old-log": "\(DurableLog.brokenPath(of: directory.wal))",
+                "old-log": "\(DurableLog.brokenPath(of: directory.wal, disk: disk))",
             ])
-        return mark.amnesia
     }
 
-    /// The position of the database or of a sound snapshot, whichever is newer. Both have only what was
-    /// committed, so they need no log to be believed.
-    private func newestState(
-        _ opener: DatabaseOpener, _ file: DatabaseFile
-    ) throws(BootError) -> SnapshotMetadata? {
-        var held: SnapshotMetadata?
-        if file == .own, DamageMark(in: directory).reason == nil {
-            do throws(DatabaseOpener.Failure) { held = try opener.open().state.applied } catch {
-                if case .other = error { throw error.bootError }
+    private func keepLog(_ plan: StartPlan, _ survey: DirectorySurvey) throws(BootError) {
+        if let loss = plan.loss {
+            logger.error(
+                "the log has lost its end; the member cannot heal, and goes on with what is left",
+                metadata: ["error": "\(loss.text)"])
+        }
+        guard plan.mark != survey.healing else { return }
+        logger.info("the log that was missing is back", metadata: ["path": "\(directory.wal)"])
+        if let mark = plan.mark { try healingMark.write(mark) } else { try healingMark.remove() }
+    }
+
+    /// Gives every file with a state a name under which no start reads it.
+    private func discardState() throws(BootError) {
+        try DatabaseRebuilder.setAside(directory.database)
+        do throws(DiskError) {
+            for name in try disk.list(directory.snapshots) ?? [] {
+                guard name.hasPrefix("db.etcd") || name.hasPrefix("0") else { continue }
+                try disk.rename("\(directory.snapshots)/\(name)", to: "\(directory.snapshots)/foreign-\(name)")
             }
+            try disk.syncDirectory(directory.snapshots)
+        } catch {
+            throw .disk(error)
         }
-        let index = held?.id.index ?? LogIndex(0)
-        let later = try journal { () throws(JournalError) in
-            let files = try snapshots.snapshots().filter { $0.index > index }
-            return try snapshots.newest(among: files, scrutiny: .everything).snapshot
-        }
-        return later?.metadata ?? (index > LogIndex(0) ? held : nil)
-    }
-
-    private func makeLog(
-        _ identity: LogMetadata, at base: SnapshotMetadata?, keeping promises: Promises?
-    ) throws(JournalError) {
-        let position = base?.id ?? .zero
-        let term = max(promises?.term ?? Term(1), position.term)
-        var state = HardState(term: term, vote: term == promises?.term ? promises?.vote : nil)
-        var log = try DurableLog.create(
-            in: directory.wal, metadata: identity, options: logOptions, disk: disk)
-        try log.save([], hardState: state, mustSync: true)
-        if let base { try log.saveSnapshot(base) }
-        if let promises {
-            let salvage = LogSalvage(
-                of: DurableLog.brokenPath(of: directory.wal), after: position, disk: disk)
-            // Entries that are not the end of the log may have been replaced by others since.
-            if salvage.promises?.last == promises.last, let rest = salvage.rest {
-                state.commit = rest.commit
-                try log.save(rest.entries, hardState: state, mustSync: true)
-            }
-        }
-        try log.close()
-    }
-}
-
-extension StoredState {
-    /// The last entry whose effects are in the database, and the configuration there.
-    var applied: SnapshotMetadata {
-        SnapshotMetadata(
-            id: EntryID(term: consistentTerm, index: consistentIndex),
-            configuration: configuration ?? ConfigurationState())
     }
 }

@@ -1,69 +1,155 @@
+import Backend
 import Journal
 import Raft
 import Store
 import Transfer
+import Wire
 
-/// What a start would find in a data directory.
-package struct DirectorySurvey {
-    package enum Content {
-        /// There is no log, so a start founds or joins a cluster.
-        case nothing
-        case own
-        /// The database that a start takes over.
-        case etcd(path: String, clusterVersion: ClusterVersion?)
-    }
-
-    package var content = Content.nothing
-    package var localID: MemberID?
-    /// The members at the end of an etcd's log. Empty for other contents.
-    package var members: [ClusterMember] = []
-}
-
+/// Reads a data directory into a `DirectorySurvey`, and changes nothing. Damage is a result here; only a
+/// failure of the system is thrown.
 extension DirectoryRecovery {
+    /// Reads the database of this server. It calls its argument as soon as the state beside the keys is known.
+    typealias DatabaseReading = ((StoredState) -> Void) throws(DatabaseOpener.Failure) -> StoredState
+
     /// Whether the file at the place of the database is an etcd's.
     package var findsEtcd: Bool { (try? DatabaseFile(at: directory.database)) == .etcd }
 
-    /// Throws what would end `run`, as far as it shows without the records of the database. Nothing is
-    /// written or locked, so another process may be serving from the directory.
+    /// Takes no lock, so another process may be serving from the directory.
     package func survey() throws(BootError) -> DirectorySurvey {
         _ = try DataFormat(of: directory, on: disk)
-        let file = try DatabaseFile(at: directory.database)
-        guard try journal({ () throws(JournalError) in try DurableLog.exists(in: directory.wal, disk: disk) })
-        else {
-            try refuseTraces()
-            return DirectorySurvey()
+        return try survey { _ throws(DatabaseOpener.Failure) in
+            try DatabaseOpener.inspect(directory.database)
         }
-        // The database is opened first, because that of a running etcd would get ahead of the log.
-        var database: EtcdDatabase?
-        do throws(TransferError) {
-            if file == .etcd { database = try EtcdDatabase(path: directory.database) }
-        } catch {}  // A kept database or a snapshot may replace it.
-        let log = try journal { () throws(JournalError) in try LogOutline(of: directory.wal, disk: disk) }
-        let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
-        let takeover = EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger)
-        switch file {
-        case .own: break
-        case .missing: _ = try rebuilder.origin("it is missing")
-        case .etcd:
-            if let database, log.completes(database.consistentIndex) { return try survey(database, log) }
-            if let other = try takeover.candidates().first { return try survey(other, log) }
-            _ = try rebuilder.snapshot(toCatchUpFrom: takeover.unfinished().consistentIndex)
-        }
-        return DirectorySurvey(content: .own, localID: log.memberID)
     }
 
-    private func survey(_ database: EtcdDatabase, _ log: LogOutline) throws(BootError) -> DirectorySurvey {
-        let membership: RecoveredMembership
-        do throws(TransferError) {
-            membership = try Takeover(of: database, log: log, in: snapshots).rehearse()
-        } catch {
-            throw .database("\(EtcdTakeover.failure): \(error)")
+    func survey(heedsDamageMark: Bool = true, _ read: DatabaseReading) throws(BootError) -> DirectorySurvey {
+        var survey = DirectorySurvey(directory: directory)
+        survey.healing = try healingMark.read()
+        survey.stopped = try stopMark.read()
+        survey.snapshotFiles = try journal { () throws(JournalError) in try snapshots.snapshots() }
+        // What is in the place of a log that was being replaced is the unfinished new one.
+        let isKeptAside = survey.healing?.isLogKeptAside == true
+        let folder = isKeptAside ? DurableLog.brokenPath(of: directory.wal, disk: disk) : directory.wal
+        let marked = heedsDamageMark ? DamageMark(in: directory).reason : nil
+        var outline: OutlineReading?
+        // The database comes first, because that of a running member would get ahead of the log.
+        survey.database = try readDatabase(marked: marked) { () throws(DatabaseOpener.Failure) in
+            // The log is read while the processors build the index.
+            try read { outline = meanwhile(outlineReading(folder, beside: $0)) }
         }
-        if let id = log.memberID, membership.removed.contains(id), forcedPeerURL == nil {
-            throw .removed(directory)
+        survey.log = try readLog(outline ?? outlineReading(folder, beside: survey.ownState))
+        try readUsualLog(&survey)
+        let isOvertaken = survey.outline?.snapshots.contains { $0.id.index > survey.databaseIndex } ?? true
+        if survey.ownState == nil || isOvertaken || survey.needsNewLog {
+            try readSnapshots(&survey, log: folder)
+            try readEtcd(&survey)
         }
-        return DirectorySurvey(
-            content: .etcd(path: database.source.path, clusterVersion: database.clusterVersion),
-            localID: log.memberID, members: membership.members)
+        guard survey.needsNewLog else { return survey }
+        // Nothing can replace the database. It is used if all of it is found sound now.
+        if marked != nil { return try self.survey(heedsDamageMark: false, read) }
+        survey.salvage = LogSalvage(
+            of: folder, after: survey.newestState?.applied.id ?? .zero,
+            noting: survey.ownState?.lastRequest?.id.index, disk: disk)
+        return survey
+    }
+
+    private func readDatabase(
+        marked: String?, _ read: () throws(DatabaseOpener.Failure) -> StoredState
+    ) throws(BootError) -> DirectorySurvey.Database {
+        switch try DatabaseFile(at: directory.database) {
+        case .missing: return .missing
+        case .etcd: return .etcd(Result { () throws(TransferError) in try .init(path: directory.database) })
+        case .own:
+            if let marked { return .damaged(marked) }
+            do throws(DatabaseOpener.Failure) { return .own(try read()) } catch {
+                guard case .damaged(let reason) = error else { throw error.bootError }
+                return .damaged(reason)
+            }
+        }
+    }
+
+    private func outlineReading(_ folder: String, beside state: StoredState?) -> OutlineReading {
+        { [disk, index = state?.lastRequest?.id.index] () throws(JournalError) in
+            try LogOutline(of: folder, noting: index, disk: disk)
+        }
+    }
+
+    private func readLog(_ reading: OutlineReading) throws(BootError) -> DirectorySurvey.Log {
+        do throws(JournalError) { return .sound(try reading()) } catch {
+            switch error {
+            case .noSegment: return .missing
+            case .disk(let failure): throw .disk(failure)
+            default: return .damaged(error)
+            }
+        }
+    }
+
+    /// A restore without --wal-dir writes its log there, with an entry for each member.
+    private func readUsualLog(_ survey: inout DirectorySurvey) throws(BootError) {
+        let (usual, membersMax) = (DataDirectory(root: directory.root, wal: "").wal, UInt64(64))
+        guard usual != directory.wal,
+            !survey.hasLog || (1...membersMax).contains(survey.databaseIndex.rawValue)
+        else { return }
+        survey.usualLog = try readLog(outlineReading(usual, beside: nil))
+    }
+
+    private func readSnapshots(_ survey: inout DirectorySurvey, log folder: String) throws(BootError) {
+        for id in survey.snapshotFiles where id.index > survey.databaseIndex {
+            let snapshot: DirectorySurvey.Snapshot
+            do throws(JournalError) { snapshot = try readSnapshot(id) } catch {
+                switch error {
+                case .etcdSnapshot: break  // It has no keys.
+                case .snapshotCorrupt: survey.spares.rejected.append((id, describe(error)))
+                default: throw BootError(error)
+                }
+                continue
+            }
+            let logged = snapshot.state.lastRequest.flatMap {
+                LogSalvage(of: folder, after: id, noting: $0.id.index, disk: disk).noted
+            }
+            if snapshot.state.contradicts(logged) {
+                survey.spares.rejected.append((id, "it is of another history than the log"))
+                continue
+            }
+            survey.spares.snapshots.append(snapshot)
+            if survey.outline?.snapshots.contains(where: { $0.id == id }) != false { return }
+        }
+    }
+
+    /// Verifies all of it.
+    private func readSnapshot(_ id: EntryID) throws(JournalError) -> DirectorySurvey.Snapshot {
+        var reader = try SnapshotReader(path: snapshots.path(of: id), disk: disk)
+        guard reader.metadata.id == id else { throw .snapshotCorrupt(path: reader.path, offset: 0, .name) }
+        var state = StoredState()
+        while try reader.next() {
+            guard reader.bucket != Bucket.key.name, let bucket = Bucket(name: reader.bucket) else { continue }
+            _ = reader.withRecord { state.take(bucket, $0.copied(), $1.copied()) }
+        }
+        (state.consistentIndex, state.consistentTerm) = (id.index, id.term)
+        state.configuration = reader.metadata.configuration
+        return DirectorySurvey.Snapshot(summary: reader.summary, state: state)
+    }
+
+    private func readEtcd(_ survey: inout DirectorySurvey) throws(BootError) {
+        guard let log = survey.outline else {
+            let kept = try? EtcdDatabase(path: directory.database + ".etcd")
+            if let kept, kept.consistentIndex > LogIndex(0) { survey.spares.etcd = kept }
+            return
+        }
+        if case .etcd(.success(let found)) = survey.database, log.completes(found.consistentIndex) {
+            survey.spares.etcd = found
+        } else if survey.ownState == nil {
+            survey.spares.etcd = try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger)
+                .candidates().first
+        }
+        switch survey.databaseStep(beside: log) {
+        case .success(.takeOver(let etcd)), .success(.rebuild(.etcd(let etcd), _)):
+            do throws(TransferError) {
+                survey.membersOfEtcd = try Takeover(of: etcd, log: log, in: snapshots).rehearse()
+            } catch {
+                throw .database("\(EtcdTakeover.failure): \(error)")
+            }
+        default: break
+        }
     }
 }

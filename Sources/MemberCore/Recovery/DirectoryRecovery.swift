@@ -7,13 +7,19 @@ import Store
 
 /// Reads the data directory of a member, or creates a new member.
 ///
-/// The log is the truth. The database may lag behind it: then the missing entries are applied again. A lost
-/// or damaged database is rebuilt (`DatabaseRebuilder`), and that of a real etcd is converted
-/// (`EtcdTakeover`). The database must not be ahead of the log. If some file of the directory proves that
-/// there was a later state than the one found, the member does not start, unless its caller lets it heal
-/// (`beginHealing`).
+/// A start first reads everything (`DirectorySurvey`), then decides (`StartPlan`), and only then writes. So
+/// one that is refused leaves the files as they were.
 package struct DirectoryRecovery {
     package typealias OutlineReading = @Sendable () throws(JournalError) -> LogOutline
+
+    /// Whether a member that has lost something may heal, or be forced.
+    package enum Consent {
+        /// It may, under these ids.
+        case granted(LogMetadata)
+        case denied
+        /// A log has appeared in the meantime.
+        case surveyAgain
+    }
 
     let directory: DataDirectory
     /// The disk of the log and the snapshots.
@@ -31,8 +37,12 @@ package struct DirectoryRecovery {
     var isConverting = true
     /// False refuses a member that is healing, for a caller that would not keep it from voting.
     var isHealable = true
-    /// True goes on with a log that has less than it had synced, in a cluster of one or two voters.
-    package var acceptsShortLog = false
+    /// Whether a member that has lost a part of its state may get it back from the others.
+    package var mayHeal = false
+    /// Is asked when there is such a loss and a remedy, and may wait for other members.
+    package var consent: (DirectorySurvey) -> Consent = { $0.identity.map(Consent.granted) ?? .denied }
+    /// Is told the plan before anything is written, and may refuse it.
+    package var approve: (DirectorySurvey, StartPlan) throws(BootError) -> Void = { _, _ in }
     /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
     package var forcedPeerURL: String?
     /// Begins to read the log beside the database, and returns what waits for the result. Without a second
@@ -52,6 +62,14 @@ package struct DirectoryRecovery {
         self.newcomer = newcomer
     }
 
+    /// For a tool, which founds no member.
+    package init(existing directory: DataDirectory, logger: Logger) {
+        self.init(directory: directory, disk: SystemDisk(), logger: logger) { () throws(BootError) in
+            throw .configuration("the member has never been part of a cluster")
+        }
+        isFounder = false
+    }
+
     var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
 
     /// The directory stays locked as long as the database of the result is open.
@@ -63,16 +81,23 @@ package struct DirectoryRecovery {
         let found = try DatabaseFile(at: directory.database)
         let claim = found == .etcd ? try EtcdClaim(directory.database) : nil
         defer { withExtendedLifetime(claim) {} }
-        try journal { () throws(JournalError) in try snapshots.removeTemporaries() }
-        try backend { () throws(BackendError) in try removeLeftovers(of: directory.database) }
         let opener = DatabaseOpener(
             path: directory.database, options: databaseOptions, lock: lock, progress: loadProgress)
-        let amnesia = try continueHealing(opener, found)
-        let isInitialised = try journal { () throws(JournalError) in
-            try DurableLog.exists(in: directory.wal, disk: disk)
+        var opened: OpenDatabase?
+        let (survey, plan) = try plan { () throws(BootError) in
+            try self.survey { known throws(DatabaseOpener.Failure) in
+                opened = nil
+                let database = try opener.open(known: known)
+                opened = database
+                return database.state
+            }
         }
-        if amnesia != nil, !isInitialised { throw logMissing(beside: healingMark.path) }
-        let boot = isInitialised ? try restart(opener, found, amnesia) : try self.found(opener, found)
+        try approve(survey, plan)
+        // Nobody has the file open when it is replaced.
+        if case .keep = plan.database {} else { opened = nil }
+        let boot = try carryOut(plan, survey) { () throws(BootError) in
+            if let opened { opened } else { try opener.openAsIs() }
+        }
         try stopMark.remove()
         // This comes last, so that a start which is refused leaves the files to the release that wrote them.
         switch boot.environment.format {
@@ -82,19 +107,66 @@ package struct DirectoryRecovery {
         return boot
     }
 
-    func lock() throws(BootError) -> ProcessLock {
+    /// What `run` would do with what `read` finds. Throws why it would be refused.
+    package func plan(
+        _ read: () throws(BootError) -> DirectorySurvey
+    ) throws(BootError) -> (survey: DirectorySurvey, plan: StartPlan) {
+        let remedy: StartPlan.Remedy = forcedPeerURL != nil ? .force : mayHeal ? .heal : .refuse
+        while true {
+            let survey = try read()
+            guard isHealable || survey.mark == nil else { throw .healing(directory) }
+            var granted: LogMetadata?
+            if remedy != .refuse, survey.hasNewLoss {
+                switch consent(survey) {
+                case .granted(let identity): granted = identity
+                case .denied: break
+                case .surveyAgain: continue
+                }
+            }
+            return (survey, try StartPlan(survey, remedy: remedy, granted: granted))
+        }
+    }
+
+    private func carryOut(
+        _ plan: StartPlan, _ survey: DirectorySurvey, open: () throws(BootError) -> OpenDatabase
+    ) throws(BootError) -> Boot {
+        try journal { () throws(JournalError) in try snapshots.removeTemporaries() }
+        try backend { () throws(BackendError) in try removeLeftovers(of: directory.database) }
+        if case .create = plan.log { return try found(survey, open) }
+        let rebuilder = DatabaseRebuilder(survey: survey, disk: disk, logger: logger)
+        try rebuilder.setRejectedAside()
+        try prepareLog(plan, survey)
+        try rebuilder.run(plan.database)
+        let database = try open()
+        if case .replace(_, let base, _, _) = plan.log {
+            return try restart(database, from: base?.id ?? .zero, plan.mark)
+        }
+        // The database contains everything up to its consistent index. So the log is read from the newest
+        // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
+        let recorded = survey.outline?.snapshots.map(\.id) ?? []
+        let base = recorded.filter { $0.index <= database.state.consistentIndex }.max()
+        return try restart(database, from: base ?? .zero, plan.mark)
+    }
+
+    private func lock() throws(BootError) -> ProcessLock {
         try backend { () throws(BackendError) in try ProcessLock(database: directory.database) }
     }
 
     // A new member.
 
-    private func found(_ opener: DatabaseOpener, _ file: DatabaseFile) throws(BootError) -> Boot {
-        try refuseTraces()
-        if file == .etcd { try setEmptyDatabaseAside() }
-        if file == .own { try refuseUsedDatabase(opener) }
+    private func found(
+        _ survey: DirectorySurvey, _ open: () throws(BootError) -> OpenDatabase
+    ) throws(BootError) -> Boot {
         let newcomer = try newcomer()
-        if file != .own { try directory.space.requireMinimum() }
-        let database = try opener.openAsIs()
+        do throws(DiskError) {
+            // That etcd was stopped before it created its log, so its database is empty.
+            let path = directory.database
+            if survey.isOfEtcd { try SystemDisk().rename(path, to: path + ".etcd") }
+        } catch {
+            throw .disk(error)
+        }
+        if survey.ownState == nil { try directory.space.requireMinimum() }
+        let database = try open()
         let state = database.state
         let metadata = LogMetadata(memberID: newcomer.localID, clusterID: newcomer.clusterID)
         let log = try journal { () throws(JournalError) in
@@ -115,15 +187,9 @@ package struct DirectoryRecovery {
     // A member that ran before.
 
     private func restart(
-        _ opener: DatabaseOpener, _ file: DatabaseFile, _ amnesia: Amnesia?
+        _ database: OpenDatabase, from base: EntryID, _ mark: PromiseFile.Content?
     ) throws(BootError) -> Boot {
-        let (database, outline) = try database(opener, file)
         let state = database.state
-        try refuseLostEnd(outline, state)
-        try refuseCut(outline, state)
-        // The database contains everything up to its consistent index. So the log is read from the newest
-        // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
-        let base = outline.snapshots.map(\.id).filter { $0.index <= state.consistentIndex }.max() ?? .zero
         let newest = try journal { () throws(JournalError) in
             try snapshots.newest(among: [base], scrutiny: .ends)
         }
@@ -140,26 +206,24 @@ package struct DirectoryRecovery {
         hardState.commit = max(hardState.commit, state.consistentIndex)
         let applied = state.applied
         let metadata = recovery.metadata
-        try refuseIfRemoved(metadata.memberID, state)
         let compacted = recovery.compacted
         var entries = recovery.entries
         let isPristine = entries.isEmpty && recovery.hardState == HardState() && base == .zero
         var log = recovery.intoLog()
-        if isPristine, isFounder, amnesia == nil {
+        if isPristine, isFounder, mark == nil {
             return try foundAgain(log, metadata, database)
         }
         if let forcedPeerURL {
-            if amnesia != nil, hardState.commit == LogIndex(0) { throw .healing(directory) }
             let forced = try ForcedCluster(
                 localID: metadata.memberID, peerURL: forcedPeerURL, base: compacted, entries: entries,
                 hardState: hardState,
                 configuration: applied.configuration, applied: state.consistentIndex)
             try force(forced, &entries, &hardState, &log)
-            if amnesia != nil { try healingMark.remove() }
+            if mark != nil { try healingMark.remove() }
         }
         var start = Node.Restart(
             hardState: hardState, compacted: compacted, entries: entries, applied: applied)
-        if forcedPeerURL == nil { start.amnesia = amnesia }
+        if let mark, forcedPeerURL == nil { (start.amnesia, start.remains) = (mark.amnesia, mark.remains) }
         announce(metadata, hardState, state)
         return Boot(
             log: log, metadata: metadata, start: .restart(start), lastSnapshot: base.index,
@@ -180,7 +244,7 @@ package struct DirectoryRecovery {
         }
         logger.warning(
             "forcing a cluster of one member",
-            metadata: ["removed-members": .stringConvertible(forced.added.count)])
+            metadata: ["removed-members": .stringConvertible(forced.removedCount)])
     }
 
     private func announce(_ metadata: LogMetadata, _ hardState: HardState, _ state: StoredState) {
@@ -210,12 +274,6 @@ package struct DirectoryRecovery {
             founders: newcomer.others)
     }
 
-    /// Refuses the start of a member that was removed from its cluster.
-    private func refuseIfRemoved(_ id: MemberID, _ state: StoredState) throws(BootError) {
-        guard state.removed.contains(id), forcedPeerURL == nil else { return }
-        throw .removed(directory)
-    }
-
     private func report(_ report: RecoveryReport) {
         guard let repair = report.repair else { return }
         logger.warning(
@@ -224,54 +282,6 @@ package struct DirectoryRecovery {
                 "path": "\(repair.path)", "offset": .stringConvertible(repair.offset),
                 "copy": "\(repair.copyPath ?? "none: the disk is nearly full")",
             ])
-    }
-
-    /// Opens the database and reads it, while the log is read. A lost or damaged database is rebuilt before,
-    /// and that of an etcd converted.
-    private func database(
-        _ opener: DatabaseOpener, _ file: DatabaseFile
-    ) throws(BootError) -> (OpenDatabase, LogOutline) {
-        let outline = { @Sendable [directory, disk] () throws(JournalError) in
-            try LogOutline(of: directory.wal, disk: disk)
-        }
-        var reading: OutlineReading = outline
-        let mark = DamageMark(in: directory)
-        let marked = mark.reason
-        var (opened, damage): (OpenDatabase?, String?) = (nil, marked)
-        if file == .own, marked == nil {
-            do throws(DatabaseOpener.Failure) {
-                // The database has the disk first. The log is read while the processors build the index.
-                opened = try opener.open(checked: { reading = meanwhile(outline) })
-            } catch .damaged(let reason) {
-                damage = reason
-            } catch {
-                throw error.bootError
-            }
-        }
-        let log = try journal(reading)
-        let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
-        if let marked, file != .own || (try? rebuilder.origin(marked)) == nil {
-            // Nothing can replace the file. It is used if all of it is found sound now.
-            try mark.remove()
-            return try database(opener, file)
-        }
-        switch file {
-        case .missing: try rebuilder.rebuild(reason: "it is missing")
-        case .etcd: try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger).run()
-        case .own:
-            if let damage { try rebuilder.rebuild(reason: damage) }
-            if marked != nil { try mark.remove() }
-            guard let index = opened?.state.consistentIndex else { break }
-            // A member makes its own snapshots from the database, which therefore is never older than they
-            // are.
-            if log.completes(index), log.snapshots.allSatisfy({ $0.id.index <= index }), let opened {
-                return (opened, log)
-            }
-            // Nobody has the file open when it is replaced.
-            opened = nil
-            try rebuilder.catchUp(from: index, of: file)
-        }
-        return (try opener.openAsIs(), log)
     }
 
     private func backend<R>(_ body: () throws(BackendError) -> R) throws(BootError) -> R {

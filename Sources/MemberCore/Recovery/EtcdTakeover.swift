@@ -41,27 +41,6 @@ struct EtcdTakeover {
         return log.snapshots.contains { $0.id.index.rawValue == index }
     }
 
-    /// Converts the newest of them. Throws if none of them can be completed by the log.
-    func run() throws(BootError) {
-        if let database = try candidates().first { return try run(database) }
-        let found = try unfinished()
-        // 1. An operator renames `db.etcd` to `db`, long after the takeover, and starts etcd.
-        // 2. That etcd ends, because the log is purged. Before that it sets our snapshots aside.
-        let snapshots = SnapshotDirectory(directory.snapshots, disk: disk)
-        for record in log.snapshots where record.id.index > found.consistentIndex {
-            try journal { () throws(JournalError) in try snapshots.takeBack(record.id) }
-        }
-        let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
-        try rebuilder.catchUp(from: found.consistentIndex, of: .etcd)
-    }
-
-    /// The database that is in the place of the member's, if it is no candidate.
-    func unfinished() throws(BootError) -> EtcdDatabase {
-        do throws(TransferError) { return try EtcdDatabase(path: directory.database) } catch {
-            throw .lost(.etcdDatabase(reason: "\(error)"))
-        }
-    }
-
     /// Makes `db` out of an etcd's database.
     func run(_ database: EtcdDatabase) throws(BootError) {
         let (path, size) = (database.source.path, database.source.size)

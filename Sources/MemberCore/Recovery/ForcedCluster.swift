@@ -2,12 +2,16 @@ import Journal
 import Raft
 import Store
 
-/// The log after --force-new-cluster: its committed part, followed by entries that remove all other members.
+/// The log after --force-new-cluster: all its entries, followed by some that remove the other members.
+///
+/// etcd drops the entries behind the stored commit index. But that index lags behind what was acknowledged,
+/// and a request that was not answered may take effect in any case.
 struct ForcedCluster {
-    /// The last entry that is kept.
+    /// The last entry that stays as it is.
     let kept: EntryID
-    /// The new entries. They replace those that were not committed.
+    /// The entries behind it.
     let added: [Entry]
+    let removedCount: Int
     let hardState: HardState
 
     /// - Parameters:
@@ -18,25 +22,34 @@ struct ForcedCluster {
         localID: MemberID, peerURL: String, base: EntryID, entries: [Entry], hardState: HardState,
         configuration: ConfigurationState, applied: LogIndex
     ) throws(BootError) {
-        let committed = entries.prefix { $0.index <= hardState.commit }
-        let kept = committed.last?.id ?? base
-        self.kept = kept
-        var members = configuration
-        for entry in committed where entry.kind != .normal && entry.index > applied {
-            members = try Self.applying(entry, to: members)
+        var (entries, members) = (entries, configuration)
+        var keptCount = entries.count
+        for (place, entry) in entries.enumerated() where entry.kind != .normal && entry.index > applied {
+            if entry.index <= hardState.commit {
+                members = try Self.applying(entry, to: members)
+            } else {
+                // It could remove this member, and no other change matters any more.
+                entries[place] = Entry(id: entry.id, data: [])
+                keptCount = min(keptCount, place)
+            }
         }
-        var changes: [MembershipChange] = []
+        let others = members.members.filter { $0 != localID }
+        var changes = others.map(MembershipChange.remove)
         if !members.isVoter(localID) {
-            changes.append(.add(ClusterMember(id: localID, peerURLs: [peerURL])))
+            let newcomer = ClusterMember(id: localID, peerURLs: [peerURL])
+            changes.insert(members.members.contains(localID) ? .promote(localID) : .add(newcomer), at: 0)
         }
-        for member in members.members where member != localID { changes.append(.remove(member)) }
-        added = changes.enumerated().map { offset, change in
-            let id = EntryID(term: hardState.term, index: kept.index + UInt64(offset + 1))
-            return Entry(
-                id: id, kind: .configurationChange, data: change.proposal(id: 0).data)
+        let last = entries.last?.id ?? base
+        // A crash may have come between entries and the hard state of their term.
+        var state = last.term > hardState.term ? HardState(term: last.term) : hardState
+        state.commit = last.index + UInt64(changes.count)
+        for (offset, change) in changes.enumerated() {
+            let id = EntryID(term: state.term, index: last.index + UInt64(offset + 1))
+            entries.append(Entry(id: id, kind: .configurationChange, data: change.proposal(id: 0).data))
         }
-        var state = hardState
-        state.commit = kept.index + UInt64(added.count)
+        kept = entries[..<keptCount].last?.id ?? base
+        added = Array(entries[keptCount...])
+        removedCount = others.count
         self.hardState = state
     }
 

@@ -4,9 +4,10 @@ import Raft
 
 /// A small file beside the log that tells what the log should have. It is one line of hexadecimal numbers:
 ///
-///     <CRC-32C of the rest> <member> <cluster>[ <term> <vote> <last term> <last index>]
+///     <CRC-32C of the rest> <member> <cluster>[ <term> <vote> <last term> <last index>][ <flags> <missed>]
 ///
-/// Member 0 stands for no identity. A file that is damaged itself has neither an identity nor promises.
+/// Member 0 stands for no identity. Only `healing` has the last two numbers. A file that is damaged itself
+/// has neither an identity nor promises.
 package struct PromiseFile {
     package enum Name: String {
         /// While it exists, the log may lack something that the member has promised, and every start has
@@ -17,27 +18,72 @@ package struct PromiseFile {
         case stopped
     }
 
-    package struct Content {
-        package var identity: LogMetadata?
+    package struct Content: Equatable {
+        var identity: LogMetadata?
         var promises: Promises?
+        var remains = Remains()
+        /// The damaged log is in `wal.broken`, so what is in its place may be removed.
+        var isLogKeptAside = false
+        /// Database and snapshots are to go with the log.
+        var discardsState = false
+        /// They have gone, so all that the member has now is from the others.
+        package var hasDiscarded = false
+        /// Set if no log was found at all: the index behind which the new one begins.
+        var missedThrough: LogIndex?
 
         var amnesia: Amnesia { promises.map { .entries(through: $0.last) } ?? .everything }
+
+        /// The bits of the flags, from the lowest on.
+        fileprivate static var flags: [WritableKeyPath<Content, Bool>] {
+            [\.remains.isExhaustive, \.remains.isProven, \.isLogKeptAside, \.discardsState, \.hasDiscarded]
+        }
+
+        /// The log of a member that is healing already does not tell all that it has lost.
+        func adding(_ earlier: Content?) -> Content {
+            guard let earlier else { return self }
+            var sum = earlier
+            (sum.identity, sum.promises) = (identity, nil)
+            if let before = earlier.promises, let promises {
+                sum.promises = promises
+                sum.promises?.last = max(before.last, promises.last)
+            }
+            sum.remains.isProven = remains.isProven && earlier.remains.isProven
+            return sum
+        }
     }
 
     let path: String
+    private let name: Name
+    private let wal: String
     private let disk: any Disk
 
     package init(_ name: Name, in directory: DataDirectory, on disk: any Disk) {
-        path = directory.member + "/" + name.rawValue
+        path = Self.path(of: name, in: directory)
+        self.name = name
+        wal = directory.wal
         self.disk = disk
+    }
+
+    static func path(of name: Name, in directory: DataDirectory) -> String {
+        directory.member + "/" + name.rawValue
     }
 
     /// Makes the next start replace the log. The member must not promise anything more until then.
     package static func markLog(
         in directory: DataDirectory, of identity: LogMetadata, promises: Promises?, on disk: any Disk
     ) throws(BootError) {
-        try journal { () throws(JournalError) in try DurableLog.removeBroken(of: directory.wal, disk: disk) }
-        try PromiseFile(.healing, in: directory, on: disk).write(identity, promises)
+        let file = PromiseFile(.healing, in: directory, on: disk)
+        var mark = Content(identity: identity, promises: promises)
+        mark.remains.isExhaustive = true
+        try file.write(mark.adding(file.read()))
+    }
+
+    /// The same for a member whose state is not that of its cluster: the next start begins with nothing.
+    package static func markState(
+        in directory: DataDirectory, of identity: LogMetadata, on disk: any Disk
+    ) throws(BootError) {
+        let mark = Content(identity: identity, discardsState: true)
+        try PromiseFile(.healing, in: directory, on: disk).write(mark)
     }
 
     /// Nil if there is no file.
@@ -58,7 +104,15 @@ package struct PromiseFile {
         if numbers[0] != 0 {
             content.identity = LogMetadata(memberID: MemberID(numbers[0]), clusterID: numbers[1])
         }
-        guard numbers.count == 6 else { return content }
+        if numbers.count.isMultiple(of: 4) {
+            let (flags, missed) = (numbers[numbers.count - 2], numbers[numbers.count - 1])
+            for (bit, flag) in Content.flags.enumerated() { content[keyPath: flag] = flags >> bit & 1 == 1 }
+            if missed > 0 { content.missedThrough = LogIndex(missed) }
+        } else if name == .healing, content.identity != nil {
+            // Release 1.1 removed `wal.broken` before it wrote this, and renamed the log afterwards.
+            content.isLogKeptAside = (try? disk.list(DurableLog.brokenPath(of: wal, disk: disk))) != nil
+        }
+        guard numbers.count >= 6 else { return content }
         content.promises = Promises(
             term: Term(numbers[2]), vote: numbers[3] == 0 ? nil : MemberID(numbers[3]),
             last: EntryID(term: Term(numbers[4]), index: LogIndex(numbers[5])))
@@ -66,10 +120,18 @@ package struct PromiseFile {
     }
 
     package func write(_ identity: LogMetadata?, _ promises: Promises?) throws(BootError) {
-        var numbers = [identity?.memberID.rawValue ?? 0, identity?.clusterID ?? 0]
-        if let promises {
+        try write(Content(identity: identity, promises: promises))
+    }
+
+    func write(_ content: Content) throws(BootError) {
+        var numbers = [content.identity?.memberID.rawValue ?? 0, content.identity?.clusterID ?? 0]
+        if let promises = content.promises {
             numbers += [promises.term.rawValue, promises.vote?.rawValue ?? 0]
             numbers += [promises.last.term.rawValue, promises.last.index.rawValue]
+        }
+        if name == .healing {
+            numbers.append(Content.flags.reversed().reduce(0) { $0 << 1 | (content[keyPath: $1] ? 1 : 0) })
+            numbers.append(content.missedThrough?.rawValue ?? 0)
         }
         do throws(DiskError) { try disk.replace(path, by: Self.line(of: numbers)) } catch {
             throw .disk(error)

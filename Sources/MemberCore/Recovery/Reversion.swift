@@ -65,10 +65,7 @@ package struct Reversion {
     }
 
     private func convert(_ progress: @escaping (UInt64, UInt64) -> Void) throws -> Report {
-        var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: logger) {
-            () throws(BootError) in throw .configuration("the member has never been part of a cluster")
-        }
-        recovery.isFounder = false
+        var recovery = DirectoryRecovery(existing: directory, logger: logger)
         recovery.isConverting = false
         recovery.isHealable = false
         recovery.appliedMax = 0

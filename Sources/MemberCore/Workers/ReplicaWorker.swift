@@ -71,7 +71,9 @@ package struct ReplicaWorker: ~Copyable {
     /// Tells the replica that a heartbeat interval has passed; `late`: how long ago the tick was due. `turn`
     /// carries out the effects.
     package mutating func tick(late: Duration, at now: Instant) {
+        let isHealing = replica.status.healing != nil
         replica.handle(.tick, into: &effects)
+        if isHealing { status.publish(replica.stalemate) }
         // A member that is alone has no progress to publish, and no other that could lead in its place.
         guard journaler == nil else { return }
         leadership.tick(at: now)

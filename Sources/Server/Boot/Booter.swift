@@ -21,45 +21,23 @@ struct Booter {
     let resolve: (String) -> [String]
     /// The identity with which other members are called at https URLs.
     var security: TLSIdentity?
-    /// How long a first start waits for a name that is not known.
+    /// How long a first start waits for a name that is not known. With zero it waits for no member either.
     var namePatience = NameWait.usualPatience
 
     func boot() throws(BootError) -> Boot {
         try refuseFoundingBesideEtcd()
         try directory.prepare()
-        do throws(BootError) { return try recoverOrHeal() } catch {
+        do throws(BootError) { return try recovery.run() } catch {
             guard case .lost(let loss, _) = error else { throw error }
-            throw .lost(loss, advice: advice.text)
+            throw .lost(loss, advice: advice.text(holding: try? recovery.survey().holding))
         }
     }
 
-    /// It reads the database, which therefore must be closed.
     private var advice: LossAdvice {
         LossAdvice(configuration: configuration, directory: directory, security: security)
     }
 
-    /// The directory of an etcd is not healed, because a takeover that fails must leave it as it was.
-    private func recoverOrHeal() throws(BootError) -> Boot {
-        do throws(BootError) { return try recovery.run() } catch {
-            guard case .lost(let loss, _) = error, configuration.mayHeal, !recovery.findsEtcd else {
-                throw error
-            }
-            guard let identity = advice.identityForHealing(logger: logger) else {
-                guard case .logShort = loss else { throw error }
-                return try recoverShortLog(loss)
-            }
-            logger.error(
-                "the member has lost data, and heals from the others",
-                metadata: ["local-member-id": "\(identity.memberID.hex)", "error": "\(loss.text)"])
-            try recovery.beginHealing(loss, as: identity)
-            return try recovery.run()
-        }
-    }
-
-    /// Starts a member of a cluster with one or two voters, as etcd would. A sole voter has nothing better
-    /// than what is left. Of two voters, the other has every committed entry, and wins the election.
-    private func recoverShortLog(_ loss: BootError.Loss) throws(BootError) -> Boot {
-        var recovery = recovery
+    var recovery = recovery
         recovery.acceptsShortLog = true
         let boot = try recovery.run()
         logger.error(
@@ -77,7 +55,10 @@ struct Booter {
         recovery.databaseOptions.isSynced = !configuration.storage.unsafeNoFsync
         recovery.appliedMax = UInt64(configuration.consensus.snapshotCatchUpEntries)
         recovery.isFounder = configuration.cluster.initialState == .new
+        recovery.mayHeal = configuration.mayHeal
+        recovery.consent = { advice.consentToHealing($0, logger: logger, mayWait: namePatience > .zero) }
         if configuration.cluster.forceNewCluster {
+            recovery.consent = advice.consentToForce
             recovery.forcedPeerURL = ListenURL.defaultPeer.description
         }
         recovery.meanwhile = { read in

@@ -15,7 +15,9 @@ extension DataDirectory {
     /// Creates missing folders (mode 0700) and checks that files can be created in them.
     func prepare() throws(BootError) {
         for path in [root, member, snapshots, Self.parent(of: wal)] { try makeDirectory(path) }
-        for path in [root, member, snapshots, Self.parent(of: wal)] { try probe(path) }
+        // Above a mount point the member may have no right to write.
+        let logHome = unsafe access(wal, F_OK) == 0 ? wal : Self.parent(of: wal)
+        for path in [root, member, snapshots, logHome] { try probe(path) }
     }
 
     static func parent(of path: String) -> String {

@@ -39,7 +39,19 @@ struct LossAdvice {
         }
     }
 
-    var text: String {
+    /// What is left to do when no majority of the voters is whole.
+    static let lastResort =
+        "If a majority is lost for good, run `etcdutl furthest DATA-DIR` on each machine, stop all members, "
+        + "and start the furthest once with --force-new-cluster (docs/operating/members.md)"
+
+    /// It reads the database, which therefore must be closed.
+    func text(holding: Holding?) -> String {
+        guard let holding else { return remedy }
+        return remedy + ". If no other member and no backup has more, one start with --force-new-cluster "
+            + "goes on alone with all up to index \(holding.last.index.rawValue)"
+    }
+
+    private var remedy: String {
         let remnant = newestRemnant()
         let members = askOthers(besides: remnant?.members ?? []) ?? remnant?.members ?? []
         let own = identity(among: members)
@@ -99,9 +111,6 @@ struct LossAdvice {
         let urls = (known.flatMap(\.peerURLs) + namedPeers).filter { !ownURLs.contains($0) }
         return ClusterInquiry.views(of: urls, security: security)
     }
-
-    /// The members as the newest sound file knows them.
-    var storedMembers: [ClusterMember] { newestRemnant()?.members ?? [] }
 
     private func newestRemnant() -> Remnant? {
         let snapshots = SnapshotDirectory(DataDirectory(root: directory.absoluteRoot, wal: "").snapshots)

@@ -10,24 +10,29 @@ import Transfer
 // What the data directory holds, whether there is room for a start, and of which cluster it is.
 extension StartCheck {
     /// Returns nil if the directory cannot be used.
-    mutating func surveyDirectory() -> DirectorySurvey? {
+    mutating func surveyDirectory(_ identity: TLSIdentity?) -> DirectorySurvey? {
         checkPermissions()
         var failure: BootError?
         // A running member may be halfway through a write, or remove an old file while it is being read.
         for _ in 1...3 {
             do throws(BootError) {
                 try booter().refuseFoundingBesideEtcd()
-                let survey = try booter().recovery.survey()
-                data.add(.fact, "\(directory.absoluteRoot) \(describe(survey))")
+                let recovery = booter(identity).recovery
+                let (survey, plan) = try recovery.plan(recovery.survey)
+                if let loss = plan.loss {
+                    failure = .lost(loss, advice: "Put the file back if you can. " + Self.describe(plan))
+                    continue
+                }
+                data.add(.fact, "\(directory.absoluteRoot) \(describe(survey, plan))")
                 return survey
             } catch {
                 failure = error
             }
         }
-        if case .lost(let loss, _) = failure {
+        if case .lost(let loss, nil) = failure {
             var advice = "Put the file back, or replace the member (docs/operating/members.md)"
             if configuration.mayHeal, !booter().recovery.findsEtcd {
-                advice += ". In a cluster of three or more voters, a start heals it from the others instead"
+                advice += ". In a cluster of three or more voters, a start waits for the others, and heals"
             }
             failure = .lost(loss, advice: advice)
         }
@@ -35,16 +40,20 @@ extension StartCheck {
         return nil
     }
 
-    private func describe(_ survey: DirectorySurvey) -> String {
+    private static func describe(_ plan: StartPlan) -> String {
+        "A start " + (plan.steps.isEmpty ? "goes on with it as it is" : plan.steps.joined(separator: ", then "))
+    }
+
+    private func describe(_ survey: DirectorySurvey, _ plan: StartPlan) -> String {
         let member = survey.localID.map { "member \($0.hex)" } ?? "a member"
         switch survey.content {
         case .nothing:
             let isFounder = configuration.cluster.initialState == .new
             return "holds no member. A start \(isFounder ? "founds a new, empty" : "joins a running") cluster"
-        case .own: return "holds \(member) of this server. Its log is sound; the start checks its database"
+        case .own: return "holds \(member) of this server. \(Self.describe(plan))"
         case .etcd(_, let version):
             let cluster = version.map { ", in a cluster of version \($0.shortText)" } ?? ""
-            return "holds \(member) of etcd\(cluster). A start takes it over"
+            return "holds \(member) of etcd\(cluster). \(Self.describe(plan))"
         }
     }
 
@@ -105,7 +114,7 @@ extension StartCheck {
 
     /// Takes the members from the data directory, from the running members or from the flags.
     mutating func findCluster(_ survey: DirectorySurvey?, _ identity: TLSIdentity?) -> Cluster {
-        if let survey, !survey.members.isEmpty { return storedCluster(survey) }
+        if let survey, survey.isOfEtcd, !survey.members.isEmpty { return storedCluster(survey) }
         let listed = (try? InitialCluster.parse(configuration.cluster.initialCluster).members) ?? []
         var found = Cluster(ownURLs: configuration.cluster.advertisePeerURLs)
         for (place, member) in listed.enumerated() where member.name != configuration.member.name {

@@ -74,7 +74,7 @@ struct StartCheck {
         checkListeners()
         let security = loadCertificates()
         let identity = security?.calling?.identity
-        let survey = surveyDirectory()
+        let survey = surveyDirectory(identity)
         checkSpace(for: survey)
         let cluster = findCluster(survey, identity)
         checkNames(cluster)

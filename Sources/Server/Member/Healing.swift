@@ -18,6 +18,8 @@ final class Healing: Sendable {
     enum Damage {
         case database(BackendError)
         case log(reason: String, Promises?)
+        /// What a healing member has kept is not the state of its cluster.
+        case state(reason: String)
     }
 
     private let directory: DataDirectory
@@ -62,6 +64,11 @@ final class Healing: Sendable {
         while true { pause() }
     }
 
+    /// Whether the member is healing, and has kept a state from before that could be the wrong one.
+    var hasKeptState: Bool {
+        (try? PromiseFile(.healing, in: directory, on: SystemDisk()).read())?.hasDiscarded == false
+    }
+
     /// Has to be called when the member begins to stop.
     func forbidRestart() { mayRestart.store(false, ordering: .releasing) }
 
@@ -73,6 +80,16 @@ final class Healing: Sendable {
                 "the database is damaged; the member starts again to rebuild it",
                 ["path": "\(directory.database)", "error": "\(error)"])
             fatal("\(error). Start the member again, which rebuilds the database")
+        case .state(let reason):
+            do throws(BootError) {
+                try PromiseFile.markState(in: directory, of: identity, on: SystemDisk())
+            } catch {
+                fatal("\(reason). The member cannot heal: \(error)")
+            }
+            restart(
+                "the data is not that of the cluster; the member starts again to get all from the others",
+                ["path": "\(directory.database)", "error": "\(reason)"])
+            fatal("\(reason). Start the member again, which gets all from the others")
         case .log(let reason, let promises):
             do throws(BootError) {
                 try PromiseFile.markLog(in: directory, of: identity, promises: promises, on: SystemDisk())

@@ -18,17 +18,27 @@ final class HealingProgress: Sendable {
     private static let reportInterval = Duration.seconds(10)
 
     private let directory: DataDirectory
+    private let membership: Membership
+    private let lastTerms: Labelled<Gauge>
+    private let lastIndexes: Labelled<Gauge>
     private let links: MemberLinks
     private let logger: Logger
     private let isHealing: Atomic<Bool>
     private let arePortsOpen = Atomic(false)
 
-    init(isHealing: Bool, directory: DataDirectory, links: MemberLinks, telemetry: MemberTelemetry) {
+    init(
+        isHealing: Bool, directory: DataDirectory, membership: Membership, links: MemberLinks,
+        telemetry: MemberTelemetry
+    ) {
+        self.membership = membership
         self.directory = directory
         self.links = links
         logger = telemetry.logger
         self.isHealing = Atomic(isHealing)
         let registry = telemetry.registry
+        let subject = "of the last entry of a member, while this one heals and has no leader."
+        lastTerms = registry.gauges("etcd_server_healing_last_term", "The term " + subject, "name")
+        lastIndexes = registry.gauges("etcd_server_healing_last_index", "The index " + subject, "name")
         registry.computed("etcd_server_is_healing", "1 while this member gets back data that it has lost.")
             .compute { [weak self] in self?.isUnderWay == true ? 1 : 0 }
         // Only a start makes them, so a member that has none never touches its disk for this.
@@ -49,17 +59,47 @@ final class HealingProgress: Sendable {
             Thread.pause(for: Self.patience)
             while isUnderWay {
                 openPorts()
-                logger.warning("the member is healing", metadata: ["waiting-for": "\(awaited)"])
+                report()
                 Thread.pause(for: Self.reportInterval)
             }
         }.detach()
+    }
+
+    /// The ends of the logs that are known while there is no leader, the furthest first.
+    private var ends: [(name: String, last: EntryID)] {
+        guard links.status.standing.healing != nil else { return [] }
+        return links.status.stalemate.ends.sorted { $0.last > $1.last }.map { end in
+            let name = membership.member(end.member)?.name ?? ""
+            return (name.isEmpty ? end.member.hex : name, end.last)
+        }
+    }
+
+    /// Has to be called before the metrics are read.
+    func updateMetrics() {
+        lastTerms.removeAll()
+        lastIndexes.removeAll()
+        for (name, last) in ends {
+            lastTerms.with(name).set(Int(clamping: last.term.rawValue))
+            lastIndexes.with(name).set(Int(clamping: last.index.rawValue))
+        }
+    }
+
+    private func report() {
+        var fields: Logger.Metadata = ["waiting-for": "\(awaited)"]
+        let known = ends.map { "\($0.name) at term \($0.last.term.rawValue), index \($0.last.index.rawValue)" }
+        if !known.isEmpty {
+            fields["logs-end"] = "\(known.joined(separator: "; "))"
+            fields["advice"] = "start all members, with their disks mounted. \(LossAdvice.lastResort)"
+        }
+        logger.warning("the member is healing", metadata: fields)
     }
 
     private var awaited: String {
         switch links.status.standing.healing {
         case .answer(let voter): "an answer of member \(voter.hex): start it, or remove it if it is lost"
         case .leader: "a leader, which the other members have to elect"
-        case .entries, nil: "the leader's data"
+        case .entries: "the leader's data"
+        case nil: "a leader, and a majority whose state is compared with this one"
         }
     }
 
@@ -73,6 +113,11 @@ final class HealingProgress: Sendable {
             // The new log begins at a state of which there may be no file, and a rebuild would need one.
             links.switchboard.deliver(.event(.snapshotDemanded), to: links.switchboard.replica)
             isHealing.store(false, ordering: .releasing)
+            if let index = links.status.stalemate.abandonedAfter {
+                logger.error(
+                    "a majority had lost the end of its logs; the cluster goes on with the furthest one",
+                    metadata: ["writes-lost-after-index": .stringConvertible(index.rawValue)])
+            }
             logger.info("the member has healed")
         }
         openPorts()

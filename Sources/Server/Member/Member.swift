@@ -64,7 +64,8 @@ final class Member: Sendable {
             store: store, loopCount: loopCount, batchLimit: configuration.storage.batchLimit,
             requestTimeout: configuration.requestTimeout)
         progress = HealingProgress(
-            isHealing: booted.isHealing, directory: directory, links: links, telemetry: telemetry)
+            isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
+            telemetry: telemetry)
         scrubber = try ScrubThread(
             directory: directory, environment: booted.environment, configuration: configuration,
             membership: store.membership, links: links, telemetry: telemetry)
@@ -78,7 +79,10 @@ final class Member: Sendable {
     /// Starts the event loops, which serve clients and metrics once they are told `.serve`.
     func startLoops(sockets: Sockets, budget: ConnectionBudget) throws(NetError) {
         let feed = MemberFeed(configuration: configuration, store: store, links: links, telemetry: telemetry)
-        telemetry.registry.beforeText { feed.update() }
+        telemetry.registry.beforeText { [progress] in
+            feed.update()
+            progress.updateMetrics()
+        }
         let setup = LoopSetup(
             configuration: configuration, store: store, links: links, telemetry: telemetry,
             security: security, sockets: sockets, budget: budget,
@@ -95,6 +99,7 @@ final class Member: Sendable {
         healing: Healing? = nil, published: @escaping @Sendable () -> Void
     ) throws {
         let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
+        if let healing, healing.hasKeptState { findings.uncompared.withLock { $0 = healing } }
         try startPeers(sockets: peerSockets, founders: founders, budget: budget)
         let settings = settings(lastSnapshot: booted.lastSnapshot)
         let replica = try Replica(settings.replica, start: booted.start)

@@ -5,6 +5,8 @@ import Synchronization
 final class PeerFindings: Sendable {
     /// True after `InitialCorruptionCheck` has found no difference to the other members.
     let isChecked = Atomic(false)
+    /// Set until `HealingComparison` has found the state of a healing member to be that of the cluster.
+    let uncompared = Mutex<Healing?>(nil)
     /// The last result of `ClusterVersionPoll`.
     let versions = Mutex(VersionSteering.Poll.unasked)
 }

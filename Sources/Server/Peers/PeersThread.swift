@@ -28,6 +28,7 @@ final class PeersThread {
     private let versions: ClusterVersionPoll
     private let corruption: CorruptionMonitor
     private let divergence: DivergenceMonitor
+    private let healed: HealingComparison
     private let initialCheck: InitialCorruptionCheck
     private let promotion: AutomaticPromotion
     private var earlyElection: EarlyElection
@@ -83,6 +84,7 @@ final class PeersThread {
             client: transport.client, pages: pages, queries: queries)
         let comparison = MemberComparison(configuration, store, transport.client, pages, queries, loop: loop)
         divergence = DivergenceMonitor(store, engine: links.engine, telemetry, comparison)
+        healed = HealingComparison(store.membership, links, findings, comparison, telemetry.logger)
         initialCheck = InitialCorruptionCheck(
             isEnabled: configuration.features.isEnabled(.initialCorruptCheck), membership: store.membership,
             findings: findings, logger: telemetry.logger, fatal: telemetry.fatal, client: transport.client,
@@ -134,6 +136,7 @@ final class PeersThread {
         versions.tick(now: loop.now)
         corruption.tick(now: loop.now)
         divergence.tick(now: loop.now)
+        healed.tick(now: loop.now)
         promotion.tick(now: loop.now)
         loop.schedule(after: Self.tickInterval) { [unowned self] in tick() }
     }

@@ -30,6 +30,9 @@ struct FailureEnd: Sendable {
 
     func callAsFunction(_ failure: MemberFailure) -> Never {
         switch failure {
+        case .logLost(let loss) where loss.contradicted != nil:
+            // A member that is whole may have the only copy of writes, so its operator decides.
+            if let healing, healing.hasKeptState { healing.found(.state(reason: proof(of: loss))) }
         case .logLost(let loss) where hadLog && Healing.canSpare(localID, among: membership.members):
             healing?.found(.log(reason: proof(of: loss), nil))
         case .logDamaged(let reason, let promises): healing?.found(.log(reason: reason, promises))
@@ -39,7 +42,11 @@ struct FailureEnd: Sendable {
     }
 
     private func proof(of loss: LogLoss) -> String {
-        "member \(localID.hex) has acknowledged entries up to index \(loss.acknowledged.rawValue) to "
+        if let index = loss.contradicted {
+            return "member \(localID.hex) has committed another entry at index \(index.rawValue) than the "
+                + "leader \(loss.leader.hex) has"
+        }
+        return "member \(localID.hex) has acknowledged entries up to index \(loss.acknowledged.rawValue) to "
             + "the leader \(loss.leader.hex), but its log ends at \(loss.last.rawValue)"
     }
 
@@ -49,6 +56,10 @@ struct FailureEnd: Sendable {
 
     private func text(of failure: MemberFailure) -> String {
         switch failure {
+        case .logLost(let loss) where loss.contradicted != nil:
+            "\(proof(of: loss)): its --data-dir is of an earlier cluster, or the others were restored or "
+                + "went back to old copies. To keep its data, stop the others and start it once with "
+                + "--force-new-cluster. To keep theirs, \(replacement.text)"
         case .logLost(let loss):
             "\(proof(of: loss)): its --data-dir was emptied or is an old copy. It must not vote any more; "
                 + replacement.text

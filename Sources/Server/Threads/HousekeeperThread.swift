@@ -98,7 +98,9 @@ struct HousekeeperThread {
             // Until it has applied its own addition, a member cannot tell which form the others can apply.
             guard store.membership.member(member.id) != nil else { return }
             // Clients are served after this, which they must not be by a member that is healing.
-            guard links.status.standing.healing == nil else { return }
+            guard links.status.standing.healing == nil, findings.uncompared.withLock({ $0 == nil }) else {
+                return
+            }
             let attributes = Announcement.attributes(
                 member.id, name: member.name, clientURLs: member.clientURLs)
             return announce(.publish, attributes, at: now)

@@ -18,13 +18,14 @@ extension Member {
 
     /// A member whose files were never damaged must not lose anything.
     func recoverOrHeal() throws(BootError) -> Boot {
-        do throws(BootError) { return try recovery.run() } catch {
-            guard case .lost(let loss, _) = error, wasDamaged else { throw error }
-            cluster.note("member \(place) heals: \(loss.text)")
+        var recovery = recovery
+        recovery.mayHeal = wasDamaged
+        recovery.consent = { [self] survey in
+            cluster.note("member \(place) heals: \(survey.loss?.text ?? "")")
             isHealing = true
-            try recovery.beginHealing(loss, as: identity)
-            return try recovery.run()
+            return .granted(identity)
         }
+        return try recovery.run()
     }
 
     /// The replica worker has stopped, because the log is damaged.

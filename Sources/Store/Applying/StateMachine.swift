@@ -49,6 +49,7 @@ package final class StateMachine {
     /// The last entry applied. Entries at or below it are passed over.
     package private(set) var consistentIndex: LogIndex
     package private(set) var consistentTerm: Term
+    private var stamp: HistoryStamp?
     /// Counts of the applied requests since `counts.removeAll()`.
     package var counts = ApplyCounts()
     /// Changes of other buckets since the last batch for the flush.
@@ -74,6 +75,7 @@ package final class StateMachine {
         self.compacted = compacted
         consistentIndex = state.consistentIndex
         consistentTerm = state.consistentTerm
+        stamp = state.stamp
         storeFirstAuthRevision(state)
     }
 
@@ -108,7 +110,7 @@ package final class StateMachine {
             isChanged = true
         }
         if counts.puts + counts.grantedTTLs.count > growth { alarms.noteGrowth() }
-        if isChanged { enqueueFlush() }
+        if isChanged { enqueueFlush(after: entries) }
         if !events.isEmpty {
             results.events += events
             events.removeAll()
@@ -205,12 +207,17 @@ package final class StateMachine {
         storeFirstAuthRevision(state)
         consistentIndex = metadata.id.index
         consistentTerm = metadata.id.term
+        stamp = state.stamp
     }
 
-    private func enqueueFlush() {
+    private func enqueueFlush(after entries: [Entry]) {
+        if let last = entries.last(where: { !$0.data.isEmpty }) {
+            stamp = HistoryStamp(index: last.index.rawValue, term: last.term.rawValue, data: last.data)
+        }
         // A change of a role also changes the auth revision.
         if !changes.isEmpty { changes += auth.takeUnstoredRoles() }
-        keyspace.enqueueFlush(changes, position: consistentIndex.rawValue, term: consistentTerm.rawValue)
+        keyspace.enqueueFlush(
+            changes, position: consistentIndex.rawValue, term: consistentTerm.rawValue, stamp: stamp)
         if !changes.isEmpty { changes.removeAll(keepingCapacity: true) }
     }
 

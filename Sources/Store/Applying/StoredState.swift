@@ -11,6 +11,8 @@ package struct StoredState: Sendable, Equatable {
     /// The last entry whose effects are in the database; 0 in a fresh one.
     package var consistentIndex = LogIndex(0)
     package var consistentTerm = Term(0)
+    /// Nil in a state of etcd or of an earlier release.
+    package var stamp: HistoryStamp?
     /// Raft's configuration at that entry; nil when none was applied.
     package var configuration: ConfigurationState?
     package var leases: [LeaseRecord] = []
@@ -103,6 +105,10 @@ package struct StoredState: Sendable, Equatable {
         case MetaKey.term:
             consistentTerm = Term(number ?? 0)
             return number != nil
+        case MetaKey.stamp:
+            // Its key sorts behind that of the index.
+            stamp = HistoryStamp(record: value, at: consistentIndex.rawValue)
+            return true
         case Key.configuration:
             configuration = StoredState.configuration(value)
             return configuration != nil

@@ -1,0 +1,116 @@
+import Journal
+import MVCC
+import Raft
+import Store
+import Transfer
+
+/// All that a start reads of a data directory before it decides anything (`StartPlan`).
+package struct DirectorySurvey {
+    package let directory: DataDirectory
+    var database = Database.missing
+    var log = Log.missing
+    var healing: PromiseFile.Content?
+    var stopped: PromiseFile.Content?
+    /// The positions of which there are `.snap` files, the newest first.
+    var snapshotFiles: [EntryID] = []
+    /// The log in `member/wal` beside a --wal-dir. It is read only if it could be the right one.
+    var usualLog = Log.missing
+    /// What could stand in for the database. It is read only if that or the log is not in order.
+    var spares = Spares()
+    /// What the log has behind `newestState`. It is read only if the log may have to be replaced.
+    var salvage: LogSalvage?
+    /// The members at the end of an etcd's log.
+    var membersOfEtcd: RecoveredMembership?
+
+    enum Database {
+        case missing
+        /// The text is the reason, for the log.
+        case damaged(String)
+        case own(StoredState)
+        case etcd(Result<EtcdDatabase, TransferError>)
+    }
+
+    enum Log {
+        case missing
+        case damaged(JournalError)
+        case sound(LogOutline)
+    }
+
+    struct Spares {
+        /// Sound snapshots that are newer than the database, down to the first that the log has recorded.
+        var snapshots: [Snapshot] = []
+        /// The files that were passed over on the way, and why.
+        var rejected: [(id: EntryID, reason: String)] = []
+        /// The best database of an etcd that the log completes. Without a log, any that was ever used.
+        var etcd: EtcdDatabase?
+    }
+
+    struct Snapshot {
+        var summary: SnapshotSummary
+        var state: StoredState
+
+        var id: EntryID { summary.metadata.id }
+    }
+
+    package enum Content {
+        /// There is no log.
+        case nothing
+        case own
+        /// The database that a start takes over.
+        case etcd(path: String, clusterVersion: ClusterVersion?)
+    }
+
+    var outline: LogOutline? { if case .sound(let outline) = log { outline } else { nil } }
+    var ownState: StoredState? { if case .own(let state) = database { state } else { nil } }
+    package var isOfEtcd: Bool { if case .etcd = database { true } else { false } }
+    package var hasLog: Bool { if case .missing = log { false } else { true } }
+
+    /// The last entry whose effects are in the database; 0 if that cannot be read.
+    var databaseIndex: LogIndex {
+        if case .etcd(.success(let etcd)) = database { return etcd.consistentIndex }
+        return ownState?.consistentIndex ?? LogIndex(0)
+    }
+
+    /// That of the database or of a sound snapshot, whichever is newer. Both have only what was committed.
+    var newestState: StoredState? {
+        spares.snapshots.first?.state ?? (databaseIndex > LogIndex(0) ? ownState : nil)
+    }
+
+    package var content: Content {
+        if isOfEtcd, hasLog, let etcd = spares.etcd {
+            return .etcd(path: etcd.source.path, clusterVersion: etcd.clusterVersion)
+        }
+        return hasLog || healing != nil ? .own : .nothing
+    }
+
+    /// Nil if neither the log nor a mark tells whose the directory is.
+    package var identity: LogMetadata? {
+        outline?.metadata ?? salvage?.metadata ?? healing?.identity ?? stopped?.identity
+    }
+
+    package var localID: MemberID? { identity?.memberID }
+
+    /// The members as the newest sound state knows them.
+    package var members: [ClusterMember] { membersOfEtcd?.members ?? newestState?.members ?? [] }
+}
+
+extension StoredState {
+    /// The last entry whose effects are in the database, and the configuration there.
+    var applied: SnapshotMetadata {
+        SnapshotMetadata(
+            id: EntryID(term: consistentTerm, index: consistentIndex),
+            configuration: configuration ?? ConfigurationState())
+    }
+
+    /// The entry that the log of this state has, by its `HistoryStamp`.
+    var lastRequest: EntryPrint? {
+        stamp.map { EntryPrint(EntryID(term: Term($0.term), index: LogIndex($0.index)), checksum: $0.checksum) }
+    }
+
+    /// Whether a log is of another history. `entry` is what it has at the index of `lastRequest`. An entry
+    /// of another term proves nothing above `commit`, because it may have been replaced later.
+    func contradicts(_ entry: EntryPrint?, commit: LogIndex = LogIndex(0)) -> Bool {
+        guard let entry, let lastRequest, entry != lastRequest else { return false }
+        return entry.id == lastRequest.id || entry.id.index <= commit
+    }
+}
