@@ -11,7 +11,9 @@ extension ClusterExamination {
         // Versions differ during a move, whose finding says more.
         let move = mixture()
         let data = alarmed() + diverged() + differing()
-        let all = (stalemate().map { [$0] } ?? majority()) + data + own + (move.isEmpty ? versions() : move) + clocks()
+        let all =
+            (stalemate().map { [$0] } ?? majority()) + data + own + (move.isEmpty ? versions() : move)
+            + clocks()
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
     }
 

@@ -30,7 +30,8 @@ struct Furthest: ParsableCommand {
         var holdings: [(root: String, holding: Holding)] = []
         var (clusters, unread) = (Set<UInt64>(), [String]())
         for (place, root) in directories.enumerated() {
-            let directory = DataDirectory(root: root, wal: walDirectories.isEmpty ? "" : walDirectories[place])
+            let directory = DataDirectory(
+                root: root, wal: walDirectories.isEmpty ? "" : walDirectories[place])
             do throws(BootError) {
                 let survey = try DirectoryRecovery(
                     existing: directory, logger: Logger(label: "furthest") { _ in SwiftLogNoOpLogHandler() }
@@ -56,6 +57,7 @@ struct Furthest: ParsableCommand {
         let loss = survey.loss.map { "; \($0.text)" }
         guard let holding = survey.holding else { return "nothing to start from" + (loss ?? "") }
         return "term \(holding.last.term.rawValue), index \(holding.last.index.rawValue)"
-            + (survey.localID.map { ", member \($0.hex)" } ?? "") + (holding.isWhole ? "" : loss ?? "; healing")
+            + (survey.localID.map { ", member \($0.hex)" } ?? "")
+            + (holding.isWhole ? "" : loss ?? "; healing")
     }
 }

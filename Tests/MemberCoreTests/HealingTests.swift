@@ -36,8 +36,11 @@ import Testing
 
     private func heal(_ home: MemberHome) throws -> Node.Restart {
         let error = try #require(throws: BootError.self) { _ = try home.boot() }
-        guard case .lost(let loss, _) = error else { throw error }
-        try home.recovery().beginHealing(loss, as: identity)
+        guard case .lost = error else { throw error }
+        var recovery = home.recovery()
+        recovery.mayHeal = true
+        recovery.consent = { _ in .granted(identity) }
+        _ = try recovery.run()
         return try home.boot().restart
     }
 
@@ -60,11 +63,50 @@ import Testing
         #expect(try home.boot().restart.amnesia == .entries(through: home.id(3, 9)))
     }
 
-    @Test(arguments: [["entry-9"], ["entry-6", "entry-8"]])
-    func `nothing is known when the last entry is damaged, or two records are`(texts: [String]) throws {
+    @Test func `nothing is known when the last entry is damaged, and those before it are kept`() throws {
         let home = try home()
-        for text in texts { try flip(text, in: home.directory.wal) }
-        #expect(try heal(home).amnesia == .everything)
+        try flip("entry-9", in: home.directory.wal)
+        let restart = try heal(home)
+        #expect(restart.amnesia == .everything && !restart.remains.isExhaustive)
+        #expect(restart.entries.map(\.id) == [home.id(3, 8)])
+    }
+
+    @Test func `two holes cost no more than one`() throws {
+        let home = try home()
+        for text in ["entry-6", "entry-8"] { try flip(text, in: home.directory.wal) }
+        #expect(try heal(home).amnesia == .entries(through: home.id(3, 9)))
+    }
+
+    @Test func `the mark of a missing log goes when that log is back`() throws {
+        let (home, disk) = (try home(), SystemDisk())
+        let wal = home.directory.wal
+        try disk.rename(wal, to: wal + ".away")
+        let healing = try heal(home)
+        #expect(healing.amnesia == .everything && !healing.remains.isExhaustive && !healing.remains.isProven)
+        try disk.rename(wal, to: wal + ".covered")
+        try disk.rename(wal + ".away", to: wal)
+        let restart = try home.boot().restart
+        #expect(restart.amnesia == nil && restart.entries.last?.id == home.id(3, 9))
+    }
+
+    @Test func `a log with the only copy of an entry outlives a second healing`() throws {
+        let home = try home()
+        try flip("entry-8", in: home.directory.wal)
+        _ = try heal(home)
+        try SystemDisk().remove(home.directory.database)
+        _ = try heal(home)
+        #expect(LogSalvage(of: home.directory.wal + ".broken.1").last == home.id(3, 9))
+    }
+
+    @Test(arguments: 0..<16)
+    func `a flipped bit in the number of the format is no later release`(bit: Int) throws {
+        let home = try home()
+        var bytes = Array("2\n".utf8)
+        bytes[bit / 8] ^= 1 << (bit % 8)
+        try SystemDisk().replace(home.directory.member + "/format", by: bytes)
+        #expect(try home.boot().restart.amnesia == nil)
+        try SystemDisk().replace(home.directory.member + "/format", by: Array("3 3\n".utf8))
+        #expect(throws: BootError.self) { _ = try home.boot() }
     }
 
     @Test func `the mark of a stop proves a cut, and keeps the promises`() throws {
@@ -89,7 +131,8 @@ import Testing
         let home = try home()
         truncate(home.directory.wal + "/0000000000000000-0000000000000000.wal", 4096)
         var recovery = home.recovery()
-        recovery.acceptsShortLog = true
+        recovery.mayHeal = true
+        recovery.consent = { _ in .denied }
         let error = try #require(throws: BootError.self) { _ = try recovery.run() }
         #expect("\(error)".hasSuffix("but the file is cut: it had 64000000 bytes"))
     }
@@ -114,8 +157,10 @@ import Testing
     @Test func `a start that ends while it replaces the log keeps the damaged one`() throws {
         let home = try home()
         let promises = Promises(term: Term(3), vote: MemberID(2), last: home.id(3, 9))
-        try PromiseFile.markLog(in: home.directory, of: identity, promises: promises, on: SystemDisk())
-        try DurableLog.setAside(home.directory.wal, disk: SystemDisk())
+        try DurableLog.keepAside(home.directory.wal, disk: SystemDisk())
+        try PromiseFile(.healing, in: home.directory, on: SystemDisk())
+            .write(.init(identity: identity, promises: promises, isLogKeptAside: true))
+        try DurableLog.remove(in: home.directory.wal, disk: SystemDisk())
         try DurableLog.create(in: home.directory.wal, metadata: identity).close()
         #expect(try home.boot().restart.entries.last?.id == home.id(3, 9))
     }

@@ -73,6 +73,44 @@ import Testing
         #expect(stage(1, cluster) == .leader)
     }
 
+    /// Starts a member again with its whole log, which it believes to have lost its end.
+    private func doubt(_ id: UInt64, in cluster: inout Cluster, isExhaustive: Bool = true) {
+        let place = cluster.place(id)
+        cluster.sites[place].crash()
+        cluster.sites[place].disk.amnesia = .everything
+        cluster.sites[place].disk.remains.isExhaustive = isExhaustive
+        cluster.start(id)
+    }
+
+    @Test(arguments: [[1, 3], [1, 2], [1, 2, 3]] as [[UInt64]])
+    func `a majority that heals goes on with the furthest log once every voter is heard`(ids: [UInt64]) {
+        var cluster = withLaggard()
+        for id in ids { doubt(id, in: &cluster) }
+        cluster.isolate(1)
+        cluster.pass(100)
+        #expect(cluster.leaders.isEmpty)
+        cluster.heal()
+        cluster.pass(150)
+        for id: UInt64 in 1...3 { #expect(cluster.texts(id) == ["a"] && stage(id, cluster) == nil) }
+    }
+
+    @Test func `it does not while one of them may have more than it can read`() {
+        var cluster = withLaggard()
+        doubt(1, in: &cluster, isExhaustive: false)
+        doubt(3, in: &cluster)
+        cluster.pass(150)
+        #expect(cluster.leaders.isEmpty)
+        #expect(cluster.node(1).stalemate.ends.count == 3)
+    }
+
+    @Test func `an append that is rejected below what was acknowledged waits for a heartbeat`() throws {
+        let cluster = Cluster.led(voters: 3)
+        var progress = try #require(cluster.node(1).roster.progress.last)
+        progress.becomeProbe()
+        let isNews = progress.reject(progress.match, hint: LogIndex(0))
+        #expect(isNews && progress.isPaused)
+    }
+
     @Test func `two of five heal side by side`() {
         var cluster = Cluster.led(voters: 5)
         cluster.propose(1, "a")

@@ -75,7 +75,8 @@ extension DirectoryRecovery {
         do throws(DiskError) {
             for name in try disk.list(directory.snapshots) ?? [] {
                 guard name.hasPrefix("db.etcd") || name.hasPrefix("0") else { continue }
-                try disk.rename("\(directory.snapshots)/\(name)", to: "\(directory.snapshots)/foreign-\(name)")
+                try disk.rename(
+                    "\(directory.snapshots)/\(name)", to: "\(directory.snapshots)/foreign-\(name)")
             }
             try disk.syncDirectory(directory.snapshots)
         } catch {

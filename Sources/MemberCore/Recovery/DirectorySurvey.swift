@@ -104,7 +104,9 @@ extension StoredState {
 
     /// The entry that the log of this state has, by its `HistoryStamp`.
     var lastRequest: EntryPrint? {
-        stamp.map { EntryPrint(EntryID(term: Term($0.term), index: LogIndex($0.index)), checksum: $0.checksum) }
+        stamp.map {
+            EntryPrint(EntryID(term: Term($0.term), index: LogIndex($0.index)), checksum: $0.checksum)
+        }
     }
 
     /// Whether a log is of another history. `entry` is what it has at the index of `lastRequest`. An entry

@@ -144,7 +144,8 @@ extension StartPlan {
         var steps: [String] = []
         if case .replace(_, let base, _, let entries) = log {
             let last = entries.last?.index ?? base?.id.index ?? LogIndex(0)
-            steps.append("begins a new log with all up to index \(last.rawValue), and keeps any old one aside")
+            steps.append(
+                "begins a new log with all up to index \(last.rawValue), and keeps any old one aside")
         } else if loss != nil {
             steps.append("goes on with what is left of the log")
         }

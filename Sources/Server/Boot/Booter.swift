@@ -37,15 +37,6 @@ struct Booter {
         LossAdvice(configuration: configuration, directory: directory, security: security)
     }
 
-    var recovery = recovery
-        recovery.acceptsShortLog = true
-        let boot = try recovery.run()
-        logger.error(
-            "the log has lost its end; the member cannot heal, and goes on with what is left",
-            metadata: ["error": "\(loss.text)"])
-        return boot
-    }
-
     var recovery: DirectoryRecovery {
         var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: logger) {
             () throws(BootError) in try newcomer()

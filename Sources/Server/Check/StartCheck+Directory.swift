@@ -41,7 +41,8 @@ extension StartCheck {
     }
 
     private static func describe(_ plan: StartPlan) -> String {
-        "A start " + (plan.steps.isEmpty ? "goes on with it as it is" : plan.steps.joined(separator: ", then "))
+        "A start "
+            + (plan.steps.isEmpty ? "goes on with it as it is" : plan.steps.joined(separator: ", then "))
     }
 
     private func describe(_ survey: DirectorySurvey, _ plan: StartPlan) -> String {

@@ -99,10 +99,7 @@ struct StartCheck {
         if let problem = check.flags.findings.first(where: { $0.weight == .problem }) {
             throw .configuration(problem.text)
         }
-        let survey: DirectorySurvey
-        do throws(BootError) { survey = try check.booter().recovery.survey() } catch .lost {
-            return  // The recovery finds the loss too, and gives advice.
-        }
+        let survey = try check.booter().recovery.survey()
         guard case .etcd = survey.content else { return }
         var cluster = check.storedCluster(survey)
         if configuration.cluster.forceNewCluster { cluster.others = [] }

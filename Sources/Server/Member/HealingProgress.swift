@@ -86,7 +86,9 @@ final class HealingProgress: Sendable {
 
     private func report() {
         var fields: Logger.Metadata = ["waiting-for": "\(awaited)"]
-        let known = ends.map { "\($0.name) at term \($0.last.term.rawValue), index \($0.last.index.rawValue)" }
+        let known = ends.map {
+            "\($0.name) at term \($0.last.term.rawValue), index \($0.last.index.rawValue)"
+        }
         if !known.isEmpty {
             fields["logs-end"] = "\(known.joined(separator: "; "))"
             fields["advice"] = "start all members, with their disks mounted. \(LossAdvice.lastResort)"

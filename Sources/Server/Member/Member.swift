@@ -11,6 +11,7 @@ import Raft
 import Replication
 import Services
 import Store
+import Synchronization
 import Telemetry
 
 /// Starts and stops the threads of one member, and gives each of them the parts that it uses.

@@ -40,7 +40,9 @@ final class HealingComparison {
     }
 
     func tick(now: MonotonicTime) {
-        guard let healing = findings.uncompared.withLock({ $0 }), awaited == 0, now >= notBefore else { return }
+        guard let healing = findings.uncompared.withLock({ $0 }), awaited == 0, now >= notBefore else {
+            return
+        }
         let (standing, members) = (links.status.standing, membership.members)
         guard standing.healing == nil, standing.leader != nil else { return }
         // Where the others are no majority, nothing could tell which side is right.

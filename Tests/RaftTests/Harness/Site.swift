@@ -28,6 +28,7 @@ struct Site {
         /// The entries after `snapshot`.
         var entries: [Entry] = []
         var amnesia: Amnesia?
+        var remains = Remains()
 
         var last: EntryID { entries.last?.id ?? snapshot.id }
 
@@ -69,6 +70,7 @@ struct Site {
         var restart = Node.Restart(
             hardState: disk.hardState, entries: disk.entries, snapshot: disk.snapshot)
         restart.amnesia = disk.amnesia
+        restart.remains = disk.remains
         node = try Node(settings, start: .restart(restart))
         applied = disk.snapshot.id.index
         configuration = disk.snapshot.configuration

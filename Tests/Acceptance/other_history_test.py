@@ -1,0 +1,99 @@
+"""Files of another history are found out, although their ids, terms and indexes fit."""
+
+import shutil
+import subprocess
+
+import pytest
+
+from advice_test import KEYS, commands, damage_log, refusal, shell
+from clusters import Cluster
+from damage import PUT, count_keys, put_many, snapshots
+from healing_test import database
+from peer_healing_test import QUICK, assert_whole, fill
+from rpc import Client
+from servers import ETCDUTL, OURS, Server, eventually
+from tools import PROGRAMS
+
+
+def put_foreign(server, count):
+    client = Client(server.endpoint)
+    for number in range(count):
+        client.kv("Put", PUT(key=b"foreign%d" % number))
+    client.close()
+
+
+def check(server):
+    done = subprocess.run([*server.command(), "--check"], capture_output=True, text=True, check=False)
+    return done.returncode, done.stdout
+
+
+@pytest.mark.parametrize("count", [10, 100], ids=["behind", "ahead"])
+def test_a_member_does_not_heal_on_the_database_of_an_earlier_cluster(count):
+    with Cluster(*QUICK) as cluster:
+        victim = cluster.members[0]
+        put_foreign(victim, count)
+        victim.stop()
+        (victim.data / "d").rename(victim.data / "earlier")
+        for each in cluster.members[1:]:
+            each.kill()
+            shutil.rmtree(each.data / "d")
+        cluster.__enter__()
+        fill(cluster)
+        ids = cluster.ids()
+        victim.stop()
+        shutil.rmtree(victim.data / "d")
+        shutil.rmtree(victim.data / "earlier/member/wal")
+        (victim.data / "earlier").rename(victim.data / "d")
+        assert count_keys(victim.start()) == KEYS
+        assert victim.logged("the data is not that of the cluster")
+        assert b"foreign1" in database(victim).with_suffix(".broken").read_bytes()
+        assert_whole(cluster, ids)
+
+
+def test_the_database_and_the_snapshots_of_an_earlier_cluster_do_not_pass_for_those_of_a_log():
+    with Server(OURS, *QUICK, "--snapshot-count=10") as server:
+        put_foreign(server.start(), 20)
+        eventually(lambda: snapshots(server))
+        server.stop()
+        (server.data / "d").rename(server.data / "earlier")
+        put_many(server.start(), KEYS)
+        server.stop()
+        shutil.rmtree(server.data / "d/member/snap")
+        (server.data / "earlier/member/snap").rename(server.data / "d/member/snap")
+        text = refusal(server)
+        assert "does not belong to the log" in text and text in check(server)[1]
+        shell(commands(text)[0])
+        assert "A start rebuilds the database from the log" in check(server)[1]
+        assert server.start().etcdctl("get", "foreign", "--prefix")[1] == "" and count_keys(server) == KEYS
+        assert server.logged("it is of another history than the log")
+
+
+@pytest.mark.parametrize("etcdutl", [f"{PROGRAMS}/etcdutl", ETCDUTL], ids=["ours", "etcd"])
+def test_the_log_from_before_a_restore_is_not_replayed_over_it(tmp_path, etcdutl):
+    with Server(OURS, *QUICK, f"--wal-dir={tmp_path}/it's a log") as server:
+        put_many(server.start(), KEYS)
+        assert server.downgrade().etcdctl("snapshot", "save", str(tmp_path / "backup.db"))[0] == 0
+        peer = f"http://127.0.0.1:{server.peer_port}"
+        # The second time, the old log is of a restore of the same backup.
+        for _ in range(2):
+            assert server.etcdctl("del", "key", "--prefix")[1] == f"{KEYS}\n"
+            server.stop()
+            shutil.rmtree(server.data / "d")
+            subprocess.run(
+                [etcdutl, "snapshot", "restore", tmp_path / "backup.db", "--data-dir", server.data / "d", "--name=m1",
+                 f"--initial-cluster=m1={peer}", f"--initial-advertise-peer-urls={peer}"], check=True)
+            shell(*commands(refusal(server)))
+            assert count_keys(server.start()) == KEYS
+
+
+def test_the_check_prints_the_plan_of_a_healing_and_changes_nothing():
+    with Cluster(*QUICK) as cluster:
+        fill(cluster)
+        victim = cluster.members[0]
+        victim.stop()
+        assert "A start goes on with it as it is" in check(victim)[1]
+        damage_log(victim)
+        before = sorted(victim.data.rglob("*"))
+        status, text = check(victim)
+        assert status == 1 and "A start begins a new log" in text and "then heals from the other members" in text
+        assert sorted(victim.data.rglob("*")) == before
