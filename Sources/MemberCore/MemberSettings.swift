@@ -4,6 +4,9 @@ import Replication
 /// What the workers of a member are told at its start: by the flags in the daemon, by the seed in the
 /// simulation.
 package struct MemberSettings: Sendable {
+    /// The time between two searches for expired leases, whatever the heartbeat interval is.
+    package static let expiryInterval: Duration = .milliseconds(100)
+
     package var replica: Replica.Settings
     /// The time between two ticks.
     package var heartbeatInterval: Duration

@@ -26,6 +26,7 @@ final class Cluster {
     var operating: Operator
     var damage: DiskDamage
     var steadiness = SteadinessChecker()
+    var progress = ProgressChecker()
     var hungLeader = HungLeaderChecker()
     private(set) var phase = Phase.beginning
     var trace: Trace

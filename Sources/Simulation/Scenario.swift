@@ -18,6 +18,10 @@ struct Scenario {
     // Time.
     var tick: UInt64 = 100_000
     var electionTicks: UInt64 = 10
+    /// The two above and `latency` are drawn from the range of etcd's tuning guide.
+    var isTuned = false
+    /// The time after which a client gives a call up.
+    var callTimeout: UInt64 = 3_000_000
     var wildTime: UInt64
     /// This is long enough for many failed elections. Without pre-vote, members that lack entries and
     /// campaign first reset the timeouts of the others again and again (10 s have been seen).
@@ -32,6 +36,8 @@ struct Scenario {
     var isOrdered: Bool
     var lossPermille: Int
     var duplicatePermille: Int
+    /// The time that every message takes besides its delay, in the calm too.
+    var latency: UInt64 = 0
     var delayMin: UInt64 = 100
     var delayMax: UInt64
     /// The share of messages that are delayed by up to `lateMax` more.
@@ -131,6 +137,31 @@ struct Scenario {
             damageInterval = chance.pick([1_000_000, 4_000_000])
             damagesMajority = chance.happens(250)
         }
+        if !isOrderly, !chasesLeaders, damageInterval == 0, chance.happens(250) { makeTuned(&chance) }
+    }
+
+    /// A run with the daemon's limits and other times. etcd takes election timeouts from five heartbeats to
+    /// 50 s. Its tuning guide wants at least ten round trips in one, and at most two heartbeats in a round
+    /// trip.
+    private mutating func makeTuned(_ chance: inout Chance) {
+        isTuned = true
+        voters = max(voters, 3)
+        tick = chance.pick([5, 10, 30, 100, 500, 2_500, 5_000]) * 1_000
+        electionTicks = min(chance.pick([5, 10, 10, 20, 50]), 50_000_000 / tick)
+        let roundTrip = min(2 * tick, electionTimeout / 10) / chance.pick([1, 1, 3])
+        latency = roundTrip / 2
+        syncTime = min(syncTime, tick / 2)
+        applyTime = min(applyTime, tick / 2)
+        callTimeout = 5_000_000 + 2 * electionTimeout
+        wildTime = 2_000_000 + 10 * electionTimeout
+        calmTime = 10_000_000 + 60 * electionTimeout
+        thinkTime = max(thinkTime, electionTimeout / 4)
+        tormentInterval = max(tormentInterval, electionTimeout / 2)
+        flushInterval = max(flushInterval, tick)
+        changeInterval = 0
+        hangsLeader = false
+        node = Node.Limits()
+        replica = Replica.Limits(tick: .microseconds(tick), requestTimeout: .microseconds(callTimeout))
     }
 
     /// A run with few requests and many terms, for bugs that only a certain order of leaders shows.

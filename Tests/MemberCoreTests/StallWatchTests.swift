@@ -17,7 +17,7 @@ import Testing
     }
 
     @Test func `a write that is out for an election timeout is told once, and again when it is back`() {
-        var watch = StallWatch(electionTicks: 10, logger: lines.logger)
+        var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
         for tick in 0..<10 as Range<UInt64> {
             let news = watch.look(sight(write: 5, pass: tick), at: start + .milliseconds(100 * tick))
             #expect(news == nil)
@@ -29,7 +29,7 @@ import Testing
     }
 
     @Test func `hiccups below an election timeout change nothing`() {
-        var watch = StallWatch(electionTicks: 10, logger: lines.logger)
+        var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
         for tick in 0..<100 as Range<UInt64> {
             let news = watch.look(sight(write: tick / 9, behind: tick % 9 > 0, pass: tick / 8), at: start)
             #expect(news == nil)
@@ -37,14 +37,23 @@ import Testing
         #expect(lines.texts.isEmpty)
     }
 
+    @Test func `searches for expired leases may be further apart than a short election timeout`() {
+        var watch = StallWatch(electionTicks: 10, tick: .milliseconds(10), logger: lines.logger)
+        for tick in 0..<160 as Range<UInt64> {
+            #expect(watch.look(sight(pass: min(10, tick / 11), leads: false), at: start) == nil)
+        }
+        #expect(lines.texts.isEmpty)
+        #expect(watch.look(sight(pass: 10), at: start) == .some(.expiry))
+    }
+
     @Test func `a pause of the whole process is one tick`() {
-        var watch = StallWatch(electionTicks: 10, logger: lines.logger)
+        var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
         #expect(watch.look(sight(write: 5, pass: 1), at: start) == nil)
         #expect(watch.look(sight(write: 5, pass: 1), at: start + .seconds(60)) == nil)
     }
 
     @Test func `entries that are not applied and leases nobody looks at are stalls as well`() {
-        var watch = StallWatch(electionTicks: 3, logger: lines.logger)
+        var watch = StallWatch(electionTicks: 3, tick: .seconds(1), logger: lines.logger)
         for tick in 0..<3 as Range<UInt64> { _ = watch.look(sight(behind: true, pass: tick), at: start) }
         #expect(watch.look(sight(behind: true, pass: 3), at: start) == .some(.apply))
         #expect(watch.look(sight(pass: 4), at: start) == .some(nil))
@@ -54,7 +63,7 @@ import Testing
 
     @Test func `a follower is impeded after half the time, so that it does not take over what stalls it too`()
     {
-        var watch = StallWatch(electionTicks: 10, logger: lines.logger)
+        var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
         for tick in 0..<5 as Range<UInt64> {
             #expect(watch.look(sight(behind: true, pass: tick, leads: false), at: start) == nil)
         }

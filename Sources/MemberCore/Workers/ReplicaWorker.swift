@@ -51,7 +51,9 @@ package struct ReplicaWorker: ~Copyable {
         localID = settings.localID
         self.lessor = lessor
         self.status = status
-        stalls = StallWatch(electionTicks: settings.replica.node.electionTicks, logger: logger)
+        stalls = StallWatch(
+            electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
+            logger: logger)
         etcdPeers = EtcdPeers(logger: logger)
         let pace = LeadershipLog.Pace(
             heartbeatInterval: settings.heartbeatInterval, electionTimeout: settings.electionTimeout)

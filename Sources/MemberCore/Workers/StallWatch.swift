@@ -29,12 +29,16 @@ struct StallWatch {
     }
 
     private let electionTicks: UInt64
+    /// The ticks of five searches for expired leases. These have their own pace, so that a short election
+    /// timeout may pass between two of them.
+    private let expiryTicks: UInt64
     private let logger: Logger
     private var waits = Impediment.allCases.map { _ in Wait() }
     /// The impediment that the replica was told last.
     private var told: Impediment?
 
-    init(electionTicks: UInt64, logger: Logger) {
+    init(electionTicks: UInt64, tick: Duration, logger: Logger) {
+        expiryTicks = UInt64((MemberSettings.expiryInterval * 5 / tick).rounded(.up))
         self.electionTicks = electionTicks
         self.logger = logger
     }
@@ -55,11 +59,15 @@ struct StallWatch {
                 case .expiry: sight.expiryPasses
                 }
             count(mark, at: place, kind, sight.isLeading, now)
-            if impediment == nil, waits[place].ticks >= limit { impediment = kind }
+            if impediment == nil, waits[place].ticks >= patience(with: kind, limit) { impediment = kind }
         }
         if impediment == told { return nil }
         told = impediment
         return .some(impediment)
+    }
+
+    private func patience(with kind: Impediment, _ ticks: UInt64) -> UInt64 {
+        kind == .expiry ? max(ticks, expiryTicks) : ticks
     }
 
     /// Counts the ticks for which `mark` has not changed. Nil means that there is no work.
@@ -68,7 +76,7 @@ struct StallWatch {
     ) {
         if let mark, mark == waits[place].mark {
             waits[place].ticks += 1
-            if waits[place].ticks == electionTicks {
+            if waits[place].ticks == patience(with: kind, electionTicks) {
                 waits[place].isReported = true
                 let consequence = isLeading ? "another member is to lead" : "does not campaign"
                 report(kind, now - waits[place].since, consequence)

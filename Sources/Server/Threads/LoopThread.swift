@@ -26,7 +26,7 @@ final class LoopThread {
     }
 
     /// How often `LoopServices.tick` runs.
-    private static let tickInterval: Duration = .milliseconds(100)
+    private static let tickInterval = MemberSettings.expiryInterval
     /// The same while the member stops and waits for this loop.
     private static let endingTickInterval: Duration = .milliseconds(20)
     /// How long the last bytes of ended streams may take.

@@ -20,7 +20,6 @@ struct Client {
     /// Calls that got an answer since the calm began.
     private(set) var answeredInCalm = 0
 
-    static let timeout: UInt64 = 3_000_000
     /// The pause between two attempts.
     private static let backoff: UInt64 = 25_000
 
@@ -64,7 +63,7 @@ struct Client {
         guard let call, call.number == number else { return false }
         cluster.trace.event(cluster.now, 21, self.number, UInt64(bitPattern: answer.revision ?? 0))
         cluster.note("client \(self.number) call \(number) hears \(answer)")
-        if cluster.now - call.began <= Client.timeout,
+        if cluster.now - call.began <= scenario.callTimeout,
             let operation = workload.repetition(of: call.operation, after: answer)
         {
             changeMember(in: cluster)
@@ -75,7 +74,9 @@ struct Client {
             return true
         }
         self.call = nil
-        let verdict = judge(answer, call, cluster.referee)
+        let verdict =
+            judge(answer, call, cluster.referee)
+            ?? cluster.progress.verdict(on: answer, to: call.operation, begunAt: call.began, in: cluster)
         if let verdict {
             cluster.referee.fail("client \(self.number) call \(number) \(call.operation) \(verdict)")
         }
@@ -114,8 +115,8 @@ struct Client {
 
     /// Gives up a call that takes too long.
     mutating func look(in cluster: Cluster) -> Bool {
-        cluster.queue.add(.clientLooks(number), at: cluster.now + 500_000)
-        guard let call, cluster.now - call.began > Client.timeout else { return false }
+        cluster.queue.add(.clientLooks(number), at: cluster.now + scenario.callTimeout / 6)
+        guard let call, cluster.now - call.began > scenario.callTimeout else { return false }
         return hear(.unknown, call: call.number, in: cluster)
     }
 }

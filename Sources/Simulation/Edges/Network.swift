@@ -53,6 +53,7 @@ struct Network {
         from: Int, to: Int, mayRepeat: Bool, isCalm: Bool, at now: Moment
     ) -> [Moment] {
         guard !isCut[from][to] else { return [] }
+        let now = now + scenario.latency
         if isCalm { return [now + chance.between(scenario.delayMin, 500)] }
         if chance.happens(scenario.lossPermille) { return [] }
         var arrivals = [now + delay()]

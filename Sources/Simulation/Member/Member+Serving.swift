@@ -127,15 +127,18 @@ extension Member {
         cluster.answer(waiter.client, waiter.call, answer, after: chance.between(50, 2_000))
     }
 
-    /// Runs every 500 ms: the member publishes its attributes.
+    /// The member publishes its attributes, and does so again when the answer is overdue.
     func keepHouse(_ running: Running) {
-        plan(.housekeeping(running.boot), in: 500_000)
+        plan(.housekeeping(running.boot), in: cluster.scenario.callTimeout / 6)
         if !running.isPublished, running.replica.status.leader != nil { publish(running) }
     }
 
-    /// Runs at every tick, unless the search hangs. Expired leases are revoked through the log.
+    /// Is called at every tick, and searches at the daemon's pace unless the search hangs. Expired leases are
+    /// revoked through the log.
     func searchExpiredLeases(_ running: Running) {
-        guard endOfHang(.expiry) == nil else { return }
+        running.sinceSearch += .microseconds(cluster.scenario.tick)
+        guard running.sinceSearch >= MemberSettings.expiryInterval, endOfHang(.expiry) == nil else { return }
+        running.sinceSearch = .zero
         running.status.countExpiryPass()
         guard running.status.standing.leader == id else { return }
         let term = running.status.standing.term

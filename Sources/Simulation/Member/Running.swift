@@ -22,6 +22,8 @@ final class Running {
     var ownWriteBegan: Instant?
     /// When the tick was due that the next turn begins with.
     var tickDue: Instant?
+    /// The time since the last search for expired leases.
+    var sinceSearch = Duration.zero
     /// The time of the last turn that was planned for the commit notices that the worker holds.
     var noticesPlanned: Instant?
     var leads = false
