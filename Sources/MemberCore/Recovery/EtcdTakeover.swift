@@ -41,21 +41,6 @@ struct EtcdTakeover {
         return log.snapshots.contains { $0.id.index.rawValue == index }
     }
 
-    /// Converts the newest of them. Throws if none of them can be completed by the log.
-    func run() throws(BootError) {
-        if let database = try candidates().first { return try run(database) }
-        let found = try unfinished()
-        let rebuilder = DatabaseRebuilder(directory: directory, disk: disk, log: log, logger: logger)
-        try rebuilder.catchUp(from: found.consistentIndex, of: .etcd)
-    }
-
-    /// The database that is in the place of the member's, if it is no candidate.
-    func unfinished() throws(BootError) -> EtcdDatabase {
-        do throws(TransferError) { return try EtcdDatabase(path: directory.database) } catch {
-            throw .lost(.etcdDatabase(reason: "\(error)"))
-        }
-    }
-
     /// Makes `db` out of an etcd's database.
     func run(_ database: EtcdDatabase) throws(BootError) {
         let (path, size) = (database.source.path, database.source.size)
