@@ -33,6 +33,7 @@ package final class MemberStatus: Sendable {
     private let state = Mutex(State())
     /// Index of the last entry applied.
     private let applied = Atomic<UInt64>(0)
+    private let lostDirectory = Atomic(false)
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
     private let expiryPassCount = Atomic<UInt64>(0)
@@ -45,6 +46,12 @@ package final class MemberStatus: Sendable {
     package var stalemate: Stalemate { state.withLock { $0.stalemate } }
 
     func publish(_ stalemate: Stalemate) { state.withLock { $0.stalemate = stalemate } }
+
+    /// Whether what this member writes would not be found by its next start. It then serves no data.
+    package var hasLostDirectory: Bool {
+        get { lostDirectory.load(ordering: .relaxed) }
+        set { lostDirectory.store(newValue, ordering: .relaxed) }
+    }
 
     /// How often the leader has changed.
     package var leaderChanges: UInt64 { state.withLock { $0.leaderChanges } }

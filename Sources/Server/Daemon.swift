@@ -116,6 +116,7 @@ package enum Daemon {
             security: security)
         try member.startLoops(sockets: sockets, budget: budget)
         try member.progress.watch()
+        try member.directoryWatch.start(for: member)
         try member.start(booted, peerSockets: sockets.peer, budget: budget, healing: healing) {
             member.ending.serves()
             member.progress.published()

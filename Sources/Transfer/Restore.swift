@@ -255,4 +255,8 @@ private func makeDirectory(_ path: String) throws(TransferError) {
         throw .system(call: "mkdir", path: path, errno: errno)
     }
     leaveToOwner(path)
+    // One may be allowed to make names in a folder that one may not read.
+    do throws(DiskError) { try SystemDisk().syncDirectory(above) } catch {
+        if error.errno != EACCES { throw .journal(.disk(error)) }
+    }
 }

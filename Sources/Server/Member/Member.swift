@@ -26,6 +26,7 @@ final class Member: Sendable {
     let links: MemberLinks
     let telemetry: MemberTelemetry
     let ending: Ending
+    let directoryWatch: DirectoryWatch
     let progress: HealingProgress
     private let configuration: ServerConfiguration
     private let directory: DataDirectory
@@ -50,6 +51,7 @@ final class Member: Sendable {
         self.loopCount = loopCount
         telemetry = try MemberTelemetry(
             configuration, loopCount: loopCount, log: log, registry: registry, metrics: metrics)
+        directoryWatch = try DirectoryWatch(directory)
         ending = Ending(logger: log.logger)
         let option = try TokenOption(configuration.security.authToken)
         let tokens = try option.makeProvider(simpleTTL: configuration.security.authTokenTTL)
@@ -127,7 +129,7 @@ final class Member: Sendable {
                 keyspace: store.keyspace))
         let snapshots = SnapshotDirectory(
             directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots))
-        try threads.start("snapshot") { [store, links, telemetry] in
+        try threads.start("snapshot") { [store, links, telemetry, directoryWatch] in
             var worker = SnapshotWorker(
                 directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
             )
@@ -135,7 +137,7 @@ final class Member: Sendable {
             var thread = SnapshotThread(
                 worker, keyspace: store.keyspace, switchboard: links.switchboard,
                 metrics: telemetry.metrics.snapshots)
-            thread.run()
+            thread.run(in: directoryWatch)
         }
         try startWorkers()
         try threads.start("scrub") { [scrubber] in scrubber.run() }

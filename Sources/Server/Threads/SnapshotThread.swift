@@ -32,12 +32,13 @@ struct SnapshotThread {
     }
 
     /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
-    mutating func run() {
+    mutating func run(in directory: DirectoryWatch) {
         platform_thread_stand_back(Self.niceness)
         var inspection = MonotonicTime.now()
         while !worker.isStopping {
             if MonotonicTime.now() >= inspection {
-                metrics.damaged.set(worker.inspect(into: &outbox))
+                // The operator may have restored another directory in the place of a lost one.
+                if directory.lostFolder == nil { metrics.damaged.set(worker.inspect(into: &outbox)) }
                 switchboard.deliver(&outbox)
                 inspection = MonotonicTime.now() + Self.inspectionInterval
             }

@@ -1,0 +1,65 @@
+import Glibc
+import Journal
+import Logging
+import MemberCore
+import Net
+import Raft
+import Store
+
+/// Notices when the folders of a running member are deleted, moved or replaced. Its open files would go on
+/// taking writes that no later start finds.
+///
+/// The member then ends, unless it is the only voter. The open database of that one is the last copy, so it
+/// refuses clients and waits for the operator to save a backup.
+final class DirectoryWatch: Sendable {
+    private static let interval = Duration.milliseconds(500)
+
+    private let log: String
+    /// They are kept open, so that no new folder can get the number of their inodes.
+    private let folders: [OpenFile]
+
+    init(_ directory: DataDirectory) throws {
+        log = directory.wal
+        folders = try [directory.snapshots, directory.wal].map { try SystemDisk().open($0, .read) }
+    }
+
+    deinit { for folder in folders { close(folder.descriptor) } }
+
+    /// The path of a folder that is no longer the one with which the member has started.
+    var lostFolder: String? {
+        folders.first { folder in
+            var (named, held) = (stat(), stat())
+            guard unsafe stat(folder.path, &named) == 0 else { return errno == ENOENT || errno == ENOTDIR }
+            guard unsafe fstat(folder.descriptor, &held) == 0 else { return false }
+            return (named.st_dev, named.st_ino) != (held.st_dev, held.st_ino)
+        }?.path
+    }
+
+    /// Watches on a thread of its own until the process ends.
+    func start(for member: Member) throws(NetError) {
+        try Thread(name: "directory-watch") { [self] in
+            while true {
+                Thread.pause(for: Self.interval)
+                look(member.store.membership, member.links.status, member.telemetry)
+            }
+        }.detach()
+    }
+
+    private func look(_ membership: Membership, _ status: MemberStatus, _ telemetry: MemberTelemetry) {
+        if membership.members.contains(where: { !$0.isLearner && $0.id != membership.localID }) {
+            // The scrubber finds segments that are missing, and the member heals.
+            guard let lostFolder else { return }
+            telemetry.fatal(
+                "\(lostFolder) was deleted or replaced while the member ran. Put it back and start the "
+                    + "member again, or replace the member (docs/operating/members.md)")
+        }
+        let lost = lostFolder ?? ((try? DurableLog.exists(in: log)) == false ? log : nil)
+        guard (lost != nil) != status.hasLostDirectory else { return }
+        status.hasLostDirectory = lost != nil
+        guard let lost else { return telemetry.logger.info("the data directory is back") }
+        let advice = "do not stop the member before `etcdctl snapshot save` has saved its data"
+        telemetry.logger.error(
+            "the data directory was deleted or replaced; clients are refused",
+            metadata: ["path": "\(lost)", "advice": "\(advice)"])
+    }
+}
