@@ -67,15 +67,22 @@ static inline void openssl_configure(SSL_CTX *context, int oldest, int newest) {
   SSL_CTX_set_num_tickets(context, 0);
 }
 
-/// A ticket brings back the session of a client whose certificate has ended: it must show one that holds.
+/// Writes into the tickets of this session when the first certificate of the other side's chain expires.
+static inline void openssl_resume_until(SSL *ssl, int64_t end) {
+  SSL_SESSION_set1_ticket_appdata(SSL_get_session(ssl), &end, sizeof end);
+}
+
+/// A client whose chain has expired since it got its ticket must show its certificates again.
 static inline SSL_TICKET_RETURN openssl_on_ticket(
     SSL *ssl, SSL_SESSION *session, const unsigned char *name, size_t nameSize, SSL_TICKET_STATUS status,
     void *user) {
   (void)ssl, (void)name, (void)nameSize, (void)user;
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
     return SSL_TICKET_RETURN_IGNORE_RENEW;
-  const X509 *certificate = SSL_SESSION_get0_peer(session);
-  if (certificate && X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0)
+  void *end = NULL;
+  size_t size = 0;
+  SSL_SESSION_get0_ticket_appdata(session, &end, &size);
+  if (SSL_SESSION_get0_peer(session) && (size != sizeof(int64_t) || *(int64_t *)end < time(NULL)))
     return SSL_TICKET_RETURN_IGNORE_RENEW;
   return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
 }

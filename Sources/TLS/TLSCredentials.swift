@@ -166,10 +166,12 @@ import Glibc
     }
 
     /// Decides about the certificates that the other side has presented, its own one first. `host` is the
-    /// name of the server that a client has called.
-    func judge(_ presented: [Certificate], host: String?) throws(Rejection) {
+    /// name of the server that a client has called. Returns the time at which their chain expires.
+    @discardableResult
+    func judge(_ presented: [Certificate], host: String?) throws(Rejection) -> Int64 {
+        let end: Int64
         do throws(CertificateError) {
-            try ChainCheck.verify(
+            end = try ChainCheck.verify(
                 presented, roots: roots, purpose: side == .client ? .server : .client, host: host,
                 now: Int64(time(nil)))
         } catch {
@@ -185,6 +187,7 @@ import Glibc
         guard isAllowed(presented[0]) else {
             throw Rejection(objection: .nameNotAllowed)
         }
+        return end
     }
 
     private func isAllowed(_ certificate: Certificate) -> Bool {

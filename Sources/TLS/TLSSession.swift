@@ -267,9 +267,8 @@ import Net
                 tell(nil)
             }
             connection.requestFlush()  // what the machine had to say in vain until now
-        } else {
-            let code = unsafe SSL_get_error(ssl, result)
-            if code != SSL_ERROR_WANT_READ { fail(error()) }
+        } else if unsafe SSL_get_error(ssl, result) != SSL_ERROR_WANT_READ {
+            fail(error())
         }
     }
 
@@ -350,7 +349,8 @@ import Net
             }
             presented.first?.hideKeyUsageFromLibrary()
             guard credentials.verifiesPeer else { return nil }
-            try credentials.judge(presented, host: context.side == .client ? host : nil)
+            let end = try credentials.judge(presented, host: context.side == .client ? host : nil)
+            unsafe openssl_resume_until(ssl, end)
             return nil
         } catch {
             guard credentials.verifiesPeer else { return nil }

@@ -9,6 +9,7 @@ import pathlib
 import socket
 import ssl
 import subprocess
+import time
 
 import pytest
 
@@ -215,6 +216,7 @@ def add_constraints(forms):
         "DNS:a.test": None, "DNS:x.y.A.test": None, "DNS:xa.test": outside, "DNS:b.test": outside, "DNS:*.b.test": None,
         "DNS:x.NO.a.test": excluded, "DNS:*.a.test": excluded, "DNS:no.a.test.": unfit, "DNS:x..a.test": unfit,
         "IP:10.127.0.1": None, "IP:10.128.0.1": outside, "IP:10.1.2.3": excluded, "IP:::1": outside,
+        "IP:::ffff:10.127.0.1": outside,
         "email:you@a.test": None, "email:me@C.test": None, "email:you@c.test": outside, 'email:"no"@a.test': excluded,
         "email:nobody": unfit, "URI:spiffe://u@a.test:1/x": None, "URI:spiffe://c.test/a.test": outside,
         "URI:urn:a.test": unfit, "URI:https://10.0.0.1": unfit,
@@ -227,6 +229,9 @@ def add_constraints(forms):
     forms.add("an intermediate that permits more", outside, names("DNS:c.test"), root=root, between=wider)
     forms.add("outside an intermediate's constraints", outside, names("DNS:other"), between=wider)
     forms.add("a kind without constraints", None, names("IP:10.0.0.1"), between=wider)
+    for network, refusal in {"::/0": outside, "::ffff:10.0.0.0/104": None}.items():
+        within = [[CA, name_constraints([f"IP:{network}"])]]
+        forms.add(f"a mapped address in {network}", refusal, names("IP:::ffff:10.0.0.1"), between=within)
     forms.add("all names excluded", excluded, names("DNS:a"), between=[[CA, name_constraints([], ["DNS:"])]])
     forms.add("a critical constraint on subjects", "unhandled critical", between=[[CA, name_constraints(["dir:a"])]])
     forms.add("the same, not critical", None, between=[[CA, name_constraints(["dir:a"], critical=False)]])
@@ -243,6 +248,10 @@ def add_policies(forms):
     forms.add("another policy, one required", invalid, policies(two), between=[[CA, policies(one), required]])
     forms.add("a mapped policy", None, policies(two), between=[[CA, policies(one), required, mapping]])
     forms.add("a policy mapped away", invalid, policies(one), between=[[CA, policies(one), required, mapping]])
+    to_any = extension("2.5.29.33", sequence(sequence(identifier(one), identifier(ANY_POLICY))))
+    forms.add("mapped to any policy", invalid, between=[[CA, policies(one), to_any]])
+    forms.add("the same without a policy", None, between=[[CA, to_any]])
+    forms.add("the same below one without a policy", None, between=[[CA], [CA, policies(one), to_any]])
     forms.add("any policy", None, policies(ANY_POLICY), between=[[CA, policies(one), required]])
     forms.add("any policy, inhibited", invalid, policies(ANY_POLICY), between=[[CA, policies(one), required, no_any]])
 
@@ -299,6 +308,41 @@ def test_host_names_match_as_in_etcd(forms):
     forms.add("only the common name", failed, name=subject("n1.example.test"))
     compare_as_clients(
         forms, "--client-cert-allowed-hostname=admin,n1.example.test,n2.dotted.test.,under_score.svc,10.0.0.1")
+
+
+def test_a_mapped_address_does_not_get_around_an_exclusion(forms):
+    forms.add("mapped", None, names("IP:::ffff:10.0.0.1"), between=[[CA, name_constraints([], ["IP:10.0.0.0/8"])]])
+    with forms.server(OURS) as server:
+        assert not ask(server.start(), forms.context(ssl.PROTOCOL_TLS_CLIENT, forms.all[0]))[1]
+        assert server.logged("is excluded")
+
+
+def test_a_session_is_resumed_until_its_intermediate_authority_expires(forms):
+    def visit(server, context, session=None):
+        plain = socket.create_connection(("127.0.0.1", server.client_port), timeout=30)
+        with context.wrap_socket(plain, session=session) as secure:
+            secure.sendall(b"GET /version HTTP/1.1\r\nHost: a\r\n\r\n")
+            if not secure.recv(100):
+                raise ConnectionError
+            return secure.session, secure.session_reused
+
+    with forms.server(OURS) as ours, forms.server(REAL) as real:
+        servers, seconds, visits = (ours.start(), real.start()), 5, []
+        between = forms.between(forms.plain_root, CA, days=(-1, seconds / 86_400))
+        expired = time.time() + seconds + 1.1
+        chain = [forms.leaf(between), between]
+        for newest in (TLS_1_2, TLS_1_3):
+            context = forms.context(ssl.PROTOCOL_TLS_CLIENT, Form("brief", chain, None, newest))
+            for server in servers:
+                session, _ = visit(server, context)
+                for _ in range(2):
+                    session, is_resumed = visit(server, context, session)
+                    assert is_resumed
+                visits.append((server, context, session))
+        time.sleep(max(0, expired - time.time()))
+        for each in visits:
+            with pytest.raises((ssl.SSLError, ConnectionError)):
+                visit(*each)
 
 
 def trusts(etcdctl, context, *flags, environment=None):

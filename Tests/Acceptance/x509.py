@@ -142,7 +142,7 @@ class Certificate:
         return pem("CERTIFICATE", self.encoded)
 
 
-def issue(name: bytes, key: Key, issuer: Certificate | None, *extensions: bytes, days: tuple[int, int] = (-1, 90),
+def issue(name: bytes, key: Key, issuer: Certificate | None, *extensions: bytes, days: tuple[int, float] = (-1, 90),
           version: int = 3, digest: str = "sha256", salt: int | None = None, serial: int | None = None) -> Certificate:
     """Signed by `issuer`, or by itself. `days` count from now; `salt` asks for RSASSA-PSS."""
     issuer = issuer or Certificate(name, key)

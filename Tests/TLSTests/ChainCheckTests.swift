@@ -14,7 +14,7 @@ import Testing
     @Test func `a certificate in which any byte was changed is refused`() throws {
         let roots = CertificatePool([try Certificate(encoded(certificates.authority))])
         func isAccepted(_ bytes: [UInt8]) -> Bool {
-            let verified: Void? = try? ChainCheck.verify(
+            let verified = try? ChainCheck.verify(
                 [Certificate(bytes)], roots: roots, purpose: .server, host: "a", now: Int64(time(nil)))
             return verified != nil
         }

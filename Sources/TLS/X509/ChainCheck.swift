@@ -26,10 +26,12 @@ struct ChainCheck {
     private static let rsaBitsMax = 8192
 
     /// Throws unless the first of the presented certificates is trusted for `purpose`, and is valid for
-    /// `host` if one is given. The others may be intermediate authorities, in any order.
+    /// `host` if one is given. The others may be intermediate authorities, in any order. Returns the time at
+    /// which the first certificate of the good chain expires.
+    @discardableResult
     static func verify(
         _ presented: [Certificate], roots: CertificatePool, purpose: Purpose, host: String?, now: Int64
-    ) throws(CertificateError) {
+    ) throws(CertificateError) -> Int64 {
         guard let leaf = presented.first else { throw CertificateError("no certificate was presented") }
         if presented.contains(where: { $0.key.rsaBits ?? 0 > rsaBitsMax }) {
             throw CertificateError("certificate contains an RSA key larger than \(rsaBitsMax) bits")
@@ -40,7 +42,7 @@ struct ChainCheck {
         var check = ChainCheck(
             roots: roots, intermediates: CertificatePool(presented.dropFirst()), purpose: purpose, now: now)
         if roots.contains(leaf) { return try check.checkComplete([leaf]) }
-        try check.complete([leaf])
+        return try check.complete([leaf])
     }
 
     private init(roots: CertificatePool, intermediates: CertificatePool, purpose: Purpose, now: Int64) {
@@ -51,7 +53,7 @@ struct ChainCheck {
     }
 
     /// Searches depth first for a good chain that begins with these certificates.
-    private mutating func complete(_ chain: [Certificate]) throws(CertificateError) {
+    private mutating func complete(_ chain: [Certificate]) throws(CertificateError) -> Int64 {
         let child = chain[chain.count - 1]
         let candidates =
             roots.possibleIssuers(of: child).map { ($0, true) }
@@ -96,8 +98,8 @@ struct ChainCheck {
         }
     }
 
-    /// Checks what concerns a chain as a whole, from its leaf to its root.
-    private func checkComplete(_ chain: [Certificate]) throws(CertificateError) {
+    /// Checks what concerns a chain as a whole, from its leaf to its root, and returns when it expires.
+    private func checkComplete(_ chain: [Certificate]) throws(CertificateError) -> Int64 {
         guard Policies.areValid(chain) else {
             throw CertificateError("no valid chains built: invalid policies")
         }
@@ -110,6 +112,7 @@ struct ChainCheck {
             guard let constraints = authority.extensions.constraints else { continue }
             for names in chain[..<place].compactMap(\.extensions.names) { try constraints.check(names) }
         }
+        return chain.reduce(.max) { min($0, $1.notAfter) }
     }
 
     private static func hint(_ error: CertificateError, _ issuer: Certificate) -> String {

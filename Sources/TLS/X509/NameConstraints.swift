@@ -76,12 +76,13 @@ struct NameConstraints {
         case host([UInt8])
         case uri([UInt8], domain: [UInt8])
         case email(EmailAddress)
-        case address(IPAddress)
+        /// The 4 or 16 bytes as they stand in the certificate.
+        case address([UInt8])
 
         init(_ kind: Kind, _ value: [UInt8]) throws(CertificateError) {
             let unfit = NameConstraints.refusal("\"\(value.text)\" cannot be matched against constraints")
             switch kind {
-            case .address: self = .address(IPAddress(value))
+            case .address: self = .address(value)
             case .host:
                 guard value.isDomain else { throw unfit }
                 self = .host(value.lowercased)
@@ -102,7 +103,7 @@ struct NameConstraints {
             case .host(let name): "DNS name \"\(name.text)\""
             case .uri(let uri, _): "URI \"\(uri.text)\""
             case .email(let address): "email address \"\(address.local.text)@\(address.domain.text)\""
-            case .address(let address): "IP address \"\(address)\""
+            case .address(let address): "IP address \"\(IPAddress(address))\""
             }
         }
 
@@ -118,9 +119,11 @@ struct NameConstraints {
         func isWithin(_ base: [UInt8]) -> Bool {
             switch self {
             case .address(let address):
-                let size = address.bytes.count
+                // As in Go, only a mapped network has mapped addresses.
+                let size = address.count
                 return base.count == 2 * size
-                    && (0..<size).allSatisfy { (address.bytes[$0] ^ base[$0]) & base[size + $0] == 0 }
+                    && IPAddress(Array(base[..<size])).bytes.count == IPAddress(address).bytes.count
+                    && (0..<size).allSatisfy { (address[$0] ^ base[$0]) & base[size + $0] == 0 }
             case .email(let address) where base.contains(UInt8(ascii: "@")):
                 return EmailAddress(base) == address
             case .host, .uri, .email:
@@ -133,6 +136,8 @@ struct NameConstraints {
         /// Whether it is within a subtree, or is a wildcard that can stand for the subtree's name.
         func overlaps(_ base: [UInt8]) -> Bool {
             if isWithin(base) { return true }
+            // A mapped address is valid for the IPv4 host, so it must not get around an exclusion.
+            if case .address(let bytes) = self { return Name.address(IPAddress(bytes).bytes).isWithin(base) }
             let parent = domain.drop { $0 != .dot }
             return domain.first == UInt8(ascii: "*") && !parent.isEmpty
                 && parent == base.lowercased.drop { $0 != .dot }

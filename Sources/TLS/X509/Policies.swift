@@ -61,12 +61,15 @@ struct Policies {
         var limits = Limits()
         // The policies that the next certificate can continue.
         var expected: Set<Policy> = [any]
+        // Go looks at no mapping from the first certificate on that has no policy.
+        var hasTree = true
         for certificate in chain.dropFirst().dropLast().reversed() {
             let own = certificate.extensions.policies
             let valid = own.continuing(expected, allowsAny: limits.any > 0 || certificate.isSelfIssued)
             if valid.isEmpty, limits.explicit == 0 { return false }
             expected = valid.subtracting(own.mappings.keys)
-            for (policy, successors) in own.mappings where limits.mapping > 0 {
+            hasTree = hasTree && !own.asserted.isEmpty
+            for (policy, successors) in own.mappings where hasTree && limits.mapping > 0 {
                 if policy == any || successors.contains(any) { return false }
                 if valid.contains(policy) || valid.contains(any) { expected.formUnion(successors) }
             }
