@@ -22,7 +22,7 @@ import PackageDescription
 
 let package = Package(
     name: "greeter",
-    dependencies: [.package(url: "file://{repository}", revision: "{revision}")],
+    dependencies: [.package(url: "file://{repository}", {requirement})],
     targets: [
         .executableTarget(
             name: "greeter", dependencies: [.product(name: "EtcdClient", package: "{identity}")],
@@ -43,7 +43,7 @@ def local_copies():
 
 
 def published():
-    """A repository with this checkout's files, which itself may be no whole clone; its path and revision."""
+    """A repository with this checkout's files, which itself may be no whole clone. It has main and no tag."""
     path = PACKAGE / "swift-etcd"
     shutil.rmtree(path, ignore_errors=True)
     path.mkdir(parents=True)
@@ -55,25 +55,30 @@ def published():
     moment, name = "2000-01-01T00:00:00Z", "test"
     who = {f"GIT_{role}_{key}": value for role in ("AUTHOR", "COMMITTER")
            for key, value in (("NAME", name), ("EMAIL", name), ("DATE", moment))}
-    for command in ("init --quiet", "add --all --force", "commit --quiet --message=files"):
+    for command in ("init --quiet --initial-branch=main", "add --all --force", "commit --quiet --message=files"):
         subprocess.run(["git", *command.split()], cwd=path, env={**os.environ, **who}, check=True)
-    return path, subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=path, text=True).strip()
+    return path
+
+
+def manifest():
+    """Names the library as its page says."""
+    requirement = re.search(r'"<this repository>", (.*?)\)', (REPOSITORY / "docs/client-library.md").read_text())[1]
+    return MANIFEST.format(repository=published(), requirement=requirement, identity="swift-etcd")
 
 
 def build():
     source = PACKAGE / "Sources/greeter/main.swift"
     source.parent.mkdir(parents=True, exist_ok=True)
     source.write_text((REPOSITORY / "Examples/GettingStarted/main.swift").read_text())
-    repository, revision = published()
-    (PACKAGE / "Package.swift").write_text(
-        MANIFEST.format(repository=repository, revision=revision, identity=repository.name))
+    (PACKAGE / "Package.swift").write_text(manifest())
     configuration = PACKAGE / ".swiftpm/configuration/mirrors.json"
     configuration.parent.mkdir(parents=True, exist_ok=True)
     configuration.write_text(json.dumps(local_copies()))
-    done = subprocess.run(
-        ["swift", "build", "--package-path", str(PACKAGE)], capture_output=True, text=True,
-        stdin=subprocess.DEVNULL)
-    assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
+    # Without the update, main would stay at the commit of the last run.
+    for command in (["package", "update"], ["build"]):
+        done = subprocess.run(
+            ["swift", *command], cwd=PACKAGE, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+        assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
     return pathlib.Path(PACKAGE / ".build/debug/greeter")
 
 
@@ -89,18 +94,12 @@ def test_a_package_that_depends_on_ours_by_git_puts_gets_and_watches():
 
 
 @pytest.mark.release
-def test_swiftpm_finds_the_library_by_the_version_on_its_page(tmp_path):
-    """SwiftPM takes a package by version only if it has no unsafe flags, and names its own dependencies by version."""
-    repository, _ = published()
-    version = re.search(r'from: "(.*?)"', (REPOSITORY / "docs/client-library.md").read_text())[1]
-    subprocess.run(["git", "tag", f"v{version}"], cwd=repository, check=True)
+def test_swiftpm_finds_the_library_as_its_page_says_in_a_repository_without_tags(tmp_path):
     (tmp_path / "Sources/greeter").mkdir(parents=True)
     (tmp_path / "Sources/greeter/main.swift").write_text("import EtcdClient\n")
-    (tmp_path / "Package.swift").write_text(
-        MANIFEST.replace("revision:", "from:").format(repository=repository, revision=version, identity="swift-etcd"))
+    (tmp_path / "Package.swift").write_text(manifest())
     (tmp_path / ".swiftpm/configuration").mkdir(parents=True)
     (tmp_path / ".swiftpm/configuration/mirrors.json").write_text(json.dumps(local_copies()))
-    # The same tag is another commit in each run, which SwiftPM would remember and refuse.
-    forgetful = ["--security-path", tmp_path / "security", "--disable-dependency-cache"]
-    shown = subprocess.check_output(["swift", "package", *forgetful, "show-dependencies"], cwd=tmp_path, text=True)
-    assert f"swift-etcd@{version}>" in shown
+    subprocess.run(["swift", "package", "--disable-dependency-cache", "resolve"], cwd=tmp_path, check=True)
+    pins = {pin["identity"]: pin["state"] for pin in json.loads((tmp_path / "Package.resolved").read_text())["pins"]}
+    assert pins["swift-etcd"]["branch"] == "main"
