@@ -27,7 +27,7 @@ extension FlagTable {
     ]
 
     static let logging: [Flag] = [
-        Flag("logger", .string(\.configuration.logs.logger), "Only zap."),
+        Flag("logger", .string(\.configuration.logs.logger), "zap, or capnslog, which gives the same lines."),
         Flag(
             "log-outputs", .strings(\.configuration.logs.outputs),
             "default, stderr, stdout, systemd/journal, or file paths."),

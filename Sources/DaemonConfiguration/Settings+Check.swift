@@ -55,7 +55,9 @@ extension Settings {
 
     private func checkLogging() throws(ConfigurationFailure) {
         let logs = configuration.logs
-        if logs.logger != "zap" { throw .invalid("unknown logger option \(goQuoted(logs.logger))") }
+        if !["zap", "capnslog"].contains(logs.logger) {
+            throw .invalid("unknown logger option \(goQuoted(logs.logger))")
+        }
         if logs.outputs.count > 1 && logs.outputs.contains("default") {
             throw .invalid("multi logoutput for \"default\" is not supported yet")
         }

@@ -108,7 +108,6 @@ struct ShowVersion: ParsableCommand {
 
     func run() {
         let output = Output.standard()
-        output.line("etcdutl version: \(Version.etcd)")
-        output.line("API version: \(Version.etcd.split(separator: ".").prefix(2).joined(separator: "."))")
+        output.write(Version.text(tool: "etcdutl", isForTerminal: output.isTerminal))
     }
 }

@@ -12,7 +12,7 @@ package enum LogFormat: String, Sendable {
     case json, console
 
     func line(_ event: LogLine) -> String {
-        var json = JSONWriter()
+        var json = JSONWriter(.terminal)
         json.bytes.reserveCapacity(256)
         let fields = event.fields.sorted { $0.key < $1.key }
         switch self {
@@ -25,8 +25,8 @@ package enum LogFormat: String, Sendable {
                 for (name, value) in fields { json.metadata(name, value) }
             }
         case .console:
-            json.layout(
-                "\(event.time.text)\t\(LogLevel.word(event.level))\t\(event.caller)\t\(event.message)")
+            json.layout("\(event.time.text)\t\(LogLevel.word(event.level))\t\(event.caller)\t")
+            json.layout(event.message.withoutControls)
             for (index, (name, value)) in fields.enumerated() {
                 json.layout(index == 0 ? "\t{" : ", ")
                 json.key(name)

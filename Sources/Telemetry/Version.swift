@@ -18,6 +18,13 @@ package enum Version {
         package static let platform = "linux/unknown"
     #endif
 
+    /// What the command `version` of a tool prints. Scripts get etcd's two lines and no more.
+    package static func text(tool: String, isForTerminal: Bool) -> String {
+        let api = etcd.split(separator: ".").prefix(2).joined(separator: ".")
+        let own = isForTerminal ? "Release: swift-etcd \(release)\n" : ""
+        return "\(tool) version: \(etcd)\nAPI version: \(api)\n" + own
+    }
+
     /// What `--version` prints: etcd's four lines and the release, each ended by a line feed. Scripts search
     /// the text for "etcd Version", so the last line avoids that word.
     package static func text(commit: String) -> String {

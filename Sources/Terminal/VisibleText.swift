@@ -1,3 +1,5 @@
+import Wire
+
 /// What a terminal may be shown of bytes that anybody may have written: text as it is, and what would move
 /// its cursor, change its colours or its title as `\x1b`.
 struct VisibleText {
@@ -43,11 +45,6 @@ struct VisibleText {
         guard let scalar = String(validating: letter, as: UTF8.self)?.unicodeScalars.first else {
             return false
         }
-        switch scalar.value {
-        case 0x09, 0x0a: return true
-        // Controls; and those that turn the direction of what follows, also of what is not theirs.
-        case 0..<0x20, 0x7f..<0xa0, 0x202a...0x202e, 0x2066...0x2069: return false
-        default: return true
-        }
+        return !scalar.steersTerminal
     }
 }

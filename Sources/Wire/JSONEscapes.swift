@@ -13,6 +13,8 @@ package struct JSONEscapes: OptionSet, Sendable {
     package static let lineSeparators = Self(rawValue: 4)
     /// U+007F.
     package static let delete = Self(rawValue: 8)
+    /// What steers a terminal, such as U+009B and U+202E. Logs are read on one.
+    package static let terminal = Self(rawValue: 16)
 
     /// Those of Go's encoding/json.
     package static let encodingJSON: Self = [.short, .html, .lineSeparators]
@@ -48,7 +50,9 @@ extension JSONEscapes {
         switch text[place] {
         case ..<0x20, UInt8(ascii: "\""), UInt8(ascii: "\\"): return 1
         case UInt8(ascii: "<"), UInt8(ascii: ">"), UInt8(ascii: "&"): return contains(.html) ? 1 : 0
-        case 0x7f: return contains(.delete) ? 1 : 0
+        case 0x7f: return isDisjoint(with: [.delete, .terminal]) ? 0 : 1
+        case 0xc2 where contains(.terminal): return scalar(text[place...].prefix(2)).steersTerminal ? 2 : 0
+        case 0xe2 where contains(.terminal) && scalar(text[place...].prefix(3)).steersTerminal: return 3
         case 0xe2 where contains(.lineSeparators):
             let rest = text[place...]
             return rest.starts(with: [0xe2, 0x80, 0xa8]) || rest.starts(with: [0xe2, 0x80, 0xa9]) ? 3 : 0
@@ -56,9 +60,14 @@ extension JSONEscapes {
         }
     }
 
+    private func scalar(_ character: some Collection<UInt8>) -> Unicode.Scalar {
+        String(decoding: character, as: UTF8.self).unicodeScalars.first ?? "\u{fffd}"
+    }
+
     private func escape(_ character: some Collection<UInt8>) -> String {
         guard character.count == 1, let byte = character.first else {
-            return character.elementsEqual([0xe2, 0x80, 0xa8]) ? "\\u2028" : "\\u2029"
+            let value = scalar(character).value
+            return "\\u" + hexByte(UInt8(value >> 8)) + hexByte(UInt8(value & 0xff))
         }
         switch byte {
         case UInt8(ascii: "\""): return "\\\""

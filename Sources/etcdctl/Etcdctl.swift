@@ -50,8 +50,8 @@ enum Etcdctl {
     static let version = Command(
         use: "version", short: "Prints the version of etcdctl", group: .utility
     ) { _ in
-        print("etcdctl version: \(Version.etcd)")
-        print("API version: \(Version.etcd.split(separator: ".").prefix(2).joined(separator: "."))")
+        let output = Output.standard()
+        output.write(Version.text(tool: "etcdctl", isForTerminal: output.isTerminal))
     }
 
     static let options = Command(

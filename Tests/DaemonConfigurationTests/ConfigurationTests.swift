@@ -130,7 +130,7 @@ extension StartCommand {
         ),
         ("--log-outputs=default,stderr", "multi logoutput for \"default\" is not supported yet"),
         ("--logger=foo", "unknown logger option \"foo\""),
-        ("--logger=capnslog", "unknown logger option \"capnslog\""),
+        ("--logger=logrus", "unknown logger option \"logrus\""),
         ("--log-level=x", "unrecognized level: \"x\""),
         ("--log-format=x", "unknown log format: x, supported values json, console"),
         (

@@ -121,7 +121,9 @@ actor Transport {
         while true {
             var outcome = await attempt(method, request, deadline)
             let isLost = outcome.status.code == .unavailable
-            if isLost, !outcome.wasSent { connectionFailure = outcome.status.message }
+            // With TLS 1.3 a server refuses the client's certificate after the call has been sent.
+            let isRefused = !outcome.wasSent || outcome.status.isConnectionError
+            if isLost, isRefused { connectionFailure = outcome.status.message }
             outcome.connectionFailure = connectionFailure
             guard isLost, !outcome.wasSent || method.isRepeatable, !isClosed, !Task.isCancelled else {
                 return outcome
@@ -222,4 +224,9 @@ private final class UnaryAnswer: GRPCResponseHandler {
         continuation.take()?.resume(
             returning: Transport.Outcome(status: status, message: message, wasSent: wasSent))
     }
+}
+
+extension GRPCStatus {
+    /// Whether the connection failed before the server had greeted. gRPC tells that only by the text.
+    fileprivate var isConnectionError: Bool { message.hasPrefix("connection error: ") }
 }

@@ -41,6 +41,7 @@ extension Etcdctl {
         do throws(EtcdError) {
             let _: RangeResponse = try await client.ask(.range, request)
         } catch {
+            error.reportTLSFailure()
             // Who must not read the key was told so by the cluster.
             if error.code != .permissionDenied { return (ContinuousClock.now - start, "\(error)") }
         }
@@ -118,9 +119,18 @@ extension Array {
             switch result {
             case .success(let answer): return (endpoint: endpoint, answer: answer)
             case .failure(let error):
+                error.reportTLSFailure()
                 report(complaint(endpoint, error))
                 return nil
             }
         }
+    }
+}
+
+extension EtcdError {
+    /// A timeout would suggest that the member is down, when only a certificate is wrong.
+    fileprivate func reportTLSFailure() {
+        guard let reason = connectionFailure, reason.split(separator: " ").contains("tls:") else { return }
+        report("warning: \(reason)")
     }
 }

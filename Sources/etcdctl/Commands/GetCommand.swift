@@ -82,7 +82,7 @@ extension RangeRequest {
         countOnly = invocation[GetFlags.countOnly]
         try sort(invocation)
         try filter(invocation)
-        if invocation[GetFlags.stream], sortOrder != .none || sortTarget != .key || hasRevisionFilter {
+        if invocation[GetFlags.stream], sortOrder != .none || hasRevisionFilter {
             throw Exit(.badFeature, "`--stream` cannot be combined with sorting or revision filters")
         }
     }

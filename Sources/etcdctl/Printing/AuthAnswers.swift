@@ -25,7 +25,7 @@ struct UserRoles: Answer {
 
     func writeSimple(_ printer: Printer) {
         printer.line("User: \(user)")
-        printer.line("Roles:" + response.roles.map { " \($0)" }.joined())
+        printer.line("Roles:" + response.roles.map { " \($0.listItem)" }.joined())
     }
 
     func writeFields(_ json: inout JSONWriter) {
@@ -35,7 +35,7 @@ struct UserRoles: Answer {
 }
 
 extension AuthUserListResponse: Answer {
-    func writeSimple(_ printer: Printer) { for user in users { printer.line(user) } }
+    func writeSimple(_ printer: Printer) { for user in users { printer.line(user.listItem) } }
 
     func writeFields(_ json: inout JSONWriter) {
         if hasHeader { json.header(header) }
@@ -44,7 +44,7 @@ extension AuthUserListResponse: Answer {
 }
 
 extension AuthRoleListResponse: Answer {
-    func writeSimple(_ printer: Printer) { for role in roles { printer.line(role) } }
+    func writeSimple(_ printer: Printer) { for role in roles { printer.line(role.listItem) } }
 
     func writeFields(_ printer: Printer) {
         printer.header(header)

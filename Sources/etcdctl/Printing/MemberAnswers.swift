@@ -8,7 +8,8 @@ extension MemberListResponse: Tabular {
     var rows: [[String]] {
         members.map { member in
             [
-                String(member.id, radix: 16), member.name.isEmpty ? "unstarted" : "started", member.name,
+                String(member.id, radix: 16), member.name.isEmpty ? "unstarted" : "started",
+                member.name.listItem,
                 member.peerUrls.joined(separator: ","), member.clientUrls.joined(separator: ","),
                 "\(member.isLearner)",
             ]
