@@ -145,4 +145,8 @@ extension ServerConfiguration {
 extension ServerConfiguration {
     /// The time that a request may take: 5 s for the queue and the disk, and two elections.
     package var requestTimeout: Duration { .seconds(5) + consensus.electionTimeout * 2 }
+
+    /// What is added to every fixed wait for another member. Those waits suit the default election timeout of
+    /// 1 s. An election timeout is at least ten round trips, so half of the rest allows for five longer ones.
+    package var latencyAllowance: Duration { max(.zero, consensus.electionTimeout - .seconds(1)) / 2 }
 }

@@ -51,6 +51,7 @@ final class Proxy {
             return
         }
         let side = server(nil)
+        side.offersHTTP2 = true
         try side.serve(socket, carry: sockets.isMetricsSecure ? carry : nil)
         servers = [main, side]
     }

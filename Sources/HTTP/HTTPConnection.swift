@@ -96,7 +96,8 @@ final class HTTPConnection: ByteMachine, SessionHost {
     /// Creates the session. Returns false if this server has no application for the protocol.
     private func choose(isHTTP2: Bool) -> Bool {
         if isHTTP2 {
-            guard let application = server.grpc else { return false }
+            let isOffered = server.offersHTTP2 && connection.isSecure
+            guard let application = server.grpc ?? (isOffered ? NoMethods.shared : nil) else { return false }
             speaking = .http2(
                 HTTP2ServerSession(
                     configuration: server.configuration, application: application, pages: pages, host: self))

@@ -17,6 +17,8 @@ package final class HTTPServer {
     package var whenEnded: ((SocketAddress, EndReason, String?) -> Void)?
     /// Counts what large requests of plain HTTP cost, and holds them back while its memory is short.
     package var clients: ClientLedger?
+    /// Whether TLS offers HTTP/2 at its ports. Pages are then served by it even where there is no gRPC.
+    package var offersHTTP2 = false
     private var listeners: [Listener] = []
     private var connections: [ObjectIdentifier: HTTPConnection] = [:]
     private var whenDrained: (() -> Void)?
@@ -100,4 +102,11 @@ package final class HTTPServer {
         whenDrained = nil
         done?()
     }
+}
+
+/// Answers the gRPC calls at a port that has only pages.
+final class NoMethods: GRPCApplication, Sendable {
+    static let shared = NoMethods()
+
+    func opened(_ call: GRPCCall) { call.finish(GRPCStatus(.unimplemented, "this port does not serve gRPC")) }
 }

@@ -11,6 +11,8 @@ package enum ReplicaInput: Sendable {
     case messages([Message])
     /// Another member runs this version of etcd, or this server for nil. It comes before its messages.
     case met(MemberID, etcd: ClusterVersion?)
+    /// `MemberStatus.progress` is needed now. Otherwise it is as old as the last tick.
+    case publishProgress
     /// The answer to `SnapshotInput.wantedForPeer`.
     case snapshotForPeer(PeerSnapshot)
     /// The snapshot file of this position is complete and has to be recorded in the log.

@@ -13,6 +13,8 @@ package struct PeerSettings: Sendable {
     package var dialTimeout: Duration
     /// The time limit for a page, for a message of the pipeline, and for the answer to a complete snapshot.
     package var answerTimeout: Duration = .seconds(5)
+    /// What is added to the time limit of every request, for members that are far apart.
+    package var latencyAllowance = Duration.zero
     /// The pause before a lost stream is dialled again, at the next URL of the peer.
     package var redialPause: Duration = .milliseconds(100)
     /// That pause grows to this while the peer's host takes connections and the peer does not answer them.

@@ -50,13 +50,14 @@ package final class PeerTransport {
             loop: loop, identity: identity, settings: settings, budget: budget, security: security,
             network: metrics, host: host,
             logger: logger)
+        context.client.latencyAllowance = settings.latencyAllowance
         let events = TransferEvents(loop: loop)
         peers = PeerTable(context)
         sender = SnapshotSender(context, events)
         receiver = SnapshotReceiver(context, events, snapshots)
         var limits = HTTPLimits()
         limits.webBodyBytesMax = settings.envelopeBytesMax
-        limits.idleTimeout = settings.readTimeout
+        limits.idleTimeout = settings.readTimeout + settings.latencyAllowance
         server = HTTPServer(
             loop: loop, configuration: HTTPConfiguration(limits: limits, routes: GRPCRoutes([])), grpc: nil,
             web: RaftPages(context, peers: peers, snapshots: receiver, others: pages), budget: budget)

@@ -1,4 +1,5 @@
 import MemberCore
+import Net
 import Raft
 import Services
 import Store
@@ -11,14 +12,25 @@ final class LoopHealth: HealthSource {
     private let alarms: Alarms
     private let probe: HealthProbe
     private let healing: HealingProgress?
+    private let calls: CallMetrics
+    private let loop: EventLoop
+    private let loopBells: [Doorbell]
+    /// Whether the client ports are open.
+    var isServing = false
+
+    /// How long a scrape waits for a busy loop. It then shows the counters that this loop published last.
+    private static let counterPatience: Duration = .milliseconds(250)
 
     init(
-        membership: Membership, status: MemberStatus, alarms: Alarms, probe: HealthProbe,
-        healing: HealingProgress?
+        store: MemberStore, links: MemberLinks, probe: HealthProbe, healing: HealingProgress?,
+        calls: CallMetrics, loop: EventLoop
     ) {
-        self.membership = membership
-        self.status = status
-        self.alarms = alarms
+        membership = store.membership
+        status = links.status
+        alarms = store.alarms
+        loopBells = links.switchboard.loopBells
+        self.calls = calls
+        self.loop = loop
         self.probe = probe
         self.healing = healing
     }
@@ -52,6 +64,22 @@ final class LoopHealth: HealthSource {
 
     func readLinearizable(_ completion: @escaping (String?) -> Void) {
         if healing?.isUnderWay == true { return completion("member is healing from damage") }
+        guard isServing else { return completion("member does not serve clients yet") }
         probe.readLinearizable(completion)
+    }
+
+    func refreshCounters(_ completion: @escaping () -> Void) {
+        let scrape = calls.beginScrape()
+        for bell in loopBells { bell.ring() }
+        awaitCounters(for: scrape, until: loop.now + Self.counterPatience, completion)
+    }
+
+    private func awaitCounters(
+        for scrape: UInt64, until deadline: MonotonicTime, _ completion: @escaping () -> Void
+    ) {
+        if calls.isPublished(for: scrape) || loop.now >= deadline { return completion() }
+        loop.schedule(after: .milliseconds(1)) { [self] in
+            awaitCounters(for: scrape, until: deadline, completion)
+        }
     }
 }

@@ -45,15 +45,23 @@ struct LoopSetup: Sendable {
             logger: telemetry.logger)
     }
 
-    /// Runs the event loop `index` on this thread. It opens the client ports when `.serve` arrives.
+    /// Runs the event loop `index` on this thread. It opens the ports for metrics at once, so that probes
+    /// are answered while the member waits for its cluster, and the client ports when `.serve` arrives.
     func runLoop(_ index: Int) {
         do throws(NetError) {
             let loop = try EventLoop(doorbell: links.switchboard.loopBells[index])
             let services = makeServices(index)
+            let listeners = LoopListeners()
+            let health = LoopHealth(
+                store: store, links: links, probe: services.probe, healing: healing, calls: telemetry.calls,
+                loop: loop)
+            try listeners.serve(
+                server(loop, services, grpc: nil, web: endpoints(.metrics, health)), sockets.metrics,
+                Doors(loop, security.web?.identity, "client", telemetry.logger))
             let thread = LoopThread(
                 index: index, loop: loop, services: services, link: links.engine,
                 inbox: links.switchboard.loops[index], grace: configuration.requestTimeout,
-                listeners: LoopListeners(), open: open)
+                listeners: listeners, open: { open(loop, services, listeners, health) })
             thread.run()
         } catch {
             telemetry.fatal(
@@ -109,33 +117,38 @@ struct LoopSetup: Sendable {
         return limits
     }
 
-    private func open(_ loop: EventLoop, _ services: LoopServices, _ listeners: LoopListeners) {
+    private var http: HTTPConfiguration {
+        HTTPConfiguration(
+            limits: httpLimits, routes: GRPCRoutes(LoopServices.paths),
+            metadataKeys: LoopServices.metadataKeys + (telemetry.tracer == nil ? [] : Tracer.metadataKeys))
+    }
+
+    private func server(
+        _ loop: EventLoop, _ services: LoopServices, grpc: LoopServices?, web: (any WebApplication)?
+    ) -> HTTPServer {
+        let server = HTTPServer(loop: loop, configuration: http, grpc: grpc, web: web, budget: budget)
+        server.offersHTTP2 = true
+        server.clients = services.clients
+        server.whenEnded = connectionEnded
+        return server
+    }
+
+    private func open(
+        _ loop: EventLoop, _ services: LoopServices, _ listeners: LoopListeners, _ health: LoopHealth
+    ) {
+        health.isServing = true
         do throws(NetError) {
-            let http = HTTPConfiguration(
-                limits: httpLimits, routes: GRPCRoutes(LoopServices.paths),
-                metadataKeys: LoopServices.metadataKeys + (telemetry.tracer == nil ? [] : Tracer.metadataKeys)
-            )
-            let health = LoopHealth(
-                membership: store.membership, status: links.status, alarms: store.alarms,
-                probe: services.probe, healing: healing)
             let access = AccessControl(
                 hosts: configuration.web.allowedHosts, origins: configuration.web.allowedOrigins)
             let gateway = makeGateway(loop, services, http)
             let profiles = configuration.web.profilingEnabled ? ProfilePages(loop) : nil
             let pages = withConsole(endpoints(.client(access), health, gateway, profiles), loop)
-            func server(_ grpc: LoopServices?, _ web: (any WebApplication)?) -> HTTPServer {
-                let server = HTTPServer(
-                    loop: loop, configuration: http, grpc: grpc, web: web, budget: budget)
-                server.clients = services.clients
-                server.whenEnded = connectionEnded
-                return server
-            }
             // --listen-client-http-urls takes plain HTTP away from the client port.
             let client = Doors(loop, security.client?.identity, "client", telemetry.logger)
             let web = Doors(loop, security.web?.identity, "client", telemetry.logger)
-            try listeners.serve(server(services, sockets.web.isEmpty ? pages : nil), sockets.client, client)
-            try listeners.serve(server(nil, pages), sockets.web, web)
-            try listeners.serve(server(nil, endpoints(.metrics, health)), sockets.metrics, web)
+            let main = server(loop, services, grpc: services, web: sockets.web.isEmpty ? pages : nil)
+            try listeners.serve(main, sockets.client, client)
+            try listeners.serve(server(loop, services, grpc: nil, web: pages), sockets.web, web)
         } catch {
             telemetry.fatal(
                 "the member cannot accept connections of clients: \(error). Correct its certificates or "

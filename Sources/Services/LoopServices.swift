@@ -248,12 +248,14 @@ package final class LoopServices: GRPCApplication {
 
     // Metrics.
 
-    func publishCountersIfDue() {
-        if requests.now >= publishDue { publishCounters() }
+    package func publishCountersIfDue() {
+        let isScraped = responder.counters.scrape != context.metrics.lastScrape
+        if isScraped || requests.now >= publishDue { publishCounters() }
     }
 
     private func publishCounters() {
         publishDue = requests.now + Self.publishInterval
+        responder.counters.scrape = context.metrics.lastScrape
         responder.counters.open = OpenCounts(
             proposals: requests.waiters.count, watchStreams: watches.streams.count,
             watchers: watches.watchers.hub.count, laggingWatchers: watches.watchers.hub.laggingCount,

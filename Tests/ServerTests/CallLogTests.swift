@@ -28,7 +28,7 @@ import Testing
 
     @Test func `of a kind of line that comes often ten a second are written, and the others counted`() {
         let log = makeLog()
-        for _ in 0..<100 { log.reportRetry(1) }
+        for _ in 0..<100 { log.reportRetry(1, after: .milliseconds(500)) }
         #expect(lines.take().count == 10)
         var budget = LineBudget(lines: 2, per: .seconds(1))
         #expect((0..<5).map { _ in budget.take(at: 0) } == [0, 0, nil, nil, nil])

@@ -76,7 +76,7 @@ import Testing
         member.advance(.seconds(2))
         #expect(try member.responses(read, RangeResponse.self).isEmpty)
         member.engine.proposeConfigurationChange(0, MembershipProposal(.promote(TestMember.id)))
-        member.advance(ReadRounds.retryInterval)
+        member.advance(.milliseconds(500))
         #expect(try member.responses(read, RangeResponse.self).first?.count == 1)
     }
 

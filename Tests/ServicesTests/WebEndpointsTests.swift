@@ -21,6 +21,7 @@ private final class FakeSource: HealthSource {
     var holdsReads = false
 
     func readSerializable() -> String? { serializableError }
+    func refreshCounters(_ completion: @escaping () -> Void) { completion() }
 
     func readLinearizable(_ completion: @escaping (String?) -> Void) {
         if holdsReads { waiting.append(completion) } else { completion(linearizableError) }

@@ -178,6 +178,7 @@ package struct ReplicaWorker: ~Copyable {
         case .met(let member, let version):
             etcdPeers.met(member, etcd: version)
             replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
+        case .publishProgress: if isLeading { status.publish(replica.progress) }
         case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
             if journaler != nil {

@@ -15,6 +15,8 @@ package final class PeerClient {
     private static let keptFor: Duration = .milliseconds(4500)
 
     let loop: EventLoop
+    /// What is added to the timeout of every request, for members that are far apart.
+    package var latencyAllowance = Duration.zero
     private let dialer: PeerDialer
     private var kept: [PeerURL: [HTTPClientConnection]] = [:]
     private var open: [ObjectIdentifier: Exchange] = [:]
@@ -40,7 +42,7 @@ package final class PeerClient {
             body: body.isEmpty ? .none : .bytes(body))
         let exchange = Exchange(self, target, request, answer)
         open[ObjectIdentifier(exchange)] = exchange
-        exchange.begin(timeout: timeout)
+        exchange.begin(timeout: timeout + latencyAllowance)
         return PeerRequest(exchange: exchange)
     }
 

@@ -101,7 +101,9 @@ final class IncomingStream: HTTPExchange {
     func checkSilence() {
         switch state {
         case .asking(let connection), .streaming(let connection):
-            guard context.loop.now - connection.lastRead >= context.settings.readTimeout else { return }
+            // Only the first byte has to wait for a round trip.
+            let patience = context.settings.readTimeout + (isUp ? .zero : context.settings.latencyAllowance)
+            guard context.loop.now - connection.lastRead >= patience else { return }
             lose("read timeout", isUnanswered: !isUp)
         case .stopped, .waiting, .dialling: break
         }

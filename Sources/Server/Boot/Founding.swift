@@ -13,6 +13,7 @@ struct Founding {
     let members: [Node.BootstrapMember]
     let founders: [ClusterMember]
     private let replacement: Replacement
+    private let patience: Duration
 
     /// From --initial-cluster and its token, checked against the member's own name and URLs.
     init(_ configuration: ServerConfiguration, resolve: (String) -> [String]) throws(BootError) {
@@ -37,6 +38,7 @@ struct Founding {
         }
         localID = local.id
         replacement = Replacement(of: local.id, configuration)
+        patience = .seconds(1) + configuration.latencyAllowance
         clusterID = Store.clusterID(of: founders.map(\.id))
         self.founders = founders
         members = founders.map { founder in
@@ -48,7 +50,7 @@ struct Founding {
     /// must not vote again as if it had never voted. If no other member answers, the cluster is new.
     func checkFirstStart(_ security: TLSIdentity?) throws(BootError) {
         let urls = founders.filter { $0.id != localID }.flatMap(\.peerURLs)
-        let views = ClusterInquiry.views(of: urls, security: security)
+        let views = ClusterInquiry.views(of: urls, security: security, timeout: patience)
         guard let view = views.first(where: { $0.knowsRun(of: localID) }) else { return }
         var replacement = replacement
         replacement.members = view.members

@@ -25,7 +25,9 @@ struct Joining {
         }
         let name = configuration.member.name
         let others = cluster.members.filter { $0.name != name }
-        let view = try Self.view(others.flatMap(\.peerURLs).map(\.description), security)
+        let allowance = configuration.latencyAllowance
+        let patience = .seconds(10) + allowance
+        let view = try Self.view(others.flatMap(\.peerURLs).map(\.description), security, patience)
         let isFromDNS = !configuration.cluster.discovery.srvDomain.isEmpty
         let pairs = try names.attempt { resolve throws(BootError) in
             var listed = cluster.members
@@ -41,7 +43,7 @@ struct Joining {
         // Every member is asked, because one that lags may not know it yet.
         let urls = members.filter { $0.id != local }.flatMap(\.peerURLs)
         guard
-            !ClusterInquiry.views(of: urls, security: security)
+            !ClusterInquiry.views(of: urls, security: security, timeout: .seconds(1) + allowance)
                 .contains(where: { $0.knowsRun(of: local) })
         else {
             throw BootError.cluster(
@@ -49,14 +51,14 @@ struct Joining {
                     + "it must not vote again as if it had promised nothing; "
                     + Replacement(of: local, among: members, configuration).text)
         }
-        try Self.checkVersions(members.filter { $0.id != local }, security)
+        try Self.checkVersions(members.filter { $0.id != local }, security, patience)
     }
 
-    private static func view(_ urls: [String], _ security: TLSIdentity?) throws(BootError)
-        -> ClusterInquiry.View
+    private static func view(_ urls: [String], _ security: TLSIdentity?, _ patience: Duration)
+        throws(BootError) -> ClusterInquiry.View
     {
         do throws(ClusterInquiry.Failure) {
-            return try ClusterInquiry.members(of: urls, security: security)
+            return try ClusterInquiry.members(of: urls, security: security, timeout: patience)
         } catch {
             let reasons = error.reasons.map { "\($0.url): \($0.reason)" }.joined(separator: "; ")
             throw BootError.cluster(
@@ -108,9 +110,10 @@ struct Joining {
 
     /// Checks that this version can be part of the cluster. At least one member has to answer.
     private static func checkVersions(
-        _ others: [ClusterMember], _ security: TLSIdentity?
+        _ others: [ClusterMember], _ security: TLSIdentity?, _ patience: Duration
     ) throws(BootError) {
-        let answers = ClusterInquiry.versions(of: others.flatMap(\.peerURLs), security: security)
+        let answers = ClusterInquiry.versions(
+            of: others.flatMap(\.peerURLs), security: security, timeout: patience)
         let refusal = "incompatible with current running cluster"
         guard !answers.isEmpty else { throw .cluster("\(refusal): no member has told its version") }
         let own = ClusterVersion.newest

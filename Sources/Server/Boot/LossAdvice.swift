@@ -109,7 +109,8 @@ struct LossAdvice {
     /// What the members in `known` and in --initial-cluster say of their cluster.
     func views(besides known: [ClusterMember]) -> [ClusterInquiry.View] {
         let urls = (known.flatMap(\.peerURLs) + namedPeers).filter { !ownURLs.contains($0) }
-        return ClusterInquiry.views(of: urls, security: security)
+        return ClusterInquiry.views(
+            of: urls, security: security, timeout: .seconds(1) + configuration.latencyAllowance)
     }
 
     private func newestRemnant() -> Remnant? {

@@ -16,7 +16,7 @@ import Telemetry
 
 /// Starts and stops the threads of one member, and gives each of them the parts that it uses.
 ///
-/// Starting order: the event loops, which do not listen yet; the threads for peers, journal, apply, flush,
+/// Starting order: the event loops, which take no client yet; the threads for peers, journal, apply, flush,
 /// snapshot, maintenance and passwords; the replica, which takes part in elections; the housekeeper, which
 /// publishes the member. Stopping order: first the leadership is given away. Then the event loops end, so
 /// that no more requests arrive; then housekeeper, replica, snapshot and peers; then apply and flush, so that
@@ -77,7 +77,7 @@ final class Member: Sendable {
 
     private var localID: MemberID { store.membership.localID }
 
-    /// Starts the event loops, which serve clients and metrics once they are told `.serve`.
+    /// Starts the event loops, which serve metrics at once, and clients once they are told `.serve`.
     func startLoops(sockets: Sockets, budget: ConnectionBudget) throws(NetError) {
         let feed = MemberFeed(configuration: configuration, store: store, links: links, telemetry: telemetry)
         telemetry.registry.beforeText { [progress] in

@@ -34,7 +34,9 @@ final class MemberFeed: Sendable {
         self.telemetry = telemetry
         shown = Mutex(Shown())
         let gauges = telemetry.metrics.member
-        gauges.id.with(String(store.membership.localID.rawValue, radix: 16)).set(1)
+        let id = store.membership.localID.hex
+        gauges.id.with(id).set(1)
+        telemetry.metrics.network.knownPeers.with(id, id).set(1)
         gauges.quotaBytes.set(Self.quota(Int64(configuration.storage.quotaBackendBytes)))
         for feature in FeatureGates.Feature.allCases {
             gauges.features.with(feature.rawValue, feature.stage.rawValue)

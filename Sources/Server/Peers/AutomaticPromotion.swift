@@ -26,8 +26,10 @@ final class AutomaticPromotion {
     /// The reason for which each learner was not promoted, as it was logged.
     private var refusals: [MemberID: String] = [:]
 
-    /// Ticks of `PeersThread` in about a second.
-    private static let marksMax = 4
+    /// Ticks of `PeersThread` in a second, or in more where members are far apart.
+    private var marksMax: Int {
+        Int((.seconds(1) + transport.client.latencyAllowance) / PeersThread.tickInterval)
+    }
     private static let pause: Duration = .seconds(1)
 
     init(
@@ -49,7 +51,7 @@ final class AutomaticPromotion {
             let own = progress[membership.localID]
         else { return marks.removeAll() }
         marks.append(own)
-        if marks.count <= Self.marksMax { return }
+        if marks.count <= marksMax { return }
         let mark = marks.removeFirst()
         let candidates = membership.members.filter { $0.becomesVoter && $0.isStarted }
         guard !isAsking, now >= due,

@@ -89,7 +89,7 @@ final class LeaderClient {
         let wire = LeaderWire.encode(current.request)
         let request = client.request(
             wire.method, url: url, path: wire.path, headers: wire.headers, body: wire.body,
-            timeout: current.deadline - loop.now
+            timeout: current.deadline - loop.now - client.latencyAllowance
         ) { [weak self] result in
             guard let self else { return }
             if case .success(let response) = result,

@@ -47,7 +47,7 @@ final class LeaderQueryHandler {
         drawID: { [unowned self] in drawID() })
 
     /// How long a request waits for the applied index.
-    private static let applyTimeout: Duration = .seconds(1)
+    private var applyTimeout: Duration { .seconds(1) + configuration.latencyAllowance }
     /// The interval between two looks at the applied index.
     private static let lookInterval: Duration = .milliseconds(2)
     /// The answer of a member that does not lead, or does not know whether it does. The other side then tries
@@ -72,10 +72,14 @@ final class LeaderQueryHandler {
     func handle(_ request: LeaderQuery, _ reply: @escaping Reply) {
         if case .change(let change, _) = request { return membership.handle(change, reply) }
         var reply = reply
-        if case .promote = request { reply = counting(reply) }
+        if case .promote = request {
+            reply = counting(reply)
+            // The replica takes this before it gives the read point.
+            links.switchboard.deliver(.publishProgress, to: links.switchboard.replica)
+        }
         let waiting = Waiting(
             request: request, committed: links.status.engineStatus.committed,
-            deadline: loop.now + Self.applyTimeout, reply: reply)
+            deadline: loop.now + applyTimeout, reply: reply)
         if links.status.allowsLocalReads { answer(waiting) } else { gathered.append(waiting) }
     }
 
@@ -84,7 +88,7 @@ final class LeaderQueryHandler {
         guard store.auth.isEnabled, request.changesMembership else { return handle(request, reply) }
         // The member that asks may have applied the entry of the token before this one.
         let committed = links.status.engineStatus.committed
-        attempt(until: loop.now + Self.applyTimeout, late: .applyTooSlow, reply) { [self] in
+        attempt(until: loop.now + applyTimeout, late: .applyTooSlow, reply) { [self] in
             guard links.status.appliedIndex >= committed else { return nil }
             if let refusal = refusal(of: request, isFromMember) { return .answered(.failed(refusal)) }
             handle(request, reply)
@@ -109,7 +113,7 @@ final class LeaderQueryHandler {
         } catch { return .refused(GRPCStatus(error)) }
     }
 
-    /// Calls `proceed` when this member, leader or not, has applied what is committed now, or after a second.
+    /// Calls `proceed` when this member, leader or not, has applied what is committed now, or has given up.
     func whenUpToDate(_ proceed: @escaping () -> Void) { afterReadPoint { _ in proceed() } }
 
     /// As `whenUpToDate`; `proceed` is told whether the read point was reached.
@@ -139,7 +143,7 @@ final class LeaderQueryHandler {
         rounds[token] = gathered
         gathered.removeAll(keepingCapacity: true)
         links.switchboard.deliver(.event(.readIndex(token: token)), to: links.switchboard.replica)
-        loop.schedule(after: Self.applyTimeout) { [weak self] in self?.giveUp([token]) }
+        loop.schedule(after: applyTimeout) { [weak self] in self?.giveUp([token]) }
     }
 
     /// The read points of these tokens are reached.

@@ -41,7 +41,7 @@ final class MembershipChanger {
     /// The interval between two looks at waiting requests.
     private static let lookInterval: Duration = .milliseconds(2)
     /// An applied change is recognised by its effect. After this time without one it is no longer waited for.
-    private static let applyTimeout: Duration = .seconds(1)
+    private var applyTimeout: Duration { max(.seconds(1), electionTimeout) }
 
     init(
         membership: Membership, links: MemberLinks, requestTimeout: Duration, electionTimeout: Duration,
@@ -113,7 +113,7 @@ final class MembershipChanger {
                         ConfigurationProposal(
                             kind: .configurationChange, data: proposal.entryData(id: request.id),
                             change: proposal.change))), to: links.switchboard.replica)
-            awaitEffect(of: tag, until: loop.now + Self.applyTimeout)
+            awaitEffect(of: tag, until: loop.now + applyTimeout)
         }
     }
 

@@ -38,7 +38,7 @@ final class PeersThread {
     private var batch: [PeersInput] = []
     private var answers: [LoopInput] = []
 
-    private static let tickInterval: Duration = .milliseconds(250)
+    static let tickInterval: Duration = .milliseconds(250)
 
     /// `founders` are the other members that `Booter` has found. `snapshots` is the folder for received
     /// snapshots.
@@ -201,6 +201,7 @@ extension PeerSettings {
     fileprivate init(_ configuration: ServerConfiguration) {
         self.init(electionTimeout: configuration.consensus.electionTimeout)
         readTimeout = configuration.consensus.readTimeout
+        latencyAllowance = configuration.latencyAllowance
         writeTimeout = configuration.consensus.writeTimeout
         if configuration.features.isEnabled(.setMemberLocalAddr) {
             let addresses = configuration.cluster.advertisePeerURLs.lazy.compactMap { url in

@@ -51,7 +51,7 @@ struct MemberSecurity: Sendable {
             let pair = try own(of: clients, logger)
             let isWebApart = !listeners.clientHTTPURLs.isEmpty
             client = try clients.accepting(pair, isWebApart ? ["h2"] : ["h2", "http/1.1"])
-            web = try clients.accepting(pair, ["http/1.1"])
+            web = try clients.accepting(pair, ["http/1.1", "h2"])
             _ = try clients.calling(pair)  // nobody is called with it, but what is given must be in order
         }
         let peers = Side(

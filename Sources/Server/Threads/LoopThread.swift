@@ -13,7 +13,7 @@ final class LoopThread {
     private let link: EngineLink
     private let inbox: Mailbox<LoopInput>
     private let grace: Duration
-    private let open: (EventLoop, LoopServices, LoopListeners) -> Void
+    private let open: () -> Void
     private var batch: [LoopInput] = []
     private var phase = Phase.serving
 
@@ -37,7 +37,7 @@ final class LoopThread {
     init(
         index: Int, loop: EventLoop, services: LoopServices, link: EngineLink, inbox: Mailbox<LoopInput>,
         grace: Duration, listeners: LoopListeners,
-        open: @escaping (EventLoop, LoopServices, LoopListeners) -> Void
+        open: @escaping () -> Void
     ) {
         self.index = index
         self.loop = loop
@@ -99,6 +99,7 @@ final class LoopThread {
         for input in batch { take(input) }
         batch.removeAll(keepingCapacity: true)
         if let applied { take(applied) }
+        services.publishCountersIfDue()
     }
 
     private func take(_ batch: AppliedBatch) {
@@ -112,7 +113,7 @@ final class LoopThread {
         case .applied(let batch): take(batch)
         case .answered(let answer): services.take(answer)
         case .restored: break
-        case .serve: open(loop, services, listeners)
+        case .serve: open()
         case .drain:
             services.drain()
             listeners.drain(grace: grace + Self.closingTime)

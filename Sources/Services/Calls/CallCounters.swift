@@ -21,6 +21,8 @@ struct CallCounters {
     var watchStreamFailures: UInt64 = 0
     var keepAliveStreamFailures: UInt64 = 0
     var leasesExpired: UInt64 = 0
+    /// The number of the last scrape that had begun when these counters were published.
+    var scrape: UInt64 = 0
     var slowReadIndexes: UInt64 = 0
     var failedReadIndexes: UInt64 = 0
     /// Selections made for Range, RangeStream and read-only Txns, and Txns of more than one.
@@ -92,11 +94,12 @@ struct ClientVersions {
 
 /// The call counters of all loops, for the metrics page.
 ///
-/// Each loop counts in plain memory and copies its counters here at its ticks, so counting costs no
-/// atomic operation per call and the page is at most one tick old.
+/// Each loop counts in plain memory and copies its counters here once a second and for each scrape, so
+/// counting costs no atomic operation per call.
 package final class CallMetrics: Sendable {
     /// Protects the last published copy of each loop's counters.
     private let published: Mutex<[CallCounters]>
+    private let scrapes = Atomic<UInt64>(0)
     let pulses: LoopPulses
 
     package init(loops: Int) {
@@ -107,6 +110,14 @@ package final class CallMetrics: Sendable {
     func publish(_ counters: CallCounters, loop: Int) {
         published.withLock { $0[loop] = counters }
     }
+
+    /// Asks every loop to publish when it wakes next, and returns the number of this scrape.
+    package func beginScrape() -> UInt64 { scrapes.add(1, ordering: .sequentiallyConsistent).newValue }
+
+    var lastScrape: UInt64 { scrapes.load(ordering: .sequentiallyConsistent) }
+
+    /// Whether every loop has published since that scrape began.
+    package func isPublished(for scrape: UInt64) -> Bool { loops.allSatisfy { $0.scrape >= scrape } }
 
     /// The counters of each loop.
     var loops: [CallCounters] { published.withLock { $0 } }

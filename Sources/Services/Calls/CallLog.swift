@@ -55,12 +55,12 @@ package final class CallLog: Sendable {
     }
 
     /// A read round was not answered, and is asked for again under this token.
-    func reportRetry(_ token: UInt64) {
+    func reportRetry(_ token: UInt64, after interval: Duration) {
         write(
             .readIndex, .warning, "waiting for ReadIndex response took too long, retrying",
             [
                 "sent-request-id": .stringConvertible(token),
-                "retry-timeout": .stringConvertible(ReadRounds.retryInterval),
+                "retry-timeout": .stringConvertible(interval),
             ])
     }
 

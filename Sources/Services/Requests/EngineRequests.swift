@@ -32,7 +32,8 @@ final class EngineRequests {
         self.access = access
         queue = ProposalQueue(context, memory: responder.clients.memory)
         ids = context.boot.ids(loop: loop)
-        reads = ReadRounds(tick: context.limits.heartbeatInterval)
+        reads = ReadRounds(
+            tick: context.limits.heartbeatInterval, electionTimeout: context.limits.electionTimeout)
         now = context.clock()
         deadline = now + context.limits.requestTimeout
     }
@@ -63,9 +64,9 @@ final class EngineRequests {
 
     /// Repeats the read rounds that have had no answer for too long.
     func retryReads() {
-        for token in reads.retry(now: now, drawToken: drawID) {
+        for token in reads.retry(now: now) {
             responder.counters.slowReadIndexes += 1
-            context.log?.reportRetry(token)
+            context.log?.reportRetry(token, after: reads.retryInterval)
             askReadIndex(token)
         }
     }

@@ -43,9 +43,11 @@ enum PendingRead {
 /// The linearizable reads of an event loop, in rounds. The reads of one pass share one ReadIndex, because a
 /// read point serves every read that arrived before it was asked for (Raft thesis §6.4).
 ///
-/// A round without an answer is repeated under a new token every 500 ms, and fails after the request timeout.
+/// A round without an answer is asked for again, and fails after the request timeout. It keeps its token, so
+/// that the first answer serves it, however late that comes.
 struct ReadRounds {
-    static let retryInterval: Duration = .milliseconds(500)
+    /// Half an election timeout, which is several round trips, and at least etcd's 500 ms.
+    let retryInterval: Duration
 
     private struct Round {
         var reads: [PendingRead]
@@ -63,7 +65,10 @@ struct ReadRounds {
     /// What the answered rounds say about this member's leadership.
     private(set) var lease: LeaderLease
 
-    init(tick: Duration) { lease = LeaderLease(tick: tick) }
+    init(tick: Duration, electionTimeout: Duration) {
+        lease = LeaderLease(tick: tick)
+        retryInterval = max(.milliseconds(500), electionTimeout / 2)
+    }
 
     /// The number of waiting reads.
     var count: Int { rounds.values.reduce(gathered.count) { $0 + $1.reads.count } }
@@ -79,12 +84,12 @@ struct ReadRounds {
     mutating func launch(token: UInt64, term: Term?, now: MonotonicTime, timeout: Duration) {
         rounds[token] = Round(
             reads: gathered, asked: now, term: term, deadline: now + timeout,
-            retryAt: now + Self.retryInterval)
+            retryAt: now + retryInterval)
         gathered.removeAll(keepingCapacity: true)
         number += 1
     }
 
-    /// The reads of an answered round; empty for a token that was given up.
+    /// The reads of an answered round; empty for a token that was answered before, or given up.
     mutating func answered(_ token: UInt64) -> [PendingRead] {
         guard let round = rounds.removeValue(forKey: token) else { return [] }
         if let term = round.term { lease.confirm(term, asked: .nanoseconds(round.asked.nanoseconds)) }
@@ -101,16 +106,11 @@ struct ReadRounds {
         return expired
     }
 
-    /// Moves the rounds due for another try to new tokens, which must now be asked.
-    mutating func retry(now: MonotonicTime, drawToken: () -> UInt64) -> [UInt64] {
+    /// The tokens of the rounds that must now be asked for again.
+    mutating func retry(now: MonotonicTime) -> [UInt64] {
         var tokens: [UInt64] = []
-        for (token, var round) in rounds where round.retryAt <= now {
-            rounds[token] = nil
-            round.retryAt = now + Self.retryInterval
-            let fresh = drawToken()
-            rounds[fresh] = round
-            tokens.append(fresh)
-        }
+        for (token, round) in rounds where round.retryAt <= now { tokens.append(token) }
+        for token in tokens { rounds[token]?.retryAt = now + retryInterval }
         return tokens
     }
 

@@ -13,6 +13,8 @@ package protocol HealthSource: AnyObject {
     /// Reads one key behind a read round. `completion` is called once, on the loop, with the error's
     /// text or nil, at the latest when a request's time is over.
     func readLinearizable(_ completion: @escaping (String?) -> Void)
+    /// Calls `completion` on the loop when the metrics include the calls that have been answered so far.
+    func refreshCounters(_ completion: @escaping () -> Void)
 }
 
 /// A raised alarm; the raw value is its name in a query and in an answer.

@@ -83,7 +83,8 @@ package final class WebEndpoints: WebApplication {
         switch (request.path, listener) {
         case ("/health", _): health.answer(request, respond)
         case ("/metrics", _):
-            respond(WebQuery(request.query).has("describe") ? .text(registry.descriptions()) : scrape())
+            if WebQuery(request.query).has("describe") { return respond(.text(registry.descriptions())) }
+            source.refreshCounters { [self] in respond(scrape()) }
         case ("/version", .client): respond(request.method == "GET" ? .json(source.versions) : .onlyGet)
         case ("/debug/vars", .client): respond(variables())
         case (let path, .client) where path.hasPrefix("/debug/pprof"):

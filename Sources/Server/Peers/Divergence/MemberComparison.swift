@@ -65,6 +65,7 @@ final class MemberComparison {
         self.store = store
         self.peers = peers
         clients = PeerClient(forClientPorts: configuration.security.client, loop: loop)
+        clients.latencyAllowance = configuration.latencyAllowance
         self.pages = pages
         self.queries = queries
     }
