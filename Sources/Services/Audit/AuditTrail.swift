@@ -30,7 +30,7 @@ package final class AuditTrail: Sendable {
         rotation.filesMax = Self.filesMax
         rotation.mode = 0o600
         sink = try LogSink([path], rotation: rotation, pendingBytesMax: Self.pendingBytesMax) { count in
-            JSONWriter.object(.terminal) { json in
+            JSONWriter.object { json in
                 json.text("time", utcTimestamp())
                 json.number("dropped", count)
             }.string + "\n"
@@ -51,7 +51,7 @@ package final class AuditTrail: Sendable {
         )
         let revision = isDone ? AuditedRequest.revision(of: answer) : nil
         @Sendable func line(_ fields: [(String, [UInt8])]) -> String {
-            JSONWriter.object(.terminal) { json in
+            JSONWriter.object { json in
                 json.text("time", time)
                 if let user { Self.write("user", user, &json) }
                 if let certificate { Self.write("certificate", certificate, &json) }
