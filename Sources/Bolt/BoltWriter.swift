@@ -90,8 +90,8 @@ package struct BoltWriter: ~Copyable {
         guard isAbove else { throw .unordered(path: path, key: lastKey) }
     }
 
-    /// Completes the file. Nothing is synced.
-    package consuming func finish() throws(BoltError) -> BoltHead {
+    /// Completes the file. Nothing is synced. The bolt of etcd 3.1 and 3.2 `needsFreeList`, which is empty.
+    package consuming func finish(needsFreeList: Bool = false) throws(BoltError) -> BoltHead {
         try endBucket()
         for (name, root) in roots {
             var value: [UInt8] = []
@@ -100,11 +100,19 @@ package struct BoltWriter: ~Copyable {
             unsafe tree.append(key: name.span.bytes, value: value.span.bytes, flags: 1, &next, &output)
         }
         let root = tree.finish(&next, &output)
+        let freeList = needsFreeList ? next : nil
+        if let freeList {
+            let header = PageHeader(id: freeList, flags: BoltFormat.Flags.freeList, count: 0, overflow: 0)
+                .bytes
+            output += header + repeatElement(0, count: pageSize - header.count)
+            next += 1
+        }
         try writeOutput()
         outputOffset = 0
         for number: UInt64 in 0...1 {
-            let meta = BoltMeta(
+            var meta = BoltMeta(
                 pageSize: UInt32(pageSize), root: root, highWater: next, transaction: 2 - number)
+            meta.freeList = freeList
             output += meta.page(number: number)
         }
         if case .file(let descriptor) = destination { try writeOutput(to: descriptor) }

@@ -39,7 +39,9 @@ extension ClusterExamination {
             let urls = each.member.peerUrls.joined(separator: ",").shellWord
             let remove = etcdctl("member remove \(String(each.member.id, radix: 16))", at: endpoint)
             let add = etcdctl("member add \(each.name) --peer-urls=\(urls) --learner", at: endpoint)
-            let program = reason == .misapplied ? "swift-etcd" : "it"
+            // The other program would replay the entry at which the members have parted.
+            let isEtcdKept = members(running: .etcd).contains { $0.member.id == keepers.first?.member.id }
+            let program = reason == .misapplied ? "swift-etcd" : isEtcdKept ? "etcd" : "it"
             return .problem(
                 each.name, "\(reason.text), as \(witness.name) has found",
                 next: (place == 0 ? handOver : "") + "\(remove) && \(add)  # "

@@ -2,15 +2,18 @@ import EtcdAPI
 
 /// How far a move from etcd, an upgrade or a downgrade is, and what comes next.
 extension ClusterExamination {
-    private enum Program { case etcd, earlierRelease, thisRelease }
+    enum Program { case etcd, earlierRelease, thisRelease }
 
     private static let heldMetric = "etcd_cluster_version_held"
 
     /// Metrics tell the programs apart, because all tell a version of etcd.
-    private func members(running program: Program) -> [Examination] {
+    func members(running program: Program) -> [Examination] {
         answering.filter { member in
             let runtimes = member.metrics.values("etcd_server_go_version", by: "server_go_version")
-            guard let runtime = runtimes.first?.label else { return false }
+            guard let runtime = runtimes.first?.label else {
+                // Old releases of etcd lack that metric.
+                return program == .etcd && member.metrics.value("go_memstats_alloc_bytes") != nil
+            }
             if runtime.hasPrefix("go") { return program == .etcd }
             return program == (member.metrics.value(Self.heldMetric) == nil ? .earlierRelease : .thisRelease)
         }

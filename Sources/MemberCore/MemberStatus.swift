@@ -35,8 +35,15 @@ package final class MemberStatus: Sendable {
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
     private let expiryPassCount = Atomic<UInt64>(0)
+    private let diverged = Atomic(false)
 
     package init() {}
+
+    /// Whether this member has found that its state is not that of the cluster. It then serves no data.
+    package var hasDiverged: Bool {
+        get { diverged.load(ordering: .relaxed) }
+        set { diverged.store(newValue, ordering: .relaxed) }
+    }
 
     package var standing: Standing { state.withLock { $0.standing } }
 

@@ -16,12 +16,12 @@ struct Revert: ParsableCommand {
     var dataDirectory: String
     @Option(name: .customLong("wal-dir"), help: "The directory of the log, if the member has that flag.")
     var walDirectory = ""
-    @Option(name: .customLong("target-version"), help: "The etcd that is to run there: 3.4, 3.5, 3.6 or 3.7.")
+    @Option(name: .customLong("target-version"), help: "The etcd that is to run there: 3.1 to 3.7.")
     var targetVersion: String
 
     func run() throws {
         guard let version = ClusterVersion(targetVersion), EtcdRelease(version).mayBeMixed else {
-            throw ValidationError("--target-version \(targetVersion): expected 3.4, 3.5, 3.6 or 3.7")
+            throw ValidationError("--target-version \(targetVersion): expected 3.1 to 3.7")
         }
         let directory = DataDirectory(root: dataDirectory, wal: walDirectory)
         becomeOwner(of: directory.snapshots)

@@ -52,6 +52,7 @@ final class LoopHealth: HealthSource {
 
     func readLinearizable(_ completion: @escaping (String?) -> Void) {
         if healing?.isUnderWay == true { return completion("member is healing from damage") }
+        if status.hasDiverged { return completion("member holds other data than the cluster") }
         probe.readLinearizable(completion)
     }
 }

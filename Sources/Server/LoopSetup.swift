@@ -6,6 +6,7 @@ import HTTP
 import Logging
 import Journal
 import MVCC
+import MemberCore
 import Net
 import Profiling
 import Services
@@ -89,6 +90,7 @@ struct LoopSetup: Sendable {
         }
         if let healing { context.isHealing = { healing.isUnderWay } }
         context.log = log
+        context.hasDiverged = { [status = links.status] in status.hasDiverged }
         context.audit = telemetry.audit
         if let tracer = telemetry.tracer { context.trace = { tracer.trace($0) } }
         return LoopServices(context: context, index: index, reader: store.keyspace.makeReader())

@@ -118,6 +118,8 @@ extension GRPCStatus {
     package static let learnerMistaken = etcd(
         .failedPrecondition,
         "a member of etcd takes this learner for a voter since its update; remove it and add it again")
+    static let diverged = etcd(.unavailable, "member holds other data than the cluster; ask another member")
+    static func besideEtcd(_ obstacle: String) -> GRPCStatus { etcd(.failedPrecondition, obstacle) }
     static let unhealthyCluster = etcd(.unavailable, "unhealthy cluster")
     static let clusterVersionNotFound = etcd(
         .failedPrecondition, "cluster version not found during downgrade")

@@ -145,6 +145,7 @@ extension LoopServices {
         expiry?.tick()
         leases.tick(loop: index)
         watches.tick()
+        followDivergence()
         maintenance.tickMoves()
         publishCountersIfDue()
     }

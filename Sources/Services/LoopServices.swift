@@ -62,6 +62,7 @@ package final class LoopServices: GRPCApplication {
     private var unary: UnaryHandlers?
     private var publishDue: MonotonicTime
     private var isStopping = false
+    private var hasDiverged = false
 
     /// `index` is the number of the event loop. `reader` must belong to its thread.
     package init(context: ServicesContext, index: Int, reader: KeyspaceReader) {
@@ -112,6 +113,10 @@ package final class LoopServices: GRPCApplication {
         }
         if isStopping { return responder.finish(call, method, .serverStopped) }
         if context.isHealing?() == true { return responder.finish(call, method, .healing) }
+        // The operator needs these calls to save its data and to replace it.
+        if hasDiverged, method.service != .cluster, method.service != .maintenance, method != .authenticate {
+            return responder.finish(call, method, .diverged)
+        }
         if !method.isForLearners, context.membership.localRole == .learner {
             return responder.finish(call, method, .notSupportedForLearner)
         }
@@ -178,7 +183,9 @@ package final class LoopServices: GRPCApplication {
 
     /// Takes a request whose bytes every member reads alike.
     private func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
-        if !context.auth.isEnabled {
+        if context.membership.expectsEtcd, requests.wouldScreenOut(call, method, bytes) {
+            requests.reads.gather(.admission(call, method, bytes.copied()))
+        } else if !context.auth.isEnabled {
             dispatch(call, method, bytes)
         } else if access.needsReadPoint(call, method) {
             requests.reads.gather(.admission(call, method, bytes.copied()))
@@ -272,6 +279,16 @@ package final class LoopServices: GRPCApplication {
     }
 
     // Stopping.
+
+    /// Ends the streams of a member that has stopped serving, so that their clients go to another one.
+    func followDivergence() {
+        hasDiverged = context.hasDiverged()
+        guard hasDiverged else { return }
+        watches.endAll(.diverged)
+        leases.endAll(.diverged)
+        health.endAll(.diverged)
+        concurrency.endAll(.diverged)
+    }
 
     /// Refuses new calls from now on. Those in flight may still finish.
     package func drain() { isStopping = true }

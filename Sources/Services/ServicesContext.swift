@@ -80,6 +80,8 @@ package struct ServicesContext: Sendable {
     package var audit: AuditTrail?
     /// While it returns true, every call is refused. Nil unless the member has started damaged.
     package var isHealing: (@Sendable () -> Bool)?
+    /// While it returns true, only the calls of an operator are served.
+    package var hasDiverged: @Sendable () -> Bool = { false }
     let sortRoom = SortRoom()
 
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }

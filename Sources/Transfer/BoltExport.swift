@@ -9,7 +9,7 @@ import Store
 /// The file is that of an etcd of the cluster's version, which the state itself tells:
 ///
 ///     cluster version   storageVersion                                  term, confState, downgrade
-///     3.4               none                                            none
+///     3.1 to 3.4        none                                            none
 ///     3.5               none                                            as they are
 ///     3.6 and later     that version, or the target of a downgrade      as they are
 ///
@@ -72,20 +72,23 @@ package struct BoltExport: ~Copyable {
             let text = ClusterVersion(major: version.major, minor: version.minor).text
             meta[RecordName.storageVersion] = (version.major, version.minor) < (3, 6) ? nil : Array(text.utf8)
         }
-        if isOf3_4 { (meta[MetaKey.term], meta[RecordName.configuration]) = (nil, nil) }
+        if isBefore(.v3_5) { (meta[MetaKey.term], meta[RecordName.configuration]) = (nil, nil) }
         for (key, value) in meta.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             try append(key: key, value: value)
         }
-        return try writer.finish()
+        let needsFreeList = isBefore(.v3_4)
+        return try writer.finish(needsFreeList: needsFreeList)
     }
 
-    private var isOf3_4: Bool { clusterVersion.map { ($0.major, $0.minor) == (3, 4) } ?? false }
+    private func isBefore(_ version: ClusterVersion) -> Bool {
+        clusterVersion.map { $0 >= .v3_1 && $0 < version } ?? false
+    }
 
     private mutating func addToCluster(key: [UInt8], value: [UInt8]) throws(BoltError) {
         switch key {
         case RecordName.clusterVersion:
             clusterVersion = ClusterVersion(String(decoding: value, as: UTF8.self))
-        case RecordName.downgrade where !isOf3_4:
+        case RecordName.downgrade where !isBefore(.v3_5):
             downgradeTarget = DowngradeTarget(json: value).flatMap { ClusterVersion($0.version) }
         default: return
         }

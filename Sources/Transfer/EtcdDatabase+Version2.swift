@@ -16,7 +16,7 @@ extension EtcdDatabase {
             break
         }
         let writes = try journal { () throws(JournalError) in
-            try Self.version2Writes(in: log.directory, on: snapshots.disk)
+            try Self.writes(in: log.directory, on: snapshots.disk) { Version2Keys.Write(entry: $0) }
         }
         for (index, write) in writes where index > base { keys.apply(write) }
         guard keys.names.isEmpty else {
@@ -24,11 +24,21 @@ extension EtcdDatabase {
         }
     }
 
-    /// Those above the commit index count as well, because on disk that index lags behind what was answered.
-    private static func version2Writes(
-        in directory: String, on disk: any Disk
-    ) throws(JournalError) -> [(index: LogIndex, write: Version2Keys.Write)] {
-        var writes: [(index: LogIndex, write: Version2Keys.Write)] = []
+    /// Whether a start would count a change of users or roles twice. etcd before 3.4 stores its position in
+    /// the log only with a write of keys, so later changes are in the database and are applied again.
+    package func repeatsAuthChange(ofLog directory: String) throws(JournalError) -> Bool {
+        guard let clusterVersion, clusterVersion >= .v3_1, clusterVersion < .v3_4 else { return false }
+        return try Self.writes(in: directory, on: SystemDisk()) {
+            EtcdRelease.raisesAuthRevisionAgain(entry: $0) ? true : nil
+        }.contains { $0.index > consistentIndex }
+    }
+
+    /// The entries that `read` recognises. Those above the commit index count as well, because on disk that
+    /// index lags behind what was answered.
+    private static func writes<Write>(
+        in directory: String, on disk: any Disk, _ read: (borrowing RawSpan) -> Write?
+    ) throws(JournalError) -> [(index: LogIndex, write: Write)] {
+        var writes: [(index: LogIndex, write: Write)] = []
         var reader = try LogReader(in: directory, disk: disk)
         do throws(JournalError) {
             while let record = try reader.next() {
@@ -37,7 +47,7 @@ extension EtcdDatabase {
                         case .entry(let id, let kind, let at)? = try? LogContent(record.kind, decoding: bytes)
                     else { return }
                     while let last = writes.last, last.index >= id.index { writes.removeLast() }
-                    if kind == .normal, let write = Version2Keys.Write(entry: bytes.extracting(at)) {
+                    if kind == .normal, let write = read(bytes.extracting(at)) {
                         writes.append((id.index, write))
                     }
                 }

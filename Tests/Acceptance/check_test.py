@@ -188,7 +188,7 @@ def test_a_release_that_may_not_be_mixed_and_a_removed_member_are_problems():
         def do_GET(self):
             self.send_response(200)
             self.end_headers()
-            self.wfile.write(b'{"etcdserver":"3.3.25","etcdcluster":"3.3.0"}')
+            self.wfile.write(b'{"etcdserver":"3.0.17","etcdcluster":"3.0.0"}')
 
     with Cluster(*QUICK, "--strict-reconfig-check=false", binary=REAL_3_4, size=2) as cluster:
         first, second = cluster.members
@@ -198,12 +198,14 @@ def test_a_release_that_may_not_be_mixed_and_a_removed_member_are_problems():
         first.process.wait(timeout=30)
         earlier = [f"--data-dir={first.data / 'earlier'}"]
         assert_wrong(first, earlier, peers="does not know member")
+        assert_refused_untouched(first, earlier, "does not know member")
         assert "permanently removed" in check(first)[0]["data directory"]
         second.kill()
         with http.server.HTTPServer(("127.0.0.1", second.peer_port), Old) as old, contextlib.ExitStack() as stack:
             threading.Thread(target=old.serve_forever, args=(0.01,), daemon=True).start()
             stack.callback(old.shutdown)
-            assert_wrong(first, earlier, releases="m2 runs etcd 3.3.25, which cannot be in one cluster")
+            assert_wrong(first, earlier, releases="m2 runs etcd 3.0.17, which cannot be in one cluster")
+            assert_refused_untouched(first, earlier, "m2 runs etcd 3.0.17, which cannot be in one cluster")
 
 
 @in_own_network

@@ -8,7 +8,7 @@ import threading
 
 import pytest
 
-from beside_etcd_test import BOTH, PUT, enable_auth, lead, mixed, run, token
+from beside_etcd_test import BOTH, PUT, enable_auth, lead, mixed, run, swap, token
 from rpc import message, outcome
 from servers import OURS, REAL, REAL_3_4, eventually, free_ports
 from tools import PROGRAMS
@@ -75,11 +75,11 @@ def grant_a_reversed_range(member):
 def test_what_only_etcd_applies_is_found_in_an_idle_cluster(real, fault, what):
     with mixed(real, *QUICK, size=2) as cluster:
         ours, other = cluster.members
-        expected = {member_id(other): "misapplied"}
+        expected = {member_id(ours): "undecided"}
         run(other, "put", "k", "v")
         fault(other)
         line = json.loads(ours.logged("a member has to be replaced", seconds=60)[0])
-        assert line["name"] == "m2" and line["difference"].startswith(what)
+        assert line["name"] == "m1" and line["difference"].startswith(what)
         assert to_replace(ours) == expected
 
 
@@ -91,11 +91,12 @@ def test_a_second_learner_that_only_etcd_has_is_found():
         lead(cluster, other)
         for port in free_ports(2):
             added = run(other, "member", "add", f"l{port}", "--learner", f"--peer-urls=http://127.0.0.1:{port}")
-        second = added.split()[1]
-        line = json.loads(ours.logged("a member has to be replaced", seconds=60)[0])
-        assert line["name"] == "m2" and line["difference"].startswith(f"members (only there: {second})")
-        run(other, "member", "remove", second)
-        ours.logged("no member has to be replaced any more", seconds=60)
+        ours.logged(f"only some members have the learner {added.split()[1]}", seconds=60)
+        run(ours, "put", "k", "v")
+        # etcd refuses a voter at the address of that learner, and this server sees no reason to.
+        assert other.etcdctl("member", "add", "voter", f"--peer-urls=http://127.0.0.1:{port}")[0] != 0
+        assert '"difference":"voters (' in ours.logged("a member has to be replaced", seconds=60)[0]
+        assert ours.get("/readyz")[0] == 503
 
 
 def test_a_follower_finds_under_load_that_etcd_has_parted_from_etcd():
@@ -136,21 +137,25 @@ def test_the_advice_of_doctor_mends_a_cluster_in_which_ours_is_the_minority():
     with mixed(REAL, *QUICK, "--strict-reconfig-check=false") as cluster:
         ours, *others = cluster.members
         lead(cluster, others[0])
-        write_with_a_failing_range(ours)
-        eventually(lambda: len(to_replace(ours)) == 2, seconds=60)
+        create = message("WatchRequest")(create_request={"key": b"k"})
+        watch = ours.client().stream("etcdserverpb.Watch", "Watch", iter([create]), None, "WatchResponse", timeout=60)
+        assert next(watch).created
+        put_in_a_nested_txn_without_space(others[0])
+        run(others[0], "alarm", "disarm")
+        assert "holds other data" in outcome(next, watch)[2]
+        eventually(lambda: to_replace(ours) == {member_id(ours): "minority"}, seconds=60)
         commands = advice(ours)
-        assert sorted(commands) == ["m2", "m3"]
-        for name, command in commands.items():
-            member = next(each for each in others if each.name == name)
-            subprocess.run(command, shell=True, check=True, env={"PATH": f"{PROGRAMS}:{os.environ['PATH']}"})
-            member.stop()
-            member.binary, member.state, member.data = OURS, "existing", member.data / "new"
-            member.log_path.unlink()
-            member.start(wait=False).logged("ready to serve client requests")
-            eventually(lambda member=member: ours.etcdctl("member", "promote", member_id(member))[0] == 0)
-        ours.logged("no member has to be replaced any more")
+        assert list(commands) == ["m1"] and "then start etcd there" in commands["m1"]
+        subprocess.run(commands["m1"], shell=True, check=True, env={"PATH": f"{PROGRAMS}:{os.environ['PATH']}"})
+        ours.stop()
+        ours.binary, ours.state, ours.data = REAL, "existing", ours.data / "new"
+        ours.log_path.unlink()
+        ours.start(wait=False).logged("ready to serve client requests")
+        eventually(lambda: others[0].etcdctl("member", "promote", member_id(ours))[0] == 0)
+        ours.wait_until_healthy()
+        swap(ours)
         cluster.assert_equal_hashes()
-        assert advice(ours) == {} and run(others[0], "get", "odd") == ""
+        assert advice(ours) == {} and run(ours, "get", "odd").split() == ["odd"]
 
 
 @BOTH

@@ -104,8 +104,8 @@ def test_what_cannot_work_is_refused_and_changes_nothing(tmp_path):
         before = files(server)
         code, _, err = revert(server, "3.5")
         assert code == 1 and "the cluster has version 3.7" in err and "etcdctl downgrade enable" in err
-        code, _, err = revert(server, "3.3")
-        assert code == 2 and "--target-version 3.3: expected 3.4" in err
+        code, _, err = revert(server, "3.0")
+        assert code == 2 and "--target-version 3.0: expected 3.1" in err
         code, _, err = revert(server, "3.7", "--wal-dir", tmp_path)
         assert code == 1 and f"there is no log in {tmp_path}" in err
         assert files(server) == before

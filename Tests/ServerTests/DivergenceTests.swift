@@ -50,7 +50,25 @@ import Testing
         #expect(schedule([different, different, late]).difference == nil)
     }
 
-    @Test func `keeps this member against a majority only if an entry explains the difference`() {
+    @Test func `tells other voters from lag and from changes that are under way`() {
+        typealias Stage = MemberListComparison.Stage
+        func differs(theirs: Stage?, before: Stage?, now: Stage?) -> Bool {
+            func list(_ stage: Stage?) -> [MemberID: Stage] { stage.map { [MemberID(1): $0] } ?? [:] }
+            return !MemberListComparison(
+                theirs: list(theirs), before: list(before), now: list(now), mistakesLearners: false
+            ).voters.isEmpty
+        }
+        #expect(differs(theirs: .voter, before: nil, now: nil))
+        #expect(differs(theirs: .voter, before: nil, now: .learner))
+        #expect(differs(theirs: nil, before: .voter, now: .voter))
+        #expect(differs(theirs: .voter, before: .removed, now: .removed))
+        #expect(!differs(theirs: nil, before: nil, now: .voter))
+        #expect(!differs(theirs: nil, before: .voter, now: .removed))
+        #expect(!differs(theirs: .learner, before: .learner, now: .voter))
+        #expect(!differs(theirs: .learner, before: nil, now: nil))
+    }
+
+    @Test func `keeps the majority, whoever has applied an entry rightly`() {
         func verdict(_ others: ComparisonSchedule...) -> [UInt64: ReplacementReason] {
             let schedules = Dictionary(uniqueKeysWithValues: zip([MemberID(2), MemberID(3)], others))
             let found = DivergenceMonitor.verdict(schedules, local: MemberID(1), size: others.count + 1)
@@ -61,7 +79,8 @@ import Testing
             schedule([different, different]), schedule([different, different], doubts: 1)
         )
         #expect(verdict(equal, equal) == [:])
-        #expect(verdict(explained, explained) == [2: .misapplied, 3: .misapplied])
+        #expect(verdict(explained, explained) == [1: .minority])
+        #expect(verdict(equal, explained) == [3: .misapplied])
         #expect(verdict(odd, odd) == [1: .minority])
         #expect(verdict(equal, odd) == [3: .minority])
         #expect(verdict(odd) == [2: .undecided])

@@ -25,7 +25,7 @@ import Testing
         return steering.next(membership, poll: poll, programs: programs)
     }
 
-    @Test(arguments: [("", "3.7.1"), ("3.0.0", "3.7.1"), ("3.3.0", "3.4.45"), ("3.5.0", "3.5.33")])
+    @Test(arguments: [("", "3.7.1"), ("3.0.0", "3.7.1"), ("3.3.0", "3.3.27"), ("3.5.0", "3.5.33")])
     func `a member tells the last release of the cluster's version`(version: String, told: String) {
         #expect(cluster(version).toldVersion.text == told)
     }
@@ -34,6 +34,7 @@ import Testing
         #expect(step(cluster(nil), .incomplete) == .set(Compatibility.provisionalVersion))
         #expect(step(cluster("3.0.0"), .incomplete) == nil)
         #expect(step(cluster("3.0.0"), .told(.v3_5 ... .v3_7)) == .set(.v3_5))
+        #expect(step(cluster("3.1.0"), .told(.v3_7 ... .v3_7)) == nil)
         #expect(step(cluster("3.5.0"), .told(.v3_7 ... .v3_7)) == nil)
     }
 

@@ -36,6 +36,7 @@ package struct Reversion {
         /// The member has applied no entry, or its database is older than its snapshots.
         case unfinished
         case version(cluster: ClusterVersion, target: ClusterVersion)
+        case learner(MemberID, target: ClusterVersion)
         case unknownEntry(LogIndex, target: ClusterVersion)
         /// The log has entries up to this index that a new leader has replaced by fewer.
         case replacedEntries(until: LogIndex, last: LogIndex)
@@ -103,12 +104,17 @@ package struct Reversion {
 
     /// Throws if etcd would end on this state, or would read it otherwise.
     private func check(_ restart: Node.Restart, clusterVersion: ClusterVersion?) throws {
+        // The database is written for the version of the cluster, and old releases can read no other.
+        if target < .v3_4, clusterVersion.map({ $0 < .v3_1 }) ?? true { throw Failure.unfinished }
         if let clusterVersion, clusterVersion > Compatibility.provisionalVersion,
             !(0...1).contains(target.minor - clusterVersion.minor)
         {
             throw Failure.version(cluster: clusterVersion, target: target)
         }
         let (applied, release) = (restart.applied.id.index, EtcdRelease(target))
+        if release.has(.learner), let learner = restart.applied.configuration.learners.first {
+            throw Failure.learner(learner, target: target)
+        }
         if let entry = restart.entries.first(where: { $0.index > applied && !release.canApply($0) }) {
             throw Failure.unknownEntry(entry.index, target: target)
         }
@@ -159,6 +165,7 @@ extension Reversion.Failure: CustomStringConvertible {
 
     package var description: String {
         let again = "Start the member, wait until `etcdctl endpoint health` succeeds, stop it, and try again"
+        let lower = ", or start the member again and lower the version with `etcdctl downgrade enable`"
         func name(_ version: ClusterVersion) -> String { "\(version.major).\(version.minor)" }
         switch self {
         case .boot(let error): return error.description
@@ -170,11 +177,15 @@ extension Reversion.Failure: CustomStringConvertible {
         case .unfinished: return "the database is not up to date. \(again)"
         case .version(let cluster, let target) where target < cluster:
             return "--target-version \(name(target)): the cluster has version \(name(cluster)), so etcd "
-                + "\(name(target)) cannot be a member. Use etcd \(name(cluster)), or start the member again "
-                + "and lower the version with `etcdctl downgrade enable`"
+                + "\(name(target)) cannot be a member. Use etcd \(name(cluster))"
+                + (target < .v3_4 ? "" : lower)
         case .version(let cluster, let target):
             return "--target-version \(name(target)): the cluster has version \(name(cluster)), and etcd is "
                 + "upgraded by one version at a time. Use etcd \(name(cluster))"
+        case .learner(let id, let target):
+            return
+                "etcd \(name(target)) has no learners. Start the member, promote or remove member \(id.hex), "
+                + "and try again"
         case .unknownEntry(let index, let target):
             return "etcd \(name(target)) cannot apply entry \(index.rawValue) of the log. \(again)"
         case .replacedEntries(let until, let last):

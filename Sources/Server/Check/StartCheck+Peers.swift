@@ -5,6 +5,7 @@ import Peers
 import Raft
 import Store
 import TLS
+import Transfer
 
 // Whether the other members answer this one, and whether their releases can be in a cluster with it.
 extension StartCheck {
@@ -19,71 +20,64 @@ extension StartCheck {
     /// Calls every other member as this one would. Returns whether there are any, and all have answered.
     mutating func checkPeers(_ cluster: Cluster, _ survey: DirectorySurvey?, _ identity: TLSIdentity?) -> Bool
     {
-        var isTakeover = false
-        if case .etcd = survey?.content { isTakeover = true }
+        let takeover = takeoverFacts(survey)
+        let isComplete = askPeers(cluster, takeover, identity, within: Self.patience).isComplete
         // The etcd that is to be replaced tells its release too.
-        let ownURLs = isTakeover ? cluster.ownURLs.map(\.description) : []
-        let answers = ClusterInquiry.ask(
-            "GET", "/version", of: cluster.others.flatMap(\.peerURLs) + ownURLs, security: identity,
-            timeout: Self.patience)
-        func versions(_ urls: [String]) -> ClusterInquiry.Versions? {
-            urls.lazy.compactMap { try? answers[$0]?.get() }.compactMap(ClusterInquiry.Versions.init).first
+        let ownURLs = takeover == nil ? [] : cluster.ownURLs.map(\.description)
+        if let own = ClusterInquiry.versions(of: ownURLs, security: identity, timeout: Self.patience).first {
+            releases.add(.fact, "this member runs etcd \(own.value.server)")
         }
+        return isComplete
+    }
+
+    /// Throws if the answers of the others forbid the takeover. Its clients are waiting, so they get less time.
+    mutating func checkPeersOfTakeover(
+        _ cluster: Cluster, _ survey: DirectorySurvey, _ identity: TLSIdentity?
+    ) throws(BootError) {
+        guard let refusal = askPeers(cluster, takeoverFacts(survey), identity, within: .seconds(1)).refusal
+        else { return }
+        throw .cluster("the database of etcd is not taken over, and is left as it was: \(refusal)")
+    }
+
+    private func takeoverFacts(_ survey: DirectorySurvey?) -> PeerVerdict.Takeover? {
+        guard case .etcd(let path, let version) = survey?.content else { return nil }
+        // The survey has read both, so an error comes from an etcd that is still writing.
+        let repeats = try? EtcdDatabase(path: path).repeatsAuthChange(ofLog: directory.wal)
+        return PeerVerdict.Takeover(clusterVersion: version, repeatsAuthChange: repeats == true)
+    }
+
+    private mutating func askPeers(
+        _ cluster: Cluster, _ takeover: PeerVerdict.Takeover?, _ identity: TLSIdentity?, within time: Duration
+    ) -> (isComplete: Bool, refusal: String?) {
+        let results = ClusterInquiry.ask(
+            "GET", "/version", of: cluster.others.flatMap(\.peerURLs), security: identity, timeout: time)
+        let responses = results.compactMapValues { try? $0.get() }
+        let views = ClusterInquiry.views(of: Array(responses.keys), security: identity, timeout: time)
         if cluster.others.isEmpty { peers.add(.fact, "there are no other members") }
-        var answering: [String] = []
-        var meetsEtcd = isTakeover
+        var answers: [PeerVerdict.Answer] = []
+        var isComplete = !cluster.others.isEmpty
         for member in cluster.others {
             let name = member.name.isEmpty ? member.id.hex : member.name
-            let hasAnswered = member.peerURLs.contains { (try? answers[$0]?.get()) != nil }
+            let own = member.peerURLs.compactMap { responses[$0] }
             for url in member.peerURLs {
-                guard case .failure(let error) = answers[url] else {
+                guard case .failure(let error) = results[url] else {
                     peers.add(.fact, "\(name) answers at \(url)")
                     continue
                 }
                 // A member that has never started, or has another URL that works, need not answer here.
-                let isExcused = hasAnswered || error.isAbsence && (cluster.isNew || member.name.isEmpty)
+                let isExcused = !own.isEmpty || error.isAbsence && (cluster.isNew || member.name.isEmpty)
                 peers.add(isExcused ? .warning : .problem, "\(name) at \(url): \(error). \(error.remedy)")
             }
-            if hasAnswered { answering += member.peerURLs }
-            guard let told = versions(member.peerURLs) else {
-                releases.add(.warning, "the release of \(name) is not known, because it did not tell it")
-                continue
-            }
-            checkRelease(told, of: name)
-            meetsEtcd = meetsEtcd || told.isEtcd
+            isComplete = isComplete && !own.isEmpty
+            answers.append(
+                PeerVerdict.Answer(
+                    name: name, versions: own.compactMap(ClusterInquiry.Versions.init).first,
+                    view: views.first { member.peerURLs.contains($0.url) }))
         }
-        if let own = versions(ownURLs) { releases.add(.fact, "this member runs etcd \(own.server)") }
-        if meetsEtcd, !cluster.others.isEmpty {
-            let safest = EtcdRelease.safest.map(\.text).joined(separator: ", ")
-            releases.add(.fact, "the safest releases to come from are \(safest), and their later patches")
-        }
-        if let id = cluster.localID { checkMembership(of: id, at: answering, identity) }
-        return !answering.isEmpty && answering == cluster.others.flatMap(\.peerURLs)
-    }
-
-    private mutating func checkMembership(of id: MemberID, at urls: [String], _ identity: TLSIdentity?) {
-        let views = ClusterInquiry.views(of: urls, security: identity, timeout: Self.patience)
-        for view in views.sorted(by: { $0.url < $1.url }) where !view.members.contains(where: { $0.id == id })
-        {
-            peers.add(
-                .problem,
-                "\(view.url) does not know member \(id.hex): it was removed, or the data directory is of "
-                    + "another cluster. Compare with `etcdctl member list`")
-        }
-    }
-
-    private mutating func checkRelease(_ told: ClusterInquiry.Versions, of name: String) {
-        guard told.isEtcd else { return releases.add(.fact, "\(name) runs this server") }
-        guard let version = ClusterVersion(told.server), EtcdRelease(version).mayBeMixed else {
-            return releases.add(
-                .problem,
-                "\(name) runs etcd \(told.server), which cannot be in one cluster with this server. "
-                    + "Bring all members to a release from 3.4 to 3.7 first")
-        }
-        releases.add(.fact, "\(name) runs etcd \(told.server), which may be in one cluster with this server")
-        for difference in EtcdRelease(version).knownDifferences {
-            releases.add(.warning, "etcd \(version.text) differs from this server: \(difference)")
-        }
+        let verdict = PeerVerdict(localID: cluster.localID, takeover, answers)
+        for (weight, text) in verdict.membership.findings { peers.add(weight, text) }
+        for (weight, text) in verdict.releases.findings { releases.add(weight, text) }
+        return (isComplete, verdict.refusal)
     }
 }
 

@@ -88,8 +88,8 @@ struct StartCheck {
         if let security { _ = checkCertificates(security, cluster, areAccepted: isAccepted) }
     }
 
-    /// Makes the checks that need no peer, if the start is going to convert the database of an etcd. It
-    /// throws only when the member could not serve afterwards; other findings are logged.
+    /// Makes the checks if the start is going to convert the database of an etcd. It
+    /// throws only when the member could not serve, or would part from the others; other findings are logged.
     static func beforeTakeover(
         _ configuration: ServerConfiguration, _ security: MemberSecurity, _ logger: Logger
     ) throws(BootError) {
@@ -116,6 +116,7 @@ struct StartCheck {
                 "the database of etcd is not taken over, and is left as it was, because the other members "
                     + "could not reach this one: \(obstacle). `etcd --check` tells more")
         }
+        try check.checkPeersOfTakeover(cluster, survey, security.calling?.identity)
         for point in check.points {
             for finding in point.findings where finding.weight != .fact {
                 logger.warning(

@@ -28,10 +28,13 @@ struct StateLog {
         case .downgrade(let target):
             let message: Logger.Message = target.enabled ? "downgrade is enabled" : "downgrade is cancelled"
             info(message, ["target-version": "\(target.version)"])
-        case .version2Write(let index):
+        case .version2Write(let index, let key):
             logger.warning(
                 "a client of etcd writes keys of the v2 API, which this member does not keep",
-                metadata: ["entry-index": .stringConvertible(index.rawValue)])
+                metadata: [
+                    "entry-index": .stringConvertible(index.rawValue), "key": "\(key)",
+                    "next": "copy them now: a member of etcd loses them with a snapshot from this server",
+                ])
         case .alarmRaised(let alarm):
             logger.warning("alarm raised", metadata: Self.fields(of: alarm))
         case .alarmDisarmed(let alarm): logger.info("alarm disarmed", metadata: Self.fields(of: alarm))

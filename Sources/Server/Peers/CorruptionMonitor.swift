@@ -136,6 +136,7 @@ final class CorruptionMonitor {
 
     private func raiseAlarm(for id: MemberID) {
         if store.alarms.list(.corrupt).contains(where: { $0.member == id }) { return }
+        if store.membership.hasEtcd, EtcdRelease(store.membership.servedVersion).has(.corruptAlarm) { return }
         queries.propose(.alarm, AlarmRecord(member: id, kind: .corrupt).activation)
     }
 }

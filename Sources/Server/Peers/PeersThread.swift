@@ -82,7 +82,7 @@ final class PeersThread {
             configuration: configuration, store: store, status: links.status, logger: telemetry.logger,
             client: transport.client, pages: pages, queries: queries)
         let comparison = MemberComparison(configuration, store, transport.client, pages, queries, loop: loop)
-        divergence = DivergenceMonitor(store, engine: links.engine, telemetry, comparison)
+        divergence = DivergenceMonitor(store, links, telemetry, comparison)
         initialCheck = InitialCorruptionCheck(
             isEnabled: configuration.features.isEnabled(.initialCorruptCheck), membership: store.membership,
             findings: findings, logger: telemetry.logger, fatal: telemetry.fatal, client: transport.client,

@@ -71,6 +71,7 @@ package struct MembershipGuard {
             let isSecond = peers.hasEtcd && members.contains(where: \.isLearner)
             // A leader of etcd would never promote it. etcd itself refuses such a voter.
             if added.becomesVoter, isSecond || peers.meetsEtcd { return .refuse(.unhealthyCluster) }
+            if let obstacle = peers.obstacle(to: .init(.learner)) { return .refuse(.besideEtcd(obstacle)) }
             return isSecond ? .refuse(GRPCStatus(.tooManyLearners)) : verdict
         case .remove(let id):
             if let refusal = refusalOfRemoving(id) { return .refuse(refusal) }

@@ -54,6 +54,8 @@ final class LeaseExpiry {
     }
 
     private func checkpointDue() {
+        // A renewal needs an entry that resets the checkpoint, and by then an etcd may be back.
+        if EtcdRelease(context.membership.servedVersion).has(.leaseCheckpoint) { return }
         let due = context.lessor.dueCheckpoints(at: context.leaseTime)
         if !due.isEmpty { leases.proposeCheckpoints(due) }
     }

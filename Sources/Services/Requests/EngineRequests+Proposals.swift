@@ -27,6 +27,12 @@ extension EngineRequests {
         data.appendInternalRaftRequest(
             kind, request, id: id, username: asker.user, authRevision: asker.revision)
         guard data.count <= context.limits.requestBytesMax else { return .requestTooLarge }
+        if context.membership.expectsEtcd {
+            switch screen(kind, request, by: asker) {
+            case .passed(let differences): data.appendField(EtcdDifferences.fieldNumber, differences.rawValue)
+            case .refused(let status): return status
+            }
+        }
         if let call {
             guard queue.add(id, data, isBrief: isBrief, changes: changes, of: call) else {
                 return .tooManyRequests

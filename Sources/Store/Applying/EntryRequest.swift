@@ -12,6 +12,7 @@ struct EntryRequest {
     var authRevision: UInt64 = 0
     /// Every InternalRaftRequest of etcd 3 has one; the older bare requests have none.
     var hasHeader = false
+    var differences: EtcdDifferences = []
 
     init(decoding bytes: borrowing RawSpan) throws(WireError) {
         var outerID: UInt64 = 0
@@ -19,6 +20,7 @@ struct EntryRequest {
         while let field = try cursor.nextInlined(in: bytes) {
             switch (field.number, field.value) {
             case (1, .varint(let number)): outerID = number
+            case (EtcdDifferences.fieldNumber, .varint(let bits)): differences = .init(rawValue: bits)
             case (InternalRaftRequest.headerNumber, .bytes(let at)): try header(bytes, at)
             case (_, .bytes(let at)):
                 if let known = InternalRaftRequest.Kind(rawValue: field.number) {

@@ -12,8 +12,8 @@ package enum StateEvent: Sendable, Equatable {
     case downgrade(DowngradeTarget)
     case alarmRaised(AlarmRecord)
     case alarmDisarmed(AlarmRecord)
-    /// The first entry since the start that changes keys of etcd's v2 API, which are not kept here.
-    case version2Write(LogIndex)
+    /// The first entry since the start that writes at or below this key of etcd's v2 API, which is not kept.
+    case version2Write(LogIndex, key: String)
     /// History before this revision cannot be read any more.
     case compacted(Int64)
     /// A request of the Auth service that changed something, with its first two fields: the user or role it

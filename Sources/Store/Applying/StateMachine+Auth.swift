@@ -91,7 +91,10 @@ extension StateMachine {
             return try auth.change { (state) throws(StoreError) in try state.revokeRole(second, from: name) }
         case .authRoleAdd: return try auth.change { (state) throws(StoreError) in try state.addRole(name) }
         case .authRoleDelete:
-            return try auth.change { (state) throws(StoreError) in try state.deleteRole(name) }
+            let stays = follows(.heldRole)
+            return try auth.change { (state) throws(StoreError) in
+                try state.deleteRole(name, staysWithUsers: stays)
+            }
         case .authRoleGrantPermission:
             return try auth.change { (state) throws(StoreError) in
                 try state.grantPermission(request.message(2).map(AuthPermission.init), to: name)

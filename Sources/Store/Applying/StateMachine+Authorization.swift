@@ -43,6 +43,7 @@ extension StateMachine {
             }
             return
         }
+        let lessor = follows(.leasePermission) ? nil : lessor
         switch request.kind {
         case .put:
             let put = decode { () throws(WireError) in try PutCommand(decoding: bytes, at: at) }
@@ -50,6 +51,9 @@ extension StateMachine {
         case .txn:
             let transaction = decode { () throws(WireError) in try Transaction(decoding: bytes, at: at) }
             if let transaction { try permissions.check(transaction, in: bytes, lessor) }
+            if membership.hasEtcd, !permissions.isRoot, transaction?.hasReversedRange == true {
+                doubtfulEntries.add()
+            }
         case .deleteRange:
             let command = decode { () throws(WireError) in try DeleteRangeCommand(decoding: bytes, at: at) }
             if let command { try permissions.check(command) }
@@ -60,7 +64,8 @@ extension StateMachine {
     }
 
     /// For etcd a lease without keys needs no user, and the role root is enough at any auth revision. The
-    /// latter came with 3.4.27 and 3.5.10; a cluster of 3.4 is taken for one of Debian's 3.4.23.
+    /// latter came with 3.4.27 and 3.5.10; a cluster of 3.4 is taken for one of Debian's 3.4.23. Before 3.3
+    /// nothing is checked, and the leader revokes expired leases without a user.
     ///
     /// Earlier releases of this server refuse both. Their logs must give the same state here, and they may be
     /// members of this cluster, so etcd's rule holds only beside etcd. What this server proposes as root
@@ -68,10 +73,10 @@ extension StateMachine {
     private func checkRevocation(
         _ request: EntryRequest, in bytes: borrowing RawSpan, by asker: AuthIdentity
     ) throws(StoreError) {
-        guard let numbers = numbers(in: bytes, request.at) else { return }
+        guard let numbers = numbers(in: bytes, request.at), !follows(.leasePermission) else { return }
         let lease = numbers[LeaseRevokeRequest.Field.id] ?? 0
         if membership.hasEtcd {
-            let trustsRoot = membership.clusterVersion != ClusterVersion(major: 3, minor: 4)
+            let trustsRoot = membership.servedVersion > .v3_4
             if trustsRoot && auth.hasRootRole(asker.user) || lessor.keyBounds(of: lease) == nil { return }
         }
         try auth.permissions(of: asker).checkLease(lease, of: lessor)

@@ -7,6 +7,9 @@ import Wire
 
 /// Members, versions and alarms (docs/protocol/members.md).
 extension StateMachine {
+    /// Further keys of the v2 API are not named in the log.
+    private static let toldVersion2KeysMax = 100
+
     /// Applies a change of the membership. A refused one changes nothing in Raft either, and the proposer
     /// gets the reason.
     func applyConfiguration(_ entry: Entry, into results: inout ApplyResults) -> InapplicableEntry.Reason? {
@@ -23,12 +26,15 @@ extension StateMachine {
         do {
             changes += try membership.apply(wanted)
             events.append(.membership(wanted, before: before))
+            // etcd may have refused it for the sake of a learner that this member lacks.
+            if membership.hasRefusedLearners { doubtfulEntries.add() }
             changes.append(StoredState.stored(membership.configuration))
             change = ConfigurationChange(wanted.kind, wanted.member)
             outcome = .members(member: membership.member(wanted.member), all: membership.members)
         } catch {
-            // From 3.6 on the limit is a flag of each etcd.
-            if error == .tooManyLearners { doubtfulEntries.add() }
+            // etcd may have accepted it.
+            doubtfulEntries.add()
+            changes += membership.note(wanted, refusedWith: error)
             outcome = .failure(error)
         }
         if isAwaited(decoded.request) {
@@ -136,9 +142,11 @@ extension StateMachine {
         {
             outcome = applyV2Attributes(request, of: MemberID(hex: parts[3]))
         } else {
-            if !hasToldOfVersion2, ["PUT", "POST", "DELETE"].contains(request.method) {
-                hasToldOfVersion2 = true
-                events.append(.version2Write(consistentIndex + 1))
+            if ["PUT", "POST"].contains(request.method), request.path.hasPrefix("/1/"),
+                toldVersion2Keys.count < Self.toldVersion2KeysMax,
+                toldVersion2Keys.insert("/\(parts[2])").inserted
+            {
+                events.append(.version2Write(consistentIndex + 1, key: "/\(parts[2])"))
             }
             return nil
         }

@@ -9,10 +9,10 @@ extension StateMachine {
         guard let numbers = numbers(in: bytes, at) else { return nil }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         if alarms.isActive(.noSpace) { return .failure(.noSpace) }
+        var ttl = numbers[LeaseGrantRequest.Field.ttl] ?? 0
+        if ttl > Lessor.ttlMax, follows(.longLease) { ttl = Lessor.ttlMax }
         do {
-            let record = try lessor.grant(
-                id: numbers[LeaseGrantRequest.Field.id] ?? 0, ttl: numbers[LeaseGrantRequest.Field.ttl] ?? 0,
-                at: now)
+            let record = try lessor.grant(id: numbers[LeaseGrantRequest.Field.id] ?? 0, ttl: ttl, at: now)
             store(record)
             counts.grantedTTLs.append(record.ttl)
             return .leaseGrant(revision: keyspace.currentRevision, id: record.id, ttl: record.ttl)

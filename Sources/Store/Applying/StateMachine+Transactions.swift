@@ -11,7 +11,10 @@ extension StateMachine {
         let decoded = decode { () throws(WireError) in
             try Transaction(decoding: bytes, at: at, omitsRanges: isLong)
         }
-        guard let transaction = decoded else { return nil }
+        guard var transaction = decoded else { return nil }
+        if transaction.compares.contains(where: { !$0.hasOperand }), follows(.missingOperand) {
+            transaction.compares = transaction.compares.map(\.equalWithoutOperand)
+        }
         if transaction.hasEmptyKey { return .failure(.keyNotProvided) }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         if alarms.isActive(.noSpace), transaction.quotaCost > 0 { return .failure(.noSpace) }

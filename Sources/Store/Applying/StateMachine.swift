@@ -55,8 +55,10 @@ package final class StateMachine {
     var changes: [BucketChange] = []
     /// What `apply` has to tell besides its answers.
     var events: [StateEvent] = []
-    /// A write of etcd's v2 API is told once.
-    var hasToldOfVersion2 = false
+    /// The keys at the top of etcd's v2 API whose creation has been told.
+    var toldVersion2Keys: Set<String> = []
+    /// Those that the entry which is being applied lists.
+    private var listedDifferences: EtcdDifferences = []
 
     /// `state` is the one from which `store` was made.
     /// `compacted` is called on the flush thread when the records below a revision are gone for good.
@@ -130,6 +132,7 @@ package final class StateMachine {
         if !request.hasHeader, let bare = BareRequest(decoding: bytes) {
             return applyV2(bare, into: &results)
         }
+        listedDifferences = request.differences
         guard let kind = request.kind else { return .unknownRequest }
         if kind == .v2 {
             guard let bare = BareRequest(decoding: bytes.extracting(request.at)) else { return .unreadable }
@@ -178,6 +181,14 @@ package final class StateMachine {
         case .v2, .downgradeVersionTest, nil:
             fatalError("An entry without a request of the v3 API was applied as one.")
         }
+    }
+
+    /// Whether the present entry is applied by that rule of an etcd before 3.4. Ordinary requests to such a
+    /// member meet these rules, and the version of the cluster tells them. An entry that lists the difference
+    /// was proposed without such a member.
+    func follows(_ difference: EtcdDifference) -> Bool {
+        membership.hasEtcd && !listedDifferences.contains(.init(difference))
+            && EtcdRelease(membership.servedVersion).has(difference)
     }
 
     /// Whether a call of this member waits for the request with this id.

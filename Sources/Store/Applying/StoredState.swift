@@ -20,6 +20,7 @@ package struct StoredState: Sendable, Equatable {
     package var clusterVersion: ClusterVersion?
     package var downgrade = DowngradeTarget(enabled: false, version: "")
     package var hasEtcd = false
+    var refusedLearners: [MemberID: ClusterMember] = [:]
     package var auth = StoredAuth()
 
     /// A fresh store's.
@@ -85,6 +86,10 @@ package struct StoredState: Sendable, Equatable {
                 return clusterVersion != nil
             }
             if key == Membership.etcdRecord.key { hasEtcd = true }
+            if key.starts(with: Membership.refusedLearnerPrefix) {
+                guard let learner = ClusterMember(json: value) else { return false }
+                refusedLearners[learner.id] = learner
+            }
             if key == Array("downgrade".utf8) {
                 guard let target = DowngradeTarget(json: value) else { return false }
                 downgrade = target
@@ -135,7 +140,8 @@ package struct StoredState: Sendable, Equatable {
         lessor: Lessor, membership: Membership, alarms: Alarms, auth: AuthStore, keyspace: Keyspace
     ) throws(LoadError) {
         membership.restore(
-            members: members, removed: removed, clusterVersion: clusterVersion, downgrade: downgrade)
+            members: members, removed: removed, clusterVersion: clusterVersion, downgrade: downgrade,
+            refusedLearners: refusedLearners)
         _ = membership.setHasEtcd(hasEtcd)
         alarms.restore(self.alarms)
         auth.restore(self.auth)

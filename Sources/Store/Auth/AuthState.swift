@@ -56,6 +56,11 @@ struct AuthState: Sendable {
         return made
     }
 
+    /// What the user may do without its permissions from a key to the end.
+    func boundedPermissions(of name: [UInt8]) -> UserPermissions? {
+        users[name].map { UserPermissions(of: $0, roles: roles) { $0.rangeEnd != KeyInterval.openEnd } }
+    }
+
     // Switching.
 
     mutating func enable() throws(StoreError) -> [BucketChange] {
@@ -129,12 +134,14 @@ struct AuthState: Sendable {
         return commit([store(AuthRole(name: name))])
     }
 
-    /// Deletes a role, also from all users.
-    mutating func deleteRole(_ name: [UInt8]) throws(StoreError) -> [BucketChange] {
+    /// Deletes a role, also from all users unless it `staysWithUsers`.
+    mutating func deleteRole(_ name: [UInt8], staysWithUsers: Bool = false) throws(StoreError)
+        -> [BucketChange]
+    {
         if isEnabled, name == Self.root { throw .invalidAuthManagement }
         guard roles.removeValue(forKey: name) != nil else { throw .roleNotFound }
         var changes = [BucketChange(.authRoles, key: name, value: nil)]
-        for holder in userNames {
+        for holder in userNames where !staysWithUsers {
             guard var user = users[holder], user.roles.contains(name) else { continue }
             user.roles.removeAll { $0 == name }
             changes.append(store(user))

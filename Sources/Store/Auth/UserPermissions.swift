@@ -8,15 +8,22 @@ package struct UserPermissions: Sendable, Equatable {
     let readable: KeyIntervals
     let writable: KeyIntervals
 
-    init(of user: AuthUser, roles: [[UInt8]: AuthRole]) {
+    init(
+        of user: AuthUser, roles: [[UInt8]: AuthRole], where counts: (AuthPermission) -> Bool = { _ in true }
+    ) {
         isRoot = user.roles.contains(AuthState.root)
-        let granted = user.roles.flatMap { roles[$0]?.permissions ?? [] }
+        let granted = user.roles.flatMap { roles[$0]?.permissions ?? [] }.filter(counts)
         func merged(_ isWanted: (AuthPermission) -> Bool) -> KeyIntervals {
             KeyIntervals(
                 merging: granted.filter(isWanted).map { KeyInterval(key: $0.key, rangeEnd: $0.rangeEnd) })
         }
         readable = merged(\.mayRead)
         writable = merged(\.mayWrite)
+    }
+
+    /// Whether a permission reaches from some key to the end.
+    var hasOpenEnd: Bool {
+        [readable, writable].contains { $0.intervals.last.map { $0.end == nil } ?? false }
     }
 
     /// Throws `permissionDenied` unless every key of the range may be accessed so.
@@ -39,12 +46,12 @@ package struct UserPermissions: Sendable, Equatable {
         }
     }
 
-    /// What a put needs, in etcd's order.
-    func check(_ put: PutCommand, in bytes: borrowing RawSpan, _ lessor: Lessor) throws(StoreError) {
+    /// What a put needs, in etcd's order. Without a `lessor` its lease needs nothing.
+    func check(_ put: PutCommand, in bytes: borrowing RawSpan, _ lessor: Lessor?) throws(StoreError) {
         if isRoot { return }
         let key = bytes.copied(put.key)
         try check(.write, key)
-        try checkLease(put.lease, of: lessor)
+        if let lessor { try checkLease(put.lease, of: lessor) }
         if put.wantsPrevious { try check(.read, key) }
     }
 
@@ -55,7 +62,7 @@ package struct UserPermissions: Sendable, Equatable {
 
     /// Both branches must be allowed, whichever is taken, so that a refusal tells nothing of the keys.
     func check(
-        _ transaction: Transaction, in bytes: borrowing RawSpan, _ lessor: Lessor
+        _ transaction: Transaction, in bytes: borrowing RawSpan, _ lessor: Lessor?
     ) throws(StoreError) {
         if isRoot { return }
         for comparison in transaction.compares { try check(.read, comparison.key, comparison.rangeEnd) }

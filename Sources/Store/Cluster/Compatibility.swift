@@ -20,8 +20,10 @@ package struct PeerProgram: Sendable, Equatable {
 ///
 /// It depends on connections, so it must never decide what an entry does.
 package struct Compatibility: Sendable {
+    private let membership: Membership
     private let clusterVersion: ClusterVersion?
-    private let programs: [PeerProgram?]
+    private let programsByID: [MemberID: PeerProgram?]
+    private var programs: some Collection<PeerProgram?> { programsByID.values }
     /// Whether a voter that may run etcd is not connected.
     private let missesEtcd: Bool
     /// Whether a member runs etcd, or did so when it was last heard of.
@@ -33,7 +35,8 @@ package struct Compatibility: Sendable {
     /// `programs` has every other member, with nil for one that is not connected.
     package init(_ membership: Membership, programs: [MemberID: PeerProgram?]) {
         clusterVersion = membership.clusterVersion
-        self.programs = Array(programs.values)
+        self.membership = membership
+        programsByID = programs
         hasEtcd = membership.hasEtcd || programs.values.contains { $0?.isEtcd == true }
         missesEtcd = hasEtcd && programs.contains { $1 == nil && membership.member($0)?.isLearner == false }
     }
@@ -45,6 +48,39 @@ package struct Compatibility: Sendable {
 
     /// Whether a member that runs etcd is connected.
     package var meetsEtcd: Bool { !releases.isEmpty }
+
+    /// Whether requests have to pass the `ProposalScreen`. Before 3.4 they always do, because entries are then
+    /// applied by some of etcd's rules.
+    package var screensProposals: Bool {
+        membership.servedVersion < .v3_4 || hasEtcd && programs.contains { $0?.isEtcd != false }
+    }
+
+    /// Names the member for whose sake a request that depends on these differences must not be proposed.
+    ///
+    /// A member that is not connected may run etcd. It does not count while the members of this server can
+    /// commit without it, because it then gets a snapshot instead of the entry. That is no help with a
+    /// learner, which the snapshot would contain.
+    package func obstacle(to differences: EtcdDifferences) -> String? {
+        guard hasEtcd, !differences.isEmpty else { return nil }
+        let members = membership.members
+        let program = { (member: ClusterMember) in programsByID[member.id] ?? nil }
+        func text(_ member: ClusterMember, _ state: String, _ version: ClusterVersion) -> String? {
+            differences.first(of: EtcdRelease(version)).map {
+                "member \(member.isStarted ? member.name : member.id.hex) \(state), which would apply this "
+                    + "request differently: \($0.text)"
+            }
+        }
+        for member in members {
+            guard let known = program(member), known.isEtcd else { continue }
+            if let found = text(member, "runs etcd \(known.version.text)", known.version) { return found }
+        }
+        let voters = members.filter { !$0.isLearner }
+        let own = voters.count { $0.id == membership.localID || program($0)?.isEtcd == false }
+        if 2 * own > voters.count, !meetsEtcd, !differences.contains(.init(.learner)) { return nil }
+        let version = membership.servedVersion
+        return voters.first { $0.id != membership.localID && program($0) == nil }
+            .flatMap { text($0, "is not connected and may run etcd \(version.shortText)", version) }
+    }
 
     /// Whether simple tokens are given out with the index of the entry before their own, which is the only
     /// form that etcd knows from 3.5.3 on.

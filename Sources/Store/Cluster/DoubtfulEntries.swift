@@ -24,6 +24,7 @@ extension StateMachine {
         case .invalidAuthManagement: return request.kind == .authRoleGrantPermission
         case .permissionDenied, .authOldRevision, .userEmpty, .userNotFound:
             return request.kind == .txn || request.kind == .leaseRevoke || !alarms.list().isEmpty
+                || membership.servedVersion < .v3_4
         default: return false
         }
     }

@@ -4,20 +4,31 @@ import SwiftProtobuf
 import Wire
 
 extension EtcdRelease {
-    /// Whether this release lives through applying the entry. If not, it also ends at every later start.
+    /// Whether this release can be given the entry. Most entries that it cannot apply end it, also at every
+    /// later start.
     ///
-    ///     entry                                          ends etcd
-    ///     a request that 3.5 has added                   3.4
+    ///     entry                                          is not for etcd
+    ///     one that lists `EtcdDifferences`               with one of them
+    ///     a learner, a lease checkpoint                  before 3.4
+    ///     a request that 3.5 has added                   before 3.5
     ///     a cluster version                              of a lower version
     ///     a v2 request for attributes or the version     from 3.7 on
     ///     any other v2 request                           from 3.6 on
     ///
     /// Source: `applyEntryNormal` in etcd server/etcdserver/server.go of each version.
     package func canApply(_ entry: Entry) -> Bool {
-        guard entry.kind == .normal, !entry.data.isEmpty else { return true }
+        if entry.data.isEmpty { return true }
         // The span does not outlive the entry.
         let bytes = unsafe entry.data.span.bytes
-        guard let request = try? EntryRequest(decoding: bytes) else { return false }
+        guard entry.kind == .normal else {
+            switch try? MembershipChange.decode(bytes).change {
+            case .add(let member): return !(member.isLearner && has(.learner))
+            case .promote: return !has(.learner)
+            case .remove, .update, nil: return true
+            }
+        }
+        guard let request = try? EntryRequest(decoding: bytes), request.differences.first(of: self) == nil
+        else { return false }
         func isAtLeast(_ minor: Int) -> Bool { version >= ClusterVersion(major: 3, minor: minor) }
         func reaches(_ text: String) -> Bool {
             ClusterVersion(text).map { ($0.major, $0.minor) <= (version.major, version.minor) } ?? true
@@ -33,7 +44,21 @@ extension EtcdRelease {
             return isAtLeast(5) && reaches(wanted?.ver ?? "")
         case .clusterMemberAttrSet, .downgradeInfoSet, .authStatus: return isAtLeast(5)
         case .downgradeVersionTest: return isAtLeast(6)
+        case .leaseCheckpoint: return !has(.leaseCheckpoint)
         default: return request.kind != nil
+        }
+    }
+
+    /// Whether an entry of a user may raise the auth revision when it is applied a second time.
+    package static func raisesAuthRevisionAgain(entry bytes: borrowing RawSpan) -> Bool {
+        guard let request = try? EntryRequest(decoding: bytes), !request.username.isEmpty else {
+            return false
+        }
+        switch request.kind {
+        case .authDisable, .authUserDelete, .authUserChangePassword, .authUserRevokeRole, .authRoleDelete,
+            .authRoleGrantPermission:
+            return true
+        default: return false
         }
     }
 }

@@ -1,6 +1,9 @@
 import Wire
 
 extension ClusterVersion {
+    package static let v3_1 = ClusterVersion(major: 3, minor: 1)
+    package static let v3_2 = ClusterVersion(major: 3, minor: 2)
+    package static let v3_3 = ClusterVersion(major: 3, minor: 3)
     package static let v3_4 = ClusterVersion(major: 3, minor: 4)
     package static let v3_5 = ClusterVersion(major: 3, minor: 5)
     package static let v3_6 = ClusterVersion(major: 3, minor: 6)
@@ -10,7 +13,9 @@ extension ClusterVersion {
 
     /// The last patch release of each version that a member can stand for. Clients go by the patch number:
     /// kube-apiserver asks for the progress of watches only from 3.4.31 and 3.5.13 on.
-    fileprivate static let lastPatches = [v3_4: 45, v3_5: 33, v3_6: 14, v3_7: 1]
+    fileprivate static let lastPatches = [
+        v3_1: 20, v3_2: 32, v3_3: 27, v3_4: 45, v3_5: 33, v3_6: 14, v3_7: 1,
+    ]
 }
 
 /// A member stands for an etcd of the cluster's version (docs/protocol/versions.md). A leader of any kind
@@ -23,7 +28,7 @@ extension Membership {
 
     /// The version whose answers this member gives. The log determines it, so it may decide what an entry
     /// does.
-    package var servedVersion: ClusterVersion { min(max(decidedVersion ?? .newest, .v3_4), .newest) }
+    package var servedVersion: ClusterVersion { min(max(decidedVersion ?? .newest, .v3_1), .newest) }
 
     /// The release that this member tells clients and other members.
     package var toldVersion: ClusterVersion {

@@ -25,16 +25,23 @@ package final class Membership: Sendable {
         var clusterVersion: ClusterVersion?
         var downgrade = DowngradeTarget(enabled: false, version: "")
         var hasEtcd = false
+        /// See `note(_:refusedWith:)`.
+        var refusedLearners: [MemberID: ClusterMember] = [:]
     }
 
     /// The record of bucket `cluster` that exists while `hasEtcd` is true.
     package static let etcdRecord = (key: Array("hasEtcd".utf8), value: Array("true".utf8))
+
+    /// The records of bucket `cluster` for refused learners have this key, followed by the id.
+    static let refusedLearnerPrefix = Array("refusedLearner/".utf8)
 
     /// This member.
     package let localID: MemberID
     private let state: Mutex<State>
     /// Every call reads it, and therefore it is not protected by the lock.
     private let role = Atomic(LocalRole.voter)
+    /// The value of `expectsEtcd`, which every write reads.
+    private let isEtcdExpected = Atomic(false)
 
     package init(localID: MemberID, clusterID: UInt64) {
         self.localID = localID
@@ -69,6 +76,9 @@ package final class Membership: Sendable {
     /// members of this server at the same index, so it may decide what an entry does.
     package var hasEtcd: Bool { state.withLock { $0.hasEtcd } }
 
+    /// Whether proposals have to allow for etcd: `hasEtcd`, or the cluster has a version before 3.4.
+    package var expectsEtcd: Bool { isEtcdExpected.load(ordering: .relaxed) }
+
     /// Raft's configuration of exactly these members.
     package var configuration: ConfigurationState {
         let all = members
@@ -87,6 +97,13 @@ package final class Membership: Sendable {
     /// `tooManyLearners` here as well.
     func apply(_ change: MembershipChange) throws(StoreError) -> [BucketChange] {
         let result: Result<[BucketChange], StoreError> = state.withLock { state in
+            if case .promote(let id) = change, state.members[id] == nil,
+                let learner = state.refusedLearners.removeValue(forKey: id)
+            {
+                state.members[id] = learner
+                return .success(
+                    [Membership.storedRefusal(of: id, state)] + Membership.make(change, in: &state))
+            }
             if let error = Membership.refusal(of: change, by: state) {
                 return .failure(error)
             }
@@ -94,6 +111,33 @@ package final class Membership: Sendable {
         }
         noteLocal()
         return try result.get()
+    }
+
+    /// Keeps track of the learners that were refused for their number.
+    ///
+    /// From 3.6 on the limit is a flag of each etcd, which the log does not tell, so etcd may have such a
+    /// learner. That changes no quorum until it is promoted. A leader proposes the promotion only of a learner
+    /// that it has, so `apply` then admits it here too.
+    func note(_ change: MembershipChange, refusedWith error: StoreError) -> [BucketChange] {
+        state.withLock { state in
+            let id = change.member
+            let before = state.refusedLearners[id]
+            switch change {
+            case .add(let member) where error == .tooManyLearners: state.refusedLearners[id] = member
+            case .update(_, let urls): state.refusedLearners[id]?.peerURLs = urls
+            case .remove: state.refusedLearners[id] = nil
+            case .add, .promote: break
+            }
+            return state.refusedLearners[id] == before ? [] : [Membership.storedRefusal(of: id, state)]
+        }
+    }
+
+    var hasRefusedLearners: Bool { state.withLock { !$0.refusedLearners.isEmpty } }
+
+    private static func storedRefusal(of id: MemberID, _ state: State) -> BucketChange {
+        BucketChange(
+            .cluster, key: refusedLearnerPrefix + id.hex.utf8,
+            value: state.refusedLearners[id].map { Array($0.json.utf8) })
     }
 
     /// The reason for which a change would be refused now, or nil.
@@ -107,6 +151,7 @@ package final class Membership: Sendable {
             current = local.becomesVoter ? .comingVoter : .learner
         }
         role.store(current, ordering: .relaxed)
+        isEtcdExpected.store(hasEtcd || servedVersion < .v3_4, ordering: .relaxed)
     }
 
     private static func refusal(of change: MembershipChange, by state: State) -> StoreError? {
@@ -161,9 +206,13 @@ package final class Membership: Sendable {
     /// Stores the name and client URLs that a member has published. Ignores an unknown member.
     func setAttributes(of id: MemberID, name: String, clientURLs: [String]) -> [BucketChange] {
         state.withLock { state in
-            guard var member = state.members[id] else { return [] }
+            guard var member = state.members[id] ?? state.refusedLearners[id] else { return [] }
             member.name = name
             member.clientURLs = clientURLs
+            if state.members[id] == nil {
+                state.refusedLearners[id] = member
+                return [Membership.storedRefusal(of: id, state)]
+            }
             state.members[id] = member
             return [Membership.stored(member)]
         }
@@ -171,6 +220,7 @@ package final class Membership: Sendable {
 
     func setClusterVersion(_ version: ClusterVersion) -> [BucketChange] {
         state.withLock { $0.clusterVersion = version }
+        noteLocal()
         return [BucketChange(.cluster, key: Array("clusterVersion".utf8), value: Array(version.text.utf8))]
     }
 
@@ -182,6 +232,7 @@ package final class Membership: Sendable {
     func setHasEtcd(_ hasEtcd: Bool) -> [BucketChange] {
         if hasEtcd == self.hasEtcd { return [] }
         state.withLock { $0.hasEtcd = hasEtcd }
+        noteLocal()
         return [
             BucketChange(.cluster, key: Self.etcdRecord.key, value: hasEtcd ? Self.etcdRecord.value : nil)
         ]
@@ -190,13 +241,14 @@ package final class Membership: Sendable {
     /// Takes over what the buckets hold.
     func restore(
         members: [ClusterMember], removed: [MemberID], clusterVersion: ClusterVersion?,
-        downgrade: DowngradeTarget
+        downgrade: DowngradeTarget, refusedLearners: [MemberID: ClusterMember] = [:]
     ) {
         state.withLock { state in
             state.members = Dictionary(members.map { ($0.id, $0) }, uniquingKeysWith: { $1 })
             state.removed = Set(removed)
             state.clusterVersion = clusterVersion
             state.downgrade = downgrade
+            state.refusedLearners = refusedLearners
         }
         noteLocal()
     }

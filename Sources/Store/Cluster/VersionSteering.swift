@@ -24,7 +24,7 @@ package struct VersionSteering: Sendable {
 
     /// Whether `next` needs a poll now. Mostly it does not.
     package static func needsPoll(_ membership: Membership) -> Bool {
-        membership.downgrade.enabled || membership.decidedVersion.map { $0 < .v3_4 } ?? true
+        membership.downgrade.enabled || membership.decidedVersion == nil
     }
 
     /// `poll` is `unasked` on a member that does not lead. `programs` has every other member, with nil for

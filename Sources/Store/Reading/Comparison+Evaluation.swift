@@ -78,7 +78,7 @@ extension Comparison {
         static let lease: Int32 = 4
     }
 
-    private enum Relation {
+    enum Relation {
         static let equal: Int32 = 0
         static let greater: Int32 = 1
         static let less: Int32 = 2

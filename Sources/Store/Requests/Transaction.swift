@@ -23,6 +23,8 @@ package struct Transaction: Sendable, Equatable {
     private(set) var omittedOfSuccess = 0
     private(set) var omittedOfFailure = 0
 
+    init(only operation: Operation) { success = [operation] }
+
     /// Decodes the message in `bytes`.
     package init(decoding bytes: borrowing RawSpan) throws(WireError) {
         try self.init(decoding: bytes, at: 0..<bytes.byteCount, depth: 0, false)

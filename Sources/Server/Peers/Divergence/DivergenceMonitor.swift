@@ -1,5 +1,6 @@
 import Logging
 import MVCC
+import MemberCore
 import Net
 import Raft
 import Services
@@ -7,20 +8,24 @@ import Store
 import Telemetry
 
 /// Finds members whose state has parted from this one's while etcd is in the cluster, and says in the log and
-/// in a metric which to replace (docs/protocol/peers.md). Belongs to the peers thread.
+/// in a metric which to replace (docs/protocol/peers.md). If that is this member, it stops serving. Belongs to
+/// the peers thread.
 ///
 /// It runs on followers too, because etcd may lead. It raises no alarm: that would stop all writes, and some
 /// releases of etcd part under an alarm.
 final class DivergenceMonitor {
     private let store: MemberStore
     private let engine: any Engine
+    private let status: MemberStatus
     private let telemetry: MemberTelemetry
     private let comparison: MemberComparison
     private var schedules: [MemberID: ComparisonSchedule] = [:]
     private var doubt = ComparisonSchedule.Doubt()
     private var lastEtcd: MonotonicTime?
+    /// The members that have run etcd since the start of this one, and so have its results.
+    private var etcdMembers: Set<MemberID> = []
     private var told: [MemberID: ReplacementReason] = [:]
-    private var unreadable: Set<MemberID> = []
+    private var warnings: [MemberID: Set<String>] = [:]
 
     /// For how long members are still compared after the last etcd, from which one may have its state.
     private static let aftermath: Duration = .seconds(600)
@@ -29,17 +34,18 @@ final class DivergenceMonitor {
         + "directory; `etcdctl doctor` prints the commands"
 
     init(
-        _ store: MemberStore, engine: any Engine, _ telemetry: MemberTelemetry, _ comparison: MemberComparison
+        _ store: MemberStore, _ links: MemberLinks, _ telemetry: MemberTelemetry,
+        _ comparison: MemberComparison
     ) {
         self.store = store
-        self.engine = engine
+        engine = links.engine
+        status = links.status
         self.telemetry = telemetry
         self.comparison = comparison
-        comparison.usersUnknown = { [weak self] member in
-            guard self?.unreadable.insert(member.id).inserted == true else { return }
+        comparison.warn = { [weak self] member, text in
+            guard self?.warnings[member.id, default: []].insert(text).inserted == true else { return }
             telemetry.logger.warning(
-                "users and roles are not compared with a member: /metrics of its client URLs cannot be read",
-                metadata: ["member": "\(member.id.hex)", "name": "\(member.name)"])
+                "\(text)", metadata: ["member": "\(member.id.hex)", "name": "\(member.name)"])
         }
     }
 
@@ -56,19 +62,43 @@ final class DivergenceMonitor {
         schedules = schedules.filter { id, _ in members.contains { $0.id == id } }
         for other in members where engine.status.leader != nil {
             guard let program = programs[other.id] ?? nil else { continue }
+            if program.isEtcd { etcdMembers.insert(other.id) }
             var schedule = schedules[other.id] ?? ComparisonSchedule(at: now)
-            let isDue = schedule.begin(at: now, doubt, megabytes: engine.backendSize.inUse >> 20)
+            let hashed = program.tellsHash ? engine.backendSize.inUse : 0
+            let isDue = schedule.begin(at: now, doubt, megabytes: hashed >> 20)
             schedules[other.id] = schedule
             guard isDue else { continue }
             comparison.compare(other, program, turn: schedule.turn) { [weak self] result in
                 self?.compared(other.id, result)
             }
         }
+        if status.hasDiverged { leaveLeadership(among: members) }
         let isOpen = schedules.contains { ($1.isSuspect || $1.isWanted) && (programs[$0] ?? nil) != nil }
-        if isOpen, !schedules.values.contains(where: { $0.difference?.isExplained == true }) { return }
-        var verdict = Self.verdict(schedules, local: store.membership.localID, size: members.count)
+        if isOpen, 2 * schedules.count(where: { $1.difference != nil }) <= members.count { return }
+        var verdict = Self.verdict(
+            schedules, local: store.membership.localID, size: members.count, etcd: etcdMembers)
+        setDiverged(verdict[store.membership.localID] != nil)
         for member in members where compatibility.isMistaken(member) { verdict[member.id] = .updatedLearner }
         if verdict != told { tell(verdict, members) }
+    }
+
+    private func setDiverged(_ hasDiverged: Bool) {
+        guard hasDiverged != status.hasDiverged else { return }
+        status.hasDiverged = hasDiverged
+        guard hasDiverged else { return telemetry.logger.info("this member serves clients again") }
+        telemetry.logger.error(
+            "this member holds other data than the cluster, and stops serving clients",
+            metadata: ["next": "\(Self.advice)"])
+    }
+
+    /// As the leader it would spread its state by snapshots, and end leases by it.
+    private func leaveLeadership(among members: [ClusterMember]) {
+        guard engine.status.leader == store.membership.localID else { return }
+        let active = engine.activePeers
+        let heir = members.first {
+            !$0.isLearner && active[$0.id] != nil && schedules[$0.id]?.difference != nil
+        }
+        if let heir { engine.transferLeadership(to: heir.id) }
     }
 
     private func compared(_ id: MemberID, _ result: MemberComparison.Result) {
@@ -77,18 +107,19 @@ final class DivergenceMonitor {
         for other in schedules.keys { schedules[other]?.isWanted = true }
     }
 
-    /// The members to replace. The result of this server is kept even against a majority, but only where a
-    /// doubtful entry explains the difference: otherwise this member's disk may be at fault.
+    /// The members to replace. Clients must see one history, and a member of `etcd` never stops serving. So the
+    /// side of this member stays against one only if it is the larger, whoever has applied an entry rightly.
     static func verdict(
-        _ schedules: [MemberID: ComparisonSchedule], local: MemberID, size: Int
+        _ schedules: [MemberID: ComparisonSchedule], local: MemberID, size: Int, etcd: Set<MemberID> = []
     ) -> [MemberID: ReplacementReason] {
         func all(_ ids: [MemberID], _ reason: ReplacementReason) -> [MemberID: ReplacementReason] {
             Dictionary(uniqueKeysWithValues: ids.map { ($0, reason) })
         }
         let differing = schedules.compactMapValues(\.difference)
         let (theirs, ours) = (Array(differing.keys), [local] + schedules.filter(\.value.agrees).keys)
-        if differing.values.contains(where: \.isExplained) { return all(theirs, .misapplied) }
         if 2 * theirs.count > size { return all(ours, .minority) }
+        if theirs.count >= ours.count, !etcd.isDisjoint(with: theirs) { return all(ours, .undecided) }
+        if differing.values.contains(where: \.isExplained) { return all(theirs, .misapplied) }
         return all(theirs, 2 * ours.count > size ? .minority : .undecided)
     }
 
@@ -103,7 +134,9 @@ final class DivergenceMonitor {
                 "member": "\(member.id.hex)", "name": "\(member.name)", "reason": "it \(reason.text)",
                 "next": "\(Self.advice)",
             ]
-            if let difference = schedules[member.id]?.difference {
+            if let difference = schedules[member.id]?.difference
+                ?? schedules.values.compactMap(\.difference).first
+            {
                 fields["difference"] = "\(difference.what), at revision \(difference.revision) or before"
             }
             telemetry.logger.error("a member has to be replaced", metadata: fields)

@@ -8,7 +8,7 @@ import Store
 import TLS
 import Wire
 
-/// Compares the state of another member with this one, with what every etcd from 3.4 on can be asked.
+/// Compares the state of another member with this one, with what every etcd can be asked.
 /// Belongs to the peers thread.
 ///
 ///     1. note the own revisions
@@ -20,6 +20,9 @@ import Wire
 ///
 /// An equal member cannot be ahead of this one after 6, nor behind 1 if 2 has worked. So neither lag nor
 /// load looks like a difference.
+///
+/// Before 3.4 etcd tells other members no hash. Its client port then serves for 2 (/health) and for 3 (Status),
+/// and only the revision and the members are compared.
 final class MemberComparison {
     enum Result: Equatable {
         /// The keys are equal through `revision`. `isCurrent`: the other had caught up.
@@ -33,14 +36,16 @@ final class MemberComparison {
     /// The numbers of a member that only grow.
     struct Revisions {
         var keys: Int64
-        var compaction: Int64
-        /// Nil if the member could not be asked.
+        /// These two are nil if the member could not be asked.
+        var compaction: Int64?
         var auth: UInt64?
 
         /// The name of the first number that is above that of `other`.
         func excess(over other: Revisions) -> String? {
             if keys > other.keys { return "revision" }
-            if compaction > other.compaction { return "compacted revision" }
+            if let compaction, let theirs = other.compaction, compaction > theirs {
+                return "compacted revision"
+            }
             if let auth, let theirs = other.auth, auth > theirs { return "auth revision" }
             return nil
         }
@@ -51,8 +56,15 @@ final class MemberComparison {
     private let clients: PeerClient
     private let pages: ActionPages
     private let queries: LeaderQueryHandler
-    /// Called when the users of a member cannot be compared.
-    var usersUnknown: (ClusterMember) -> Void = { _ in }
+    /// Called with what the operator should know about a member, although it is no difference.
+    var warn: (ClusterMember, String) -> Void = { _, _ in }
+
+    /// What the other member has told in the steps 2 to 4.
+    private struct Report {
+        var revisions: Revisions
+        var hash: HashAnswer.Hash?
+        var isCurrent: Bool
+    }
 
     private static let timeout: Duration = .seconds(5)
     private static let hashTimeout: Duration = .seconds(120)
@@ -81,40 +93,96 @@ final class MemberComparison {
     ) {
         guard !other.peerURLs.isEmpty else { return done(.unknown) }
         let (url, before) = (other.peerURLs[turn % other.peerURLs.count], own)
-        catchUp(url, program) { [self] isCurrent in
-            hash(at: url) { [self] hash in
-                guard let hash else { return done(.unknown) }
-                authRevision(of: other, at: other.clientURLs[...]) { [self] auth in
-                    let theirs = Revisions(
-                        keys: hash.hashRevision, compaction: hash.compactRevision, auth: auth)
-                    let floor = isCurrent ? before : nil
-                    members(at: url) { [self] members in
-                        queries.afterReadPoint { [self] isReached in
-                            guard isReached else { return done(.unknown) }
-                            guard let what = difference(theirs, members, atLeast: floor) else {
-                                return compareKeys(with: hash, isCurrent: isCurrent, done)
-                            }
-                            done(.different(what: what, revision: max(theirs.keys, before.keys)))
+        let stagesBefore = stages
+        report(of: other, program, at: url) { [self] report in
+            guard let report else { return done(.unknown) }
+            let (theirs, isCurrent) = (report.revisions, report.isCurrent)
+            members(at: url) { [self] members in
+                queries.afterReadPoint { [self] isReached in
+                    guard isReached else { return done(.unknown) }
+                    let what =
+                        theirs.excess(over: own) ?? (isCurrent ? before.excess(over: theirs) : nil)
+                        ?? members.flatMap {
+                            difference($0, of: other, program, isCurrent ? stagesBefore : [:])
                         }
+                    if let what {
+                        return done(.different(what: what, revision: max(theirs.keys, before.keys)))
                     }
+                    if let hash = report.hash { return compareKeys(with: hash, isCurrent: isCurrent, done) }
+                    // Writes that are under way may hide a difference of a few revisions.
+                    done(
+                        isCurrent && before.keys == own.keys
+                            ? .same(revision: theirs.keys, isCurrent: true) : .unknown)
                 }
             }
         }
     }
 
-    /// What the other member has and this one, which has caught up, lacks; or what it lacks of `floor`.
-    private func difference(_ theirs: Revisions, _ members: [MemberID], atLeast floor: Revisions?) -> String?
-    {
-        let known = store.membership
-        let stranger = members.first { known.member($0) == nil && !known.isRemoved($0) }
-        return theirs.excess(over: own) ?? floor?.excess(over: theirs)
-            ?? stranger.map { "members (only there: \($0.hex))" }
+    private func report(
+        of other: ClusterMember, _ program: PeerProgram, at url: String, _ done: @escaping (Report?) -> Void
+    ) {
+        guard program.tellsHash else { return status(of: other, at: other.clientURLs[...], done) }
+        catchUp(url, program) { [self] isCurrent in
+            hash(at: url) { [self] hash in
+                guard let hash else { return done(nil) }
+                authRevision(of: other, at: other.clientURLs[...]) { auth in
+                    let theirs = Revisions(
+                        keys: hash.hashRevision, compaction: hash.compactRevision, auth: auth)
+                    done(Report(revisions: theirs, hash: hash, isCurrent: isCurrent))
+                }
+            }
+        }
     }
 
-    private func members(at url: String, _ done: @escaping ([MemberID]) -> Void) {
+    /// Asks an etcd before 3.4, which answers /health when it has applied an entry of its own.
+    private func status(
+        of other: ClusterMember, at urls: ArraySlice<String>, _ done: @escaping (Report?) -> Void
+    ) {
+        guard let url = urls.first else {
+            if other.isStarted {
+                warn(other, "a member is not compared: its client URLs do not tell its status")
+            }
+            return done(nil)
+        }
+        clients.request("GET", url: url, path: "/health", timeout: Self.timeout) { [self] result in
+            let health = (try? result.get().body).flatMap { JSONValue(parsing: $0) }?["health"]
+            clients.request(
+                "POST", url: url, path: "/v3alpha/maintenance/status", body: Array("{}".utf8),
+                timeout: Self.timeout
+            ) { [self] result in
+                let header = (try? result.get().body).flatMap { JSONValue(parsing: $0) }?["header"]
+                // A client URL such as localhost may lead to another member.
+                guard header?["member_id"]?.text == String(other.id.rawValue),
+                    let revision = header?["revision"]?.text.flatMap({ Int64($0) })
+                else { return status(of: other, at: urls.dropFirst(), done) }
+                done(Report(revisions: Revisions(keys: revision), isCurrent: health?.text == "true"))
+            }
+        }
+    }
+
+    private var stages: [MemberID: MemberListComparison.Stage] {
+        MemberListComparison.stages(store.membership.members, removed: store.membership.removedIDs)
+    }
+
+    /// Names the voters in which the lists differ. A learner is only warned of, because it changes no quorum.
+    private func difference(
+        _ members: [ClusterMember], of other: ClusterMember, _ program: PeerProgram,
+        _ before: [MemberID: MemberListComparison.Stage]
+    ) -> String? {
+        let lists = MemberListComparison(
+            theirs: MemberListComparison.stages(members), before: before, now: stages,
+            mistakesLearners: program.isEtcd && EtcdRelease(program.version).has(.updatedLearner))
+        for id in lists.learners {
+            warn(
+                other,
+                "only some members have the learner \(id.hex): promote or remove it at one that lists it")
+        }
+        return lists.voters.isEmpty ? nil : "voters (\(lists.voters.map(\.hex).joined(separator: ", ")))"
+    }
+
+    private func members(at url: String, _ done: @escaping ([ClusterMember]?) -> Void) {
         peers.request("GET", url: url, path: "/members", timeout: Self.timeout) { result in
-            let members = (try? result.get().body).flatMap(ClusterMember.list(parsing:))
-            done(members?.map(\.id) ?? [])
+            done((try? result.get().body).flatMap(ClusterMember.list(parsing:)))
         }
     }
 
@@ -147,7 +215,9 @@ final class MemberComparison {
     ) {
         guard store.auth.revision > 1, other.isStarted else { return done(nil) }
         guard let url = urls.first else {
-            usersUnknown(other)
+            warn(
+                other,
+                "users and roles are not compared with a member: /metrics of its client URLs cannot be read")
             return done(nil)
         }
         clients.request("GET", url: url, path: "/metrics", timeout: Self.timeout) { [self] result in
@@ -180,6 +250,11 @@ final class MemberComparison {
             done(isUnstable ? .unknown : .different(what: "keys", revision: revision))
         }
     }
+}
+
+extension PeerProgram {
+    /// Whether its peer port has /members/hashkv.
+    var tellsHash: Bool { !isEtcd || version >= .v3_4 }
 }
 
 extension PeerClient {
