@@ -2,8 +2,8 @@ import Peers
 import Raft
 import Store
 
-/// What the answers of the other members mean for a start. `etcd --check` prints it. A takeover is refused for
-/// its problems, and logs its warnings. A member that has not answered causes no problem.
+/// What the answers of the other members mean for a start. `etcd --check` prints it. A takeover is refused
+/// for its problems, and logs its warnings. A member that has not answered causes no problem.
 struct PeerVerdict {
     struct Answer {
         var name: String
@@ -68,14 +68,14 @@ struct PeerVerdict {
         guard let version = takeover.clusterVersion, (.v3_1 ..< .v3_4).contains(version) else { return }
         releases.add(
             .warning,
-            "etcd \(version.shortText) serves the v2 API, and its etcdctl uses it unless ETCDCTL_API=3 is set. "
+            "etcd \(version.shortText) serves the v2 API, the default of its etcdctl. "
                 + "Keys that are written by it from now on will be lost: stop its clients first")
         guard takeover.repeatsAuthChange else { return }
         // Members that are all swapped at once count alike.
         releases.add(
             answers.contains { $0.versions?.isEtcd == true } ? .problem : .warning,
-            "users or roles have changed since the last write of a key. A member of version \(version.shortText) "
-                + "that restarts now counts that change twice, and then refuses writes that the others apply. "
+            "users or roles have changed since the last write of a key. A member of this version that "
+                + "restarts now counts that change twice, and then refuses writes that the others apply. "
                 + "Put any key before you stop it. If it is stopped already, replace it "
                 + "(docs/operating/members.md)")
     }

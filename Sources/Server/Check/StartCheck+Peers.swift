@@ -30,7 +30,8 @@ extension StartCheck {
         return isComplete
     }
 
-    /// Throws if the answers of the others forbid the takeover. Its clients are waiting, so they get less time.
+    /// Throws if the answers of the others forbid the takeover. Its clients are waiting, so they get less
+    /// time.
     mutating func checkPeersOfTakeover(
         _ cluster: Cluster, _ survey: DirectorySurvey, _ identity: TLSIdentity?
     ) throws(BootError) {

@@ -49,8 +49,8 @@ package struct Compatibility: Sendable {
     /// Whether a member that runs etcd is connected.
     package var meetsEtcd: Bool { !releases.isEmpty }
 
-    /// Whether requests have to pass the `ProposalScreen`. Before 3.4 they always do, because entries are then
-    /// applied by some of etcd's rules.
+    /// Whether requests have to pass the `ProposalScreen`. Before 3.4 they always do, because entries are
+    /// then applied by some of etcd's rules.
     package var screensProposals: Bool {
         membership.servedVersion < .v3_4 || hasEtcd && programs.contains { $0?.isEtcd != false }
     }

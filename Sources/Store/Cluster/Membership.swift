@@ -116,8 +116,8 @@ package final class Membership: Sendable {
     /// Keeps track of the learners that were refused for their number.
     ///
     /// From 3.6 on the limit is a flag of each etcd, which the log does not tell, so etcd may have such a
-    /// learner. That changes no quorum until it is promoted. A leader proposes the promotion only of a learner
-    /// that it has, so `apply` then admits it here too.
+    /// learner. That changes no quorum until it is promoted. A leader proposes the promotion only of a
+    /// learner that it has, so `apply` then admits it here too.
     func note(_ change: MembershipChange, refusedWith error: StoreError) -> [BucketChange] {
         state.withLock { state in
             let id = change.member

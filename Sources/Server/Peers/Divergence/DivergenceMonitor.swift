@@ -8,8 +8,8 @@ import Store
 import Telemetry
 
 /// Finds members whose state has parted from this one's while etcd is in the cluster, and says in the log and
-/// in a metric which to replace (docs/protocol/peers.md). If that is this member, it stops serving. Belongs to
-/// the peers thread.
+/// in a metric which to replace (docs/protocol/peers.md). If that is this member, it stops serving. Belongs
+/// to the peers thread.
 ///
 /// It runs on followers too, because etcd may lead. It raises no alarm: that would stop all writes, and some
 /// releases of etcd part under an alarm.
@@ -107,8 +107,9 @@ final class DivergenceMonitor {
         for other in schedules.keys { schedules[other]?.isWanted = true }
     }
 
-    /// The members to replace. Clients must see one history, and a member of `etcd` never stops serving. So the
-    /// side of this member stays against one only if it is the larger, whoever has applied an entry rightly.
+    /// The members to replace. Clients must see one history, and a member of `etcd` never stops serving. So
+    /// the side of this member stays against one only if it is the larger, whoever has applied an entry
+    /// rightly.
     static func verdict(
         _ schedules: [MemberID: ComparisonSchedule], local: MemberID, size: Int, etcd: Set<MemberID> = []
     ) -> [MemberID: ReplacementReason] {

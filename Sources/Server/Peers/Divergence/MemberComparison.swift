@@ -21,8 +21,8 @@ import Wire
 /// An equal member cannot be ahead of this one after 6, nor behind 1 if 2 has worked. So neither lag nor
 /// load looks like a difference.
 ///
-/// Before 3.4 etcd tells other members no hash. Its client port then serves for 2 (/health) and for 3 (Status),
-/// and only the revision and the members are compared.
+/// Before 3.4 etcd tells other members no hash. Its client port then serves for 2 (/health) and for 3
+/// (Status), and only the revision and the members are compared.
 final class MemberComparison {
     enum Result: Equatable {
         /// The keys are equal through `revision`. `isCurrent`: the other had caught up.

@@ -3,8 +3,9 @@ import Store
 
 /// Compares the members that another member lists with those of this one.
 ///
-/// A member goes through its stages in one direction. So the lists differ if the other has it at a later stage
-/// than this member has after a read round, or, having caught up, at an earlier stage than this one had before.
+/// A member goes through its stages in one direction. So the lists differ if the other has it at a later
+/// stage than this member has after a read round, or, having caught up, at an earlier stage than this one had
+/// before.
 struct MemberListComparison {
     enum Stage: Comparable { case unknown, learner, voter, removed }
 
