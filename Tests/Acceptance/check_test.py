@@ -110,7 +110,7 @@ def test_a_cluster_of_etcd_is_checked_while_it_serves_and_is_taken_over_only_if_
         third.wait_until_healthy()
         assert_wrong(first, peer_pair(foreign))
         as_ours(first, *peer_pair(foreign)).start()
-        assert "unknown authority" in first.logged("found before the takeover")[-1]
+        assert "unknown authority" in first.logged('"point":"certificates"')[-1]
 
         assert "of this server" in check(first)[1]
         wrong, text = check(second)
