@@ -145,7 +145,16 @@ package struct Restore {
             }
             return source
         }
-        return try StateSource(path: plan.source + "/member/snap/db")
+        let (source, wal) = (
+            try StateSource(path: plan.source + "/member/snap/db"), plan.source + "/member/wal"
+        )
+        if let state = try source.environment.map(storedState),
+            let log = try? LogOutline(of: wal, noting: state.lastRequest?.id.index),
+            state.contradicts(log.noted, commit: log.state.commit)
+        {
+            throw .logDoesNotReach(directory: wal, index: state.consistentIndex.rawValue)
+        }
+        return source
     }
 
     /// Replaces members and raft position by those of the new cluster, and bumps the revision.

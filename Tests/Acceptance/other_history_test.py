@@ -12,7 +12,7 @@ from healing_test import database
 from peer_healing_test import QUICK, assert_whole, fill
 from rpc import Client
 from servers import ETCDUTL, OURS, Server, eventually
-from tools import PROGRAMS
+from tools import PROGRAMS, run
 
 
 def put_foreign(server, count):
@@ -62,6 +62,8 @@ def test_the_database_and_the_snapshots_of_an_earlier_cluster_do_not_pass_for_th
         (server.data / "earlier/member/snap").rename(server.data / "d/member/snap")
         text = refusal(server)
         assert "does not belong to the log" in text and text in check(server)[1]
+        restoring = run("etcdutl", "snapshot", "restore", server.data / "d", "--data-dir", server.data / "mixed")
+        assert restoring[0] == 1 and "does not continue the database" in restoring[2]
         shell(commands(text)[0])
         assert "A start rebuilds the database from the log" in check(server)[1]
         assert server.start().etcdctl("get", "foreign", "--prefix")[1] == "" and count_keys(server) == KEYS

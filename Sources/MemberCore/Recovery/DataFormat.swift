@@ -17,7 +17,7 @@ import Wire
 /// it finds of a lower number at start. `member/format` has the number; without that file it is 1. Every
 /// number has an archive in Tests/Acceptance/Formats that each later release must open whole.
 ///
-/// A flipped bit turns 2 into 3 or 6. So from format 3 on the line has the number twice, with a blank between.
+/// A flipped bit turns 2 into 3 or 6. So from format 3 on the line has the number twice, as in `3 3`.
 struct DataFormat {
     static let newest = FormatFile.newest
 

@@ -49,8 +49,9 @@ extension DirectoryRecovery {
         }
         try stopMark.remove()
         try healingMark.write(mark)
+        let rest = forcedPeerURL == nil ? "; what it lacks will come from the other members" : ""
         logger.warning(
-            "replaced the log\(forcedPeerURL == nil ? "; what it lacks will come from the other members" : "")",
+            "replaced the log\(rest)",
             metadata: [
                 "kept-index": .stringConvertible((entries.last?.id ?? base?.id)?.index.rawValue ?? 0),
                 "vote-is-known": .stringConvertible(mark.promises != nil),

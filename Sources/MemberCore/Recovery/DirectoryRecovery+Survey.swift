@@ -8,7 +8,7 @@ import Wire
 /// Reads a data directory into a `DirectorySurvey`, and changes nothing. Damage is a result here; only a
 /// failure of the system is thrown.
 extension DirectoryRecovery {
-    /// Reads the database of this server. It calls its argument as soon as the state beside the keys is known.
+    /// Reads the database of this server. It calls its argument once the state beside the keys is known.
     typealias DatabaseReading = ((StoredState) -> Void) throws(DatabaseOpener.Failure) -> StoredState
 
     /// Whether the file at the place of the database is an etcd's.

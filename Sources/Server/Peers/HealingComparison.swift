@@ -9,8 +9,8 @@ import Synchronization
 /// Ends a healing: compares the state of this member with that of the other voters before it serves. Belongs
 /// to the peers thread.
 ///
-/// Raft compares only terms and indexes. Those of a database from an earlier cluster at the same addresses may
-/// fit the log of the present one.
+/// Raft compares only terms and indexes. Those of a database from an earlier cluster at the same addresses
+/// may fit the log of the present one.
 final class HealingComparison {
     private let membership: Membership
     private let links: MemberLinks
@@ -50,6 +50,7 @@ final class HealingComparison {
         let (voters, programs) = (members.filter { !$0.isLearner }, links.engine.peerPrograms)
         let others = voters.compactMap { voter in (programs[voter.id] ?? nil).map { (voter, $0) } }
         (results, awaited, round) = ([], others.count, round + 1)
+        comparison.isHealing = true
         for (other, program) in others {
             comparison.compare(other, program, turn: round) { [self] result in
                 results.append(result)
@@ -77,5 +78,8 @@ final class HealingComparison {
         pass()
     }
 
-    private func pass() { findings.uncompared.withLock { $0 = nil } }
+    private func pass() {
+        comparison.isHealing = false
+        findings.uncompared.withLock { $0 = nil }
+    }
 }

@@ -46,6 +46,8 @@ final class MemberComparison {
         }
     }
 
+    /// True while this member has to find out by itself whether it has more than the others.
+    var isHealing = false
     private let store: MemberStore
     private let peers: PeerClient
     private let clients: PeerClient
@@ -120,7 +122,7 @@ final class MemberComparison {
 
     private func catchUp(_ url: String, _ program: PeerProgram, _ done: @escaping (Bool) -> Void) {
         // A member of this server finds out by itself that it is behind.
-        guard program.isEtcd, program.version >= ClusterVersion(major: 3, minor: 5) else {
+        guard program.isEtcd || isHealing, program.version >= ClusterVersion(major: 3, minor: 5) else {
             return done(false)
         }
         peers.request("GET", url: url, path: "/downgrade/enabled", timeout: Self.timeout) {
