@@ -54,6 +54,7 @@ struct Healing {
     /// The ticks since any leader was heard, and what the other voters have told of their logs since.
     var leaderlessTicks: UInt64 = 0
     var ends: [LogEnd] = []
+    private var hasHeardLeader = false
 
     init(_ amnesia: Amnesia, _ remains: Remains, term: Term) {
         self.amnesia = amnesia
@@ -66,6 +67,12 @@ struct Healing {
         guard !witnesses.contains(witness) else { return }
         witnesses.append(witness)
         distrust(term)
+    }
+
+    /// Only a new leader compares its log with this member's, which a state without proof needs.
+    mutating func noteLeader(of term: Term) {
+        if !remains.isProven, !hasHeardLeader { distrust(term) }
+        (leaderlessTicks, ends, hasHeardLeader) = (0, [], true)
     }
 
     mutating func distrust(_ term: Term) {

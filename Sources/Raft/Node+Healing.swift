@@ -71,8 +71,7 @@ extension Node {
     /// having entries that it has lost.
     mutating func distrusts(_ message: Message) -> Bool {
         guard let amnesia = healing?.amnesia else { return false }
-        healing?.leaderlessTicks = 0
-        healing?.ends.removeAll()
+        healing?.noteLeader(of: term)
         if case .heartbeat(let commit, _) = message.payload, commit > log.last {
             // More is lost than was known, which is a `LogLoss`.
             if case .entries(let last) = amnesia, commit > last.index { return false }

@@ -30,16 +30,21 @@ def check(server):
 @pytest.mark.parametrize("count", [10, 100], ids=["behind", "ahead"])
 def test_a_member_does_not_heal_on_the_database_of_an_earlier_cluster(count):
     with Cluster(*QUICK) as cluster:
-        victim = cluster.members[0]
+        victim = cluster.followers()[0]
+        others = [each for each in cluster.members if each is not victim]
         put_foreign(victim, count)
         victim.stop()
         (victim.data / "d").rename(victim.data / "earlier")
-        for each in cluster.members[1:]:
+        for each in others:
             each.kill()
             shutil.rmtree(each.data / "d")
         cluster.__enter__()
-        fill(cluster)
         ids = cluster.ids()
+        if count > KEYS:
+            # The idle leader of a later term believes that the member has everything.
+            heir = next(each for each in cluster.followers() if each is not victim)
+            assert cluster.leader().etcdctl("move-leader", ids[heir.name])[0] == 0
+        fill(cluster)
         victim.stop()
         shutil.rmtree(victim.data / "d")
         shutil.rmtree(victim.data / "earlier/member/wal")
