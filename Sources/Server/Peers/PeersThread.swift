@@ -83,7 +83,7 @@ final class PeersThread {
             configuration: configuration, store: store, status: links.status, logger: telemetry.logger,
             client: transport.client, pages: pages, queries: queries)
         let comparison = MemberComparison(configuration, store, transport.client, pages, queries, loop: loop)
-        divergence = DivergenceMonitor(store, engine: links.engine, telemetry, comparison)
+        divergence = DivergenceMonitor(store, links, telemetry, comparison)
         healed = HealingComparison(store.membership, links, findings, comparison, telemetry.logger)
         initialCheck = InitialCorruptionCheck(
             isEnabled: configuration.features.isEnabled(.initialCorruptCheck), membership: store.membership,
