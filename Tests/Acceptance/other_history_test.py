@@ -12,7 +12,7 @@ from healing_test import database
 from peer_healing_test import QUICK, assert_whole, fill
 from rpc import Client
 from servers import ETCDUTL, OURS, Server, eventually
-from tools import PROGRAMS
+from tools import PROGRAMS, run
 
 
 def put_foreign(server, count):
@@ -30,16 +30,21 @@ def check(server):
 @pytest.mark.parametrize("count", [10, 100], ids=["behind", "ahead"])
 def test_a_member_does_not_heal_on_the_database_of_an_earlier_cluster(count):
     with Cluster(*QUICK) as cluster:
-        victim = cluster.members[0]
+        victim = cluster.followers()[0]
+        others = [each for each in cluster.members if each is not victim]
         put_foreign(victim, count)
         victim.stop()
         (victim.data / "d").rename(victim.data / "earlier")
-        for each in cluster.members[1:]:
+        for each in others:
             each.kill()
             shutil.rmtree(each.data / "d")
         cluster.__enter__()
-        fill(cluster)
         ids = cluster.ids()
+        if count > KEYS:
+            # The idle leader of a later term believes that the member has everything.
+            heir = next(each for each in cluster.followers() if each is not victim)
+            assert cluster.leader().etcdctl("move-leader", ids[heir.name])[0] == 0
+        fill(cluster)
         victim.stop()
         shutil.rmtree(victim.data / "d")
         shutil.rmtree(victim.data / "earlier/member/wal")
@@ -62,6 +67,8 @@ def test_the_database_and_the_snapshots_of_an_earlier_cluster_do_not_pass_for_th
         (server.data / "earlier/member/snap").rename(server.data / "d/member/snap")
         text = refusal(server)
         assert "does not belong to the log" in text and text in check(server)[1]
+        restoring = run("etcdutl", "snapshot", "restore", server.data / "d", "--data-dir", server.data / "mixed")
+        assert restoring[0] == 1 and "does not continue the database" in restoring[2]
         shell(commands(text)[0])
         assert "A start rebuilds the database from the log" in check(server)[1]
         assert server.start().etcdctl("get", "foreign", "--prefix")[1] == "" and count_keys(server) == KEYS
