@@ -65,6 +65,7 @@ final class LoopHealth: HealthSource {
     func readLinearizable(_ completion: @escaping (String?) -> Void) {
         if healing?.isUnderWay == true { return completion("member is healing from damage") }
         guard isServing else { return completion("member does not serve clients yet") }
+        if status.hasLostDirectory { return completion("member has lost its data directory") }
         if status.hasDiverged { return completion("member holds other data than the cluster") }
         probe.readLinearizable(completion)
     }

@@ -98,7 +98,9 @@ struct LoopSetup: Sendable {
         }
         if let healing { context.isHealing = { healing.isUnderWay } }
         context.log = log
-        context.hasDiverged = { [status = links.status] in status.hasDiverged }
+        context.refusal = { [status = links.status] in
+            status.hasLostDirectory ? .directoryLost : status.hasDiverged ? .diverged : nil
+        }
         context.audit = telemetry.audit
         if let tracer = telemetry.tracer { context.trace = { tracer.trace($0) } }
         return LoopServices(context: context, index: index, reader: store.keyspace.makeReader())

@@ -118,7 +118,10 @@ extension GRPCStatus {
     package static let learnerMistaken = etcd(
         .failedPrecondition,
         "a member of etcd takes this learner for a voter since its update; remove it and add it again")
-    static let diverged = etcd(.unavailable, "member holds other data than the cluster; ask another member")
+    package static let directoryLost = etcd(
+        .unavailable, "member has lost its data directory; save a snapshot before it stops")
+    package static let diverged = etcd(
+        .unavailable, "member holds other data than the cluster; ask another member")
     static func besideEtcd(_ obstacle: String) -> GRPCStatus { etcd(.failedPrecondition, obstacle) }
     static let unhealthyCluster = etcd(.unavailable, "unhealthy cluster")
     static let clusterVersionNotFound = etcd(

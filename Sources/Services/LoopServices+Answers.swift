@@ -145,7 +145,7 @@ extension LoopServices {
         expiry?.tick()
         leases.tick(loop: index)
         watches.tick()
-        followDivergence()
+        followRefusal()
         maintenance.tickMoves()
         publishCountersIfDue()
     }

@@ -62,7 +62,7 @@ package final class LoopServices: GRPCApplication {
     private var unary: UnaryHandlers?
     private var publishDue: MonotonicTime
     private var isStopping = false
-    private var hasDiverged = false
+    private var refusal: GRPCStatus?
 
     /// `index` is the number of the event loop. `reader` must belong to its thread.
     package init(context: ServicesContext, index: Int, reader: KeyspaceReader) {
@@ -114,8 +114,8 @@ package final class LoopServices: GRPCApplication {
         if isStopping { return responder.finish(call, method, .serverStopped) }
         if context.isHealing?() == true { return responder.finish(call, method, .healing) }
         // The operator needs these calls to save its data and to replace it.
-        if hasDiverged, method.service != .cluster, method.service != .maintenance, method != .authenticate {
-            return responder.finish(call, method, .diverged)
+        if let refusal, method.service != .cluster, method.service != .maintenance, method != .authenticate {
+            return responder.finish(call, method, refusal)
         }
         if !method.isForLearners, context.membership.localRole == .learner {
             return responder.finish(call, method, .notSupportedForLearner)
@@ -283,13 +283,13 @@ package final class LoopServices: GRPCApplication {
     // Stopping.
 
     /// Ends the streams of a member that has stopped serving, so that their clients go to another one.
-    func followDivergence() {
-        hasDiverged = context.hasDiverged()
-        guard hasDiverged else { return }
-        watches.endAll(.diverged)
-        leases.endAll(.diverged)
-        health.endAll(.diverged)
-        concurrency.endAll(.diverged)
+    func followRefusal() {
+        refusal = context.refusal()
+        guard let refusal else { return }
+        watches.endAll(refusal)
+        leases.endAll(refusal)
+        health.endAll(refusal)
+        concurrency.endAll(refusal)
     }
 
     /// Refuses new calls from now on. Those in flight may still finish.

@@ -1,4 +1,5 @@
 import EtcdAPI
+import HTTP
 import MVCC
 import Net
 import Raft
@@ -80,8 +81,8 @@ package struct ServicesContext: Sendable {
     package var audit: AuditTrail?
     /// While it returns true, every call is refused. Nil unless the member has started damaged.
     package var isHealing: (@Sendable () -> Bool)?
-    /// While it returns true, only the calls of an operator are served.
-    package var hasDiverged: @Sendable () -> Bool = { false }
+    /// While it returns a status, only the calls of an operator are served.
+    package var refusal: @Sendable () -> GRPCStatus? = { nil }
     let sortRoom = SortRoom()
 
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }

@@ -1,13 +1,15 @@
 """The power fails under real processes on ext4: see power-disk.c. POWER_ROUNDS (40) and POWER_SEED choose the run."""
 
 import contextlib
+import functools
 import os
 import pathlib
 import random
 
 import pytest
 
-from clusters import Cluster
+from check_test import check
+from clusters import Cluster, in_own_network
 from damage import count_keys, put_many
 from load import Watcher, Writers, assert_nothing_lost
 from operations import start_together
@@ -19,6 +21,9 @@ pytestmark = pytest.mark.release
 
 ROUNDS = int(os.environ.get("POWER_ROUNDS", "40"))
 SEED = int(os.environ.get("POWER_SEED", "1"))
+
+# A mount namespace that another process makes meanwhile would keep the disks mounted.
+with_own_mounts = functools.partial(in_own_network, more=["--mount"])
 
 
 class Disks:
@@ -52,8 +57,8 @@ class Disks:
         self.mount()
 
 
-@pytest.fixture
-def disks(tmp_path):
+@contextlib.contextmanager
+def powered(tmp_path):
     source, disks = pathlib.Path(__file__).with_name("power-disk.c"), Disks(tmp_path)
     shell(f"gcc -O2 -Wall -Werror -I/usr/include/fuse3 {source} -lfuse3 -o power-disk && mkdir disks", cwd=tmp_path)
     with running([tmp_path / "power-disk", tmp_path / "disks"], tmp_path / "power-disk.log"):
@@ -68,11 +73,12 @@ def disks(tmp_path):
 
 
 @pytest.mark.parametrize("size", [1, 3])
-def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(disks, size):
+@with_own_mounts
+def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(tmp_path, size):
     chance, cluster = random.Random(SEED), Cluster("--snapshot-count=100", size=size)
-    for member, folder in zip(cluster.members, disks.folders, strict=False):
+    for member, folder in zip(cluster.members, Disks(tmp_path).folders, strict=False):
         member.data = folder
-    with cluster:
+    with powered(tmp_path) as disks, cluster:
         with Writers(cluster.members, seed=SEED, timeout=5) as writers:
             for _ in range(ROUNDS):
                 writers.wait_for_more(20, seconds=120)
@@ -91,16 +97,25 @@ def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(disks, size):
         assert not [each.name for each in cluster.members if "has lost data" in each.log_text()]
 
 
-def test_a_backup_and_a_restore_are_on_the_disk_when_their_commands_end(disks):
-    backup = disks.folders[0] / "backup.db"
-    with Server(OURS) as server:
+@with_own_mounts
+def test_a_backup_and_a_restore_are_on_the_disk_when_their_commands_end(tmp_path):
+    with powered(tmp_path) as disks, Server(OURS) as server, Server(OURS, data=disks.folders[0]) as restored:
+        backup = restored.data / "backup.db"
         put_many(server.start(), 30)
         assert run("etcdctl", "--endpoints", server.endpoint, "snapshot", "save", backup)[0] == 0
-    disks.cut()
-    disks.reboot()
-    assert backup.exists()
-    assert run("etcdutl", "snapshot", "restore", backup, "--data-dir", disks.folders[0] / "d")[0] == 0
-    disks.cut()
-    disks.reboot()
-    with Server(OURS, data=disks.folders[0]) as server:
-        assert count_keys(server.start()) == 30
+        disks.cut()
+        disks.reboot()
+        assert backup.exists()
+        assert run("etcdutl", "snapshot", "restore", backup, "--data-dir", restored.data / "d")[0] == 0
+        disks.cut()
+        disks.reboot()
+        assert count_keys(restored.start()) == 30
+
+
+def test_the_check_warns_of_a_remote_file_system():
+    """It is here because it needs FUSE too. The mount has the type of a remote one, and no server."""
+    mount = 'mount -i -t fuse.sshfs -o fd=3,rootmode=40000,user_id=0,group_id=0 none "$0" 3<>/dev/fuse && exec "$@"'
+    with Server(OURS) as server:
+        assert "remote file system" not in check(server)[1]
+        text = check(server, prefix=["unshare", "--mount", "bash", "-c", mount, server.data])[1]
+        assert f"warning: {server.data} is a remote file system (fuse.sshfs)" in text
