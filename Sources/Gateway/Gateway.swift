@@ -76,7 +76,7 @@ package final class Gateway: WebApplication {
                     status: 400, headers: [WebHeader("Content-Type", "text/plain; charset=utf-8")],
                     body: Array(Self.certificateRefusal.utf8)))
         }
-        var question = Question(route: route, peer: request.peer)
+        var question = Question(route: route, peer: request.peer, commonName: request.peerCommonName)
         for header in request.headers {
             guard question.take(header) else {
                 let text = "invalid grpc-timeout: \(header.value)"
@@ -91,13 +91,15 @@ package final class Gateway: WebApplication {
 struct Question {
     let route: GatewayRoutes.Route
     let peer: SocketAddress
-    /// A gateway's call has no certificate to speak for its user.
+    /// The name in the client's certificate. It is for the audit log, and names no user.
+    let commonName: [UInt8]?
     private(set) var metadata: [(key: String, value: [UInt8])] = [("grpcgateway-accept", [])]
     private(set) var timeout: Duration?
 
-    init(route: GatewayRoutes.Route, peer: SocketAddress) {
+    init(route: GatewayRoutes.Route, peer: SocketAddress, commonName: [UInt8]?) {
         self.route = route
         self.peer = peer
+        self.commonName = commonName
     }
 
     /// Keeps what a header says to the services; false for a timeout that is none.
@@ -133,7 +135,6 @@ extension WebResponse {
 
 extension GRPCStatus {
     static let requestTooLarge = GRPCStatus(.invalidArgument, "etcdserver: request is too large")
-    static let tooFarAhead = GRPCStatus(.unknown, "etcdserver: too many requests")
     static let clientGone = GRPCStatus(.cancelled, "context canceled")
     /// A message of our own services that cannot be read.
     static let unreadableAnswer = GRPCStatus(.internal, "the answer cannot be read")

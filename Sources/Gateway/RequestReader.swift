@@ -7,8 +7,9 @@ import Wire
 /// by either name, numbers as texts too, both alphabets of base64, null as absent, unknown fields and names
 /// of enumerations ignored; a field or a oneof given twice is refused.
 struct RequestReader {
-    /// Messages inside of each other; a nested transaction is two.
-    static let depthMax = 256
+    /// Messages inside of each other; a nested transaction is two. This fits the 128 levels that the default
+    /// of --max-txn-ops allows.
+    static let depthMax = 260
 
     let json: [UInt8]
     /// Where the value begins: positions in errors count from here.

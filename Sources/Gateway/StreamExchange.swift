@@ -12,6 +12,8 @@ import Wire
 final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, WebClientObserver {
     /// Larger messages are written as the client takes them.
     private static let wholeBytesMax = 64 * 1024
+    /// A larger message that comes in parts is one chunk only if the memory budget has room for it.
+    private static let oneChunkBytesMax = 4 << 20
     /// gRPC's prefix is a flag and the size of the message.
     private static let prefixBytes = 5
     /// The messages that another thread reads at a time, and the services then get in one pass.
@@ -28,7 +30,8 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private var refusal: GRPCStatus?
     private(set) var isFinished = false
     /// The message that is being written, if it is large.
-    private var large: PiecewiseWriter?
+    private var large: LineWriter?
+    private var isChunked = false
 
     /// Nil while another thread reads it.
     private var values: ValueReader?
@@ -57,19 +60,20 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
         if isOver { return }
         if later.isEmpty { later = piece } else { later += piece }
         readValues()
-        if later.isEmpty { return }
-        setPaused(true)
-        // HTTP/2 does not pause.
-        if later.count > 4 * gateway.limits.webBodyBytesMax { refuse(.tooFarAhead) }
+        pauseOrResume()
     }
 
     func ended() {
         isBodyWhole = true
-        setPaused(false)
         readValues()
+        pauseOrResume()
     }
 
-    private func setPaused(_ pauses: Bool) {
+    func backlogEnded() { pauseOrResume() }
+
+    /// Holds the client back while another thread reads its values, or its messages wait for the service.
+    private func pauseOrResume() {
+        let pauses = !isBodyWhole && !isOver && (values == nil || call?.hasBacklog == true)
         guard pauses != isPaused else { return }
         isPaused = pauses
         if pauses {
@@ -99,7 +103,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
             values = reader
             take(batch, isWhole: isWhole)
             if !batch.isLast || !later.isEmpty || isWhole != isBodyWhole { readValues() }
-            if batch.isLast || values != nil { setPaused(false) }
+            pauseOrResume()
         }
     }
 
@@ -126,7 +130,8 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private func openedCall() -> GRPCCall? {
         if call != nil || isOver { return call }
         let call = gateway.calls.open(
-            route: question.route.route, metadata: question.metadata, peer: question.peer, reader: self)
+            route: question.route.route, metadata: question.metadata, peer: question.peer,
+            commonName: question.commonName, reader: self)
         self.call = call
         if let timeout = question.timeout, call.outcome == nil {
             timer = gateway.loop.schedule(at: .now() + timeout) { call.expire() }
@@ -163,17 +168,28 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
         }
     }
 
+    func produceChunks(into output: inout [UInt8], limit: Int) -> Bool {
+        isChunked = true
+        produce(into: &output, limit: limit)
+        return true
+    }
+
     func produce(into output: inout [UInt8], limit: Int) {
         guard let call, !isFinished else { return }
         while output.count < limit {
-            if large?.write(into: &output, limit: limit) == true {
-                if large?.isFinished == true { large = nil }
-                continue
+            switch large?.write(into: &output, limit: limit) {
+            case .wrote:
+                guard large?.isFinished == true else { continue }
+                large = nil
+                // Only a watch sends parts. A RangeStream makes its own reservation.
+                if question.route.method.kind == .bidirectional { call.reserveAnswer(bytes: 0) }
+            case .measured: return stream?.requestFlush() ?? ()
+            case .needsMore, nil:
+                guard refusal == nil, large?.missing != 0, let reply = call.popReply() else {
+                    return finish(call, &output)
+                }
+                append(reply, of: call, to: &output)
             }
-            guard refusal == nil, large?.missing != 0, let reply = call.popReply() else {
-                return finish(call, &output)
-            }
-            append(reply, to: &output)
         }
     }
 
@@ -182,31 +198,37 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
         if large?.missing == 0 { refusal = .unreadableAnswer }
         guard let status = refusal ?? (call.isRead ? call.outcome : nil) else { return }
         // Half of a message cannot be taken back.
-        if large != nil { output.append(UInt8(ascii: "\n")) }
-        if status != .ok { output += status.jsonLine }
+        if large?.hasBegun == true { append(line: [UInt8(ascii: "\n")], to: &output) }
+        if status != .ok { append(line: status.jsonLine, to: &output) }
         isFinished = true
     }
 
-    private func append(_ reply: GRPCReply, to output: inout [UInt8]) {
+    private func append(line: [UInt8], to output: inout [UInt8]) {
+        if isChunked { output.appendChunk(line) } else { output += line }
+    }
+
+    private func append(_ reply: GRPCReply, of call: GRPCCall, to output: inout [UInt8]) {
         switch reply {
         case .bytes(let message) where message.count > Self.wholeBytesMax:
-            beginLarge(message, size: message.count)
+            beginLarge(message, size: message.count, .oneChunk)
         case .bytes(let message):
             do throws(WireError) {
-                output += try ResponseWriter.line(message, as: question.route.response)
+                append(line: try ResponseWriter.line(message, as: question.route.response), to: &output)
             } catch { refusal = .unreadableAnswer }
         case .source(let source):
-            append(.bytes(source.read(upTo: source.size)), to: &output)
+            append(.bytes(source.read(upTo: source.size)), of: call, to: &output)
             source.released()
         case .part(let part) where large == nil:
             let size = part.prefix(Self.prefixBytes).reduce(0) { $0 << 8 | Int($1) }
-            beginLarge(Array(part.dropFirst(Self.prefixBytes)), size: size)
+            let isHeld = isChunked && size <= max(Self.oneChunkBytesMax, call.roomForAnswers)
+            if isHeld { call.reserveAnswer(bytes: size) }
+            beginLarge(Array(part.dropFirst(Self.prefixBytes)), size: size, isHeld ? .oneChunk : .manyChunks)
         case .part(let part): large?.add(part)
         }
     }
 
-    private func beginLarge(_ bytes: [UInt8], size: Int) {
-        large = PiecewiseWriter(question.route.response, size: size, isLine: true)
+    private func beginLarge(_ bytes: [UInt8], size: Int, _ chunks: LineWriter.Framing) {
+        large = LineWriter(question.route.response, size: size, isChunked ? chunks : .plain)
         large?.add(bytes)
     }
 

@@ -45,7 +45,8 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
     private func openedCall() -> GRPCCall? {
         responder?.observe(self)
         let call = gateway.calls.open(
-            route: question.route.route, metadata: question.metadata, peer: question.peer, reader: self)
+            route: question.route.route, metadata: question.metadata, peer: question.peer,
+            commonName: question.commonName, reader: self)
         if responder == nil { return nil }
         self.call = call
         if let timeout = question.timeout {

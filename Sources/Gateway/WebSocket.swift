@@ -25,8 +25,12 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     /// Beyond so many of them only the last ping is answered (RFC 6455 section 5.5.3).
     private static let unreadBytesMax = 1 << 20
     private var lastPing: [UInt8]?
-    /// The beginning of a line of the answer.
+    /// A line is one frame, as in etcd, because simple clients do not join frames. Beyond this size it is
+    /// not held any longer, and leaves in fragments (RFC 6455 section 5.4).
+    private static let frameBytesMax = 8 << 20
+    /// The part of the answer's present line that is in no frame yet.
     private var line: [UInt8] = []
+    private var isFragmented = false
     private(set) var isFinished = false
     var mayEndAnywhere: Bool { false }
 
@@ -178,7 +182,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
 
     func finishStream() {
         if isFinished { return }
-        if !line.isEmpty { appendLines([UInt8(ascii: "\n")]) }
+        appendFrame(isLast: true)
         WebSocketFrames.appendClose(.normal, to: &output)
         leave()
         connection?.requestFlush()
@@ -194,11 +198,17 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         var rest = bytes[...]
         while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
             line += rest[..<end]
-            if !line.isEmpty { WebSocketFrames.append(.text, line, to: &output) }
-            line.removeAll(keepingCapacity: true)
+            appendFrame(isLast: true)
             rest = rest[(end + 1)...]
         }
         line += rest
+        if line.count > (isFragmented ? 0 : Self.frameBytesMax) { appendFrame(isLast: false) }
+    }
+
+    private func appendFrame(isLast: Bool) {
+        guard isFragmented || !line.isEmpty else { return }
+        WebSocketFrames.append(isFragmented ? .more : .text, line, isLast: isLast, to: &output)
+        (line, isFragmented) = ([], !isLast)
     }
 
     // To the client.
@@ -209,10 +219,12 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
             source.produce(into: &piece, limit: limit)
             appendLines(piece)
             if source.isFinished { finishStream() }
+            // A connection that gets no output does not ask again by itself.
+            if !piece.isEmpty, self.output.isEmpty { requestFlush() }
         }
         if let ping = lastPing.take(), !isFinished { WebSocketFrames.append(.pong, ping, to: &self.output) }
         output += self.output
-        self.output.removeAll(keepingCapacity: true)
+        self.output.removeAll(keepingCapacity: self.output.count < limit)
     }
 
     func closed() {

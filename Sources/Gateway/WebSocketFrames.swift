@@ -20,8 +20,10 @@ enum WebSocketFrames {
         let payload: [UInt8]
     }
 
-    static func append(_ opcode: Opcode, _ payload: some Collection<UInt8>, to output: inout [UInt8]) {
-        output.append(0x80 | opcode.rawValue)
+    static func append(
+        _ opcode: Opcode, _ payload: some Collection<UInt8>, isLast: Bool = true, to output: inout [UInt8]
+    ) {
+        output.append((isLast ? 0x80 : 0) | opcode.rawValue)
         switch payload.count {
         case ..<126: output.append(UInt8(payload.count))
         case ..<65_536:

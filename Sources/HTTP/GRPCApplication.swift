@@ -28,6 +28,9 @@ extension GRPCApplication {
 
 /// Receives the events of one call. After `finish` it receives no more.
 package protocol GRPCHandler: AnyObject {
+    /// Asked before each message. After false the messages wait, and flow control holds the client back. It
+    /// is asked again after `drained`, and when the application calls `GRPCCall.resumeInput`.
+    func acceptsMessage(_ call: GRPCCall) -> Bool
     /// Called with one whole message, decompressed. The bytes lie in the network buffer and are valid during
     /// this call only.
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan)
@@ -44,6 +47,7 @@ package protocol GRPCHandler: AnyObject {
 }
 
 extension GRPCHandler {
+    package func acceptsMessage(_ call: GRPCCall) -> Bool { true }
     package func halfClosed(_ call: GRPCCall) {}
     package func drained(_ call: GRPCCall) {}
 }

@@ -12,9 +12,9 @@ import Net
 /// the application may answer while the client cancels.
 package final class GRPCCall: HTTP2Stream {
     /// Nil after the stream has ended.
-    private var session: HTTP2ServerSession?
+    private(set) var session: HTTP2ServerSession?
     /// The origin of a call from within the process, which has no stream.
-    private let inner: GRPCInnerOrigin?
+    let inner: GRPCInnerOrigin?
     /// True when the response headers are written or queued.
     private(set) var hasBegun = false
     /// Unique among the calls of this process.
@@ -43,6 +43,12 @@ package final class GRPCCall: HTTP2Stream {
     package var entryLoad = 0
     /// The application sets it while the entry waits for its turn.
     package var isEntryQueued = false
+    /// What the `MemoryBudget` counts for its answer besides the queued bytes (`reserveAnswer`).
+    var reservedAnswerBytes = 0
+    /// Nil unless messages wait for the handler.
+    var backlog: InputBacklog?
+    /// True while its messages wait because the connection had too much unread when the call began.
+    var awaitsRoom = false
     /// Set if the request is plain HTTP and not a call.
     var page: HTTP2Page?
     /// The reason of the end, set before `GRPCHandler.cancelled` is called.
@@ -123,7 +129,7 @@ package final class GRPCCall: HTTP2Stream {
     package var isInner: Bool { inner != nil }
 
     /// The common name of the client's certificate, if the server required one.
-    package var peerCommonName: [UInt8]? { session?.peerCommonName }
+    package var peerCommonName: [UInt8]? { session?.peerCommonName ?? inner?.commonName }
 
     /// The time at which the present pass of the event loop began.
     package var passBegan: MonotonicTime {
@@ -193,8 +199,8 @@ package final class GRPCCall: HTTP2Stream {
     /// Has `GRPCHandler.drained` called for a queue that is not empty, even if it never was long.
     package func expectDrained() { isAboveLowWater = true }
 
-    /// Whether the client of a stream has left so much unread, beyond `allowance`, that it must get no
-    /// further answers.
+    /// Whether the client of a stream has left so much unread, beyond `allowance`, that its further requests
+    /// have to wait.
     package func hasTooMuchUnread(beyond allowance: Int = 64 * 1024) -> Bool {
         let unread = queuedBytes - allowance
         guard unread > 0 else { return false }
@@ -208,6 +214,7 @@ package final class GRPCCall: HTTP2Stream {
         guard isOpen else { return }
         handler = nil
         isOpen = false
+        dropBacklog()
         if let session { return session.finish(self, status) }
         self.status = status
         tellInner()
@@ -223,9 +230,12 @@ package final class GRPCCall: HTTP2Stream {
 
     // Events from the session.
 
-    override func received(_ message: borrowing RawSpan) { handler?.message(self, message) }
+    override func received(_ message: borrowing RawSpan) { offer(message) }
 
-    override func drained() { handler?.drained(self) }
+    override func drained() {
+        handler?.drained(self)
+        resumeInput()
+    }
 
     /// Ends the call with an error of the server and calls the handler.
     override func abort(_ status: GRPCStatus) {
@@ -250,6 +260,8 @@ package final class GRPCCall: HTTP2Stream {
         let handler = handler
         self.handler = nil
         isOpen = false
+        dropBacklog()
+        reserveAnswer(bytes: 0)
         handler?.cancelled(self)
         if !isLocalClosed { session?.tellSent(self) }
         session = nil

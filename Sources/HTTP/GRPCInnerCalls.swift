@@ -5,6 +5,12 @@ package protocol GRPCReplyReader: AnyObject {
     /// The call has queued a message or ended: look at `popReply` and `outcome`, now or later. Comes from
     /// within the application's verbs.
     func spoke(_ call: GRPCCall)
+    /// Called when `GRPCCall.hasBacklog` has become false, so that the client may send again.
+    func backlogEnded()
+}
+
+extension GRPCReplyReader {
+    package func backlogEnded() {}
 }
 
 /// One message of an answer.
@@ -29,13 +35,16 @@ extension MessageSource {
 /// Where a call without a stream comes from.
 final class GRPCInnerOrigin {
     let peer: SocketAddress
+    /// The common name of the client's certificate.
+    let commonName: [UInt8]?
     /// Until the call is let go.
     var reader: (any GRPCReplyReader)?
     let account: ClientAccount?
 
-    init(peer: SocketAddress, reader: any GRPCReplyReader, account: ClientAccount?) {
+    init(peer: SocketAddress, commonName: [UInt8]?, reader: any GRPCReplyReader, account: ClientAccount?) {
         self.account = account
         self.peer = peer
+        self.commonName = commonName
         self.reader = reader
     }
 }
@@ -60,14 +69,14 @@ package final class GRPCInnerCalls {
     /// The call may have ended when it is returned. `reader` is held until `letGo`.
     package func open(
         route: Int, metadata: [(key: String, value: [UInt8])], peer: SocketAddress,
-        reader: any GRPCReplyReader
+        commonName: [UInt8]? = nil, reader: any GRPCReplyReader
     ) -> GRPCCall {
         var block = MetadataBlock(keys: configuration.metadataKeys)
         for (key, value) in metadata { block.append(key, value) }
         if count == .max { (number, count) = (HTTP2ServerSession.drawNumber(), 0) }
         count += 1
         let account = application.clients?.open(remote: peer.description, commonName: nil)
-        let origin = GRPCInnerOrigin(peer: peer, reader: reader, account: account)
+        let origin = GRPCInnerOrigin(peer: peer, commonName: commonName, reader: reader, account: account)
         let call = GRPCCall(origin, id: number << 32 | UInt64(count), route: route, metadata: block)
         application.opened(call)
         return call
@@ -85,11 +94,8 @@ extension GRPCCall {
     /// Sends one message.
     package func deliver(_ message: borrowing RawSpan) {
         account?.usage.receivedBytes += message.byteCount
-        handler?.message(self, message)
+        offer(message)
     }
-
-    /// No message follows.
-    package func endInput() { handler?.halfClosed(self) }
 
     /// How the call ended; behind what is still queued.
     package var outcome: GRPCStatus? { isOpen ? nil : status }
@@ -120,6 +126,7 @@ extension GRPCCall {
         forgetReader()
         outbound.removeAll()
         abort(GRPCStatus(.cancelled, "context canceled"))
+        reserveAnswer(bytes: 0)
         account?.close()
     }
 }

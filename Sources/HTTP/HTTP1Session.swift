@@ -24,6 +24,8 @@ final class HTTP1Session: WebCarrier {
     /// The size of a chunk's length: eight digits and a line end. It is fixed, so that the length can be
     /// filled in afterwards.
     private static let chunkHeadBytes = 10
+    /// With so many further bytes of a request, its client gets the time for a request again.
+    private static let progressBytes = 16 * 1024
 
     private enum State {
         case reading
@@ -67,6 +69,8 @@ final class HTTP1Session: WebCarrier {
     private(set) var endReason: EndReason?
     /// The time at which the present request must be complete, or at which an idle connection is closed.
     private var readDeadline: MonotonicTime
+    /// The bytes that have come since `restartReadTime`.
+    private var recentBytes = 0
 
     init(limits: HTTPLimits, application: any WebApplication, peer: SocketAddress, host: any SessionHost) {
         self.limits = limits
@@ -99,6 +103,7 @@ final class HTTP1Session: WebCarrier {
     /// Gives the client the whole time for its request again.
     func restartReadTime() {
         guard let host else { return }
+        recentBytes = 0
         readDeadline = host.now + limits.handshakeTimeout
         host.wake(at: readDeadline)
     }
@@ -111,7 +116,8 @@ final class HTTP1Session: WebCarrier {
         case .ending: return
         case .reading, .receiving, .answering, .streaming: break
         }
-        if parser.isEmpty, isReading { restartReadTime() }
+        recentBytes += bytes.count
+        if parser.isEmpty || recentBytes >= Self.progressBytes, isReading { restartReadTime() }
         unsafe parser.append(bytes)
         if parser.isOverfull {
             endReason = .clientTooBusy
@@ -293,6 +299,7 @@ final class HTTP1Session: WebCarrier {
     }
 
     private func appendChunk(_ source: any WebStreamSource, _ room: Int) {
+        if source.produceChunks(into: &output, limit: room) { return }
         let start = output.count
         output.append(contentsOf: "00000000\r\n".utf8)
         source.produce(into: &output, inserts: &inserts, limit: room)

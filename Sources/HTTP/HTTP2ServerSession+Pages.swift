@@ -65,12 +65,32 @@ final class HTTP2Page: WebCarrier {
         if let receiver { return unsafe receiver.received(Array(chunk)) }
         unsafe request.body.append(contentsOf: chunk)
         session.partialBytes += chunk.count
-        session.pageBytes += chunk.count
         let limits = session.limits
         if request.body.count > limits.webBodyBytesMax || session.partialBytes > limits.partialBytesMax {
-            forgetBody()
-            respond(WebResponse(status: 413, body: Array("413 Request Entity Too Large".utf8)))
+            return refuseBody()
         }
+        if let call { session.claimMemory(for: call) }
+    }
+
+    /// The bytes of the body that are gathered, and the size that it may reach.
+    var unfinishedBody: (held: Int, size: Int) {
+        let held = request.body.count
+        let sizeMax = session?.limits.webBodyBytesMax ?? held
+        if let size = request.header("content-length").flatMap({ Int($0) }), size >= held {
+            return (held, min(size, sizeMax))
+        }
+        return (held, held > MemoryBudget.smallBytesMax ? sizeMax : held)
+    }
+
+    func refuseBody() {
+        forgetBody()
+        respond(WebResponse(status: 413, body: Array("413 Request Entity Too Large".utf8)))
+    }
+
+    func pauseBody() { call?.isInputPaused = true }
+
+    func resumeBody() {
+        if let call { session?.resumeInput(of: call) }
     }
 
     /// The request is whole.
@@ -84,7 +104,7 @@ final class HTTP2Page: WebCarrier {
 
     private func forgetBody() {
         session?.partialBytes -= request.body.count
-        session?.pageBytes -= request.body.count
+        if let call { session?.releaseMemory(of: call) }
         request.body = []
     }
 

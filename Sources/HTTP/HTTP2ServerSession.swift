@@ -11,6 +11,8 @@ import Synchronization
     private static let repeatedBlockBytesMax = 256
     /// After a read or write of this size the clock is read, to charge the client for it.
     private static let timedBytesMin = 4096
+    /// A reset counts against `HTTPLimits.resetsPerSecond` if it comes within this time of the headers.
+    private static let rapidResetTime: Duration = .milliseconds(10)
 
     let number = HTTP2ServerSession.drawNumber()
     let configuration: HTTPConfiguration
@@ -18,8 +20,10 @@ import Synchronization
     /// Nil if the application does not count by client.
     let account: ClientAccount?
     var memory = SessionMemory()
-    /// The part of `partialBytes` that belongs to requests that are no calls.
-    var pageBytes = 0
+    /// When the client last took `timedBytesMin` bytes at once, which answers to pings do not reach.
+    private(set) var lastProgress: MonotonicTime
+    /// True if calls wait until the client has read (`GRPCCall.awaitsRoom`).
+    private var hasCallsAwaitingRoom = false
     let headers: RequestHeaders
     /// Answers requests that are no calls. If it is nil, they are refused.
     private let pages: HTTP2Pages?
@@ -55,6 +59,7 @@ import Synchronization
         headers = RequestHeaders(configuration, keepsFields: pages != nil)
         let limits = configuration.limits
         resets = TokenBucket(burst: limits.resetsBurst, perSecond: limits.resetsPerSecond, now: host.now)
+        lastProgress = host.now
         super.init(
             limits: limits, host: host,
             settings: [
@@ -84,8 +89,13 @@ import Synchronization
         streamID & 1 == 0 || streamID > lastPeerStreamID && !hasLastWord
     }
 
+    override func hasJustBegun(_ stream: HTTP2Stream) -> Bool {
+        now < call(stream).began + Self.rapidResetTime
+    }
+
     /// A stream that is begun and reset at once costs the server more than the client (CVE-2023-44487,
-    /// CVE-2025-8671), so the rate of resets is limited.
+    /// CVE-2025-8671), so the rate of such resets is limited. Each answer allows one more, because Go's
+    /// clients end a stream by a reset as soon as they have its answer.
     override func causedReset() throws(HTTP2ConnectionError) {
         guard let host, !resets.take(host.now) else { return }
         throw .init(.enhanceYourCalm)
@@ -109,6 +119,7 @@ import Synchronization
     // What the client costs.
 
     override func didReceive(_ count: Int) {
+        wakeCallsAwaitingRoom()
         guard let account else { return }
         account.usage.receivedBytes += count
         if count >= Self.timedBytesMin, let host { account.charge(until: host.readClock()) }
@@ -116,10 +127,23 @@ import Synchronization
     }
 
     override func didProduce(_ count: Int) {
+        if count >= Self.timedBytesMin { lastProgress = now }
+        wakeCallsAwaitingRoom()
         guard let account else { return }
         account.usage.sentBytes += count
         if count >= Self.timedBytesMin, let host { account.charge(until: host.readClock()) }
         countUnsent()
+    }
+
+    private func wakeCallsAwaitingRoom() {
+        guard hasCallsAwaitingRoom, unsentBytes <= limits.unsentBytesMax else { return }
+        hasCallsAwaitingRoom = false
+        reviewSoon()
+    }
+
+    private func checkRoom(for call: GRPCCall) {
+        call.awaitsRoom = unsentBytes > limits.unsentBytesMax
+        if call.awaitsRoom { hasCallsAwaitingRoom = true }
     }
 
     override func messageGrew(_ stream: HTTP2Stream) { claimMemory(for: stream) }
@@ -206,11 +230,7 @@ import Synchronization
             return refuse(call, httpStatus, status, hasEnded: endsStream)
         }
         if headers.timeout == .zero { return refuse(call, 200, .deadlineExceeded, hasEnded: endsStream) }
-        if unsentBytes > limits.unsentBytesMax {
-            account?.countRefusal()
-            let text = "too many bytes of replies are not read by the client"
-            return refuse(call, 200, GRPCStatus(.resourceExhausted, text), hasEnded: endsStream)
-        }
+        checkRoom(for: call)
         list(call)
         application.opened(call)
         if let deadline = call.deadline, call.isOpen { host.wake(at: deadline) }
@@ -223,7 +243,7 @@ import Synchronization
         if let page = call.page { return page.inputEnded() }
         guard call.isOpen else { return }
         if call.assembler.isBetweenMessages {
-            call.handler?.halfClosed(call)
+            call.endInput()
         } else {
             call.abort(GRPCStatus(.internal, "unexpected EOF"))
         }
@@ -246,6 +266,7 @@ import Synchronization
 
     override func writeHead(_ stream: HTTP2Stream) -> Bool {
         stream.owesHead = false
+        resets.giveBack()
         if let fields = call(stream).page?.head {
             writeHeaders(stream.streamID, fields, endsStream: false)
             return true
@@ -286,6 +307,8 @@ import Synchronization
             return nil
         }
         let (deadline, patience) = (expire(call, now), cutOff(call, now))
+        if call.awaitsRoom { checkRoom(for: call) }
+        call.resumeInput()
         guard let deadline, let patience else { return deadline ?? patience }
         return min(deadline, patience)
     }
@@ -304,6 +327,8 @@ import Synchronization
     private func cutOff(_ call: GRPCCall, _ now: MonotonicTime) -> MonotonicTime? {
         guard call.outbound.sourceCount > 0 else { return nil }
         if call.outbound.readyCount == 0 { call.lastProgress = now }  // the client waits for the server
+        // The client would take more of this stream, which waits for its turn among many.
+        if call.sendWindow > 0 { call.lastProgress = max(call.lastProgress, lastProgress) }
         let deadline = call.lastProgress + limits.stallTimeout
         if now < deadline { return deadline }
         call.endReason = .clientTooSlow

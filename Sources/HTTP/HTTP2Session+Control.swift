@@ -10,10 +10,9 @@ extension HTTP2Session {
     ) throws(HTTP2ConnectionError) {
         guard head.length == 4 else { throw .init(.frameSizeError) }
         guard head.streamID != 0, !isIdle(head.streamID) else { throw .init(.protocolError) }
-        if let stream = stream(head.streamID) {
-            close(stream, HTTP2ErrorCode(rawValue: unsafe Self.number(payload, 0)) ?? .internalError)
-        }
-        try causedReset()
+        guard let stream = stream(head.streamID) else { return }
+        close(stream, HTTP2ErrorCode(rawValue: unsafe Self.number(payload, 0)) ?? .internalError)
+        if hasJustBegun(stream) { try causedReset() }
     }
 
     final func receivedSettings(

@@ -212,11 +212,21 @@ extension HTTP2Session {
         if input.dataEndsStream { endInput(stream) } else { openWindow(stream) }
     }
 
-    /// Sends WINDOW_UPDATE for the stream when half of its window is used, unless `holdsInput` is set.
+    /// Sends WINDOW_UPDATE for the stream when half of its window is used, unless it is held back.
     final func openWindow(_ stream: HTTP2Stream) {
-        guard !stream.holdsInput, stream.receivedBytes >= streamWindowBytes / 2 else { return }
+        if stream.holdsInput || stream.isInputPaused || stream.receivedBytes < streamWindowBytes / 2 {
+            return
+        }
         appendWindowUpdate(stream.streamID, stream.receivedBytes)
         stream.receivedBytes = 0
+    }
+
+    /// Gives the stream its window back after `isInputPaused`.
+    final func resumeInput(of stream: HTTP2Stream) {
+        stream.isInputPaused = false
+        guard stream.isListed, !stream.isRemoteClosed, stream.resetCode == nil, !isTerminated else { return }
+        openWindow(stream)
+        settle()
     }
 
     // Header blocks.

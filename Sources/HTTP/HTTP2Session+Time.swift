@@ -11,6 +11,11 @@ extension HTTP2Session {
 
     private static let keepalivePing: UInt8 = 1
 
+    /// Has `review` called for all streams in one of the next passes.
+    final func reviewSoon() {
+        if let host { host.wake(at: host.now + Self.tickInterval) }
+    }
+
     final func tick() {
         guard let host else { return }
         let now = host.now

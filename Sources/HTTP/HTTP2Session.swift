@@ -274,7 +274,10 @@ import Net
     /// Called when the first SETTINGS are received.
     func greeted() {}
 
-    /// Called when the other side has reset a stream or caused a reset by a mistake.
+    /// True if the other side has begun the stream too recently to have waited for an answer.
+    func hasJustBegun(_ stream: HTTP2Stream) -> Bool { false }
+
+    /// Called when the other side has reset such a stream, or caused a reset by a mistake.
     func causedReset() throws(HTTP2ConnectionError) {}
 
     /// Called when a ping was received. `mark` is its first byte.

@@ -38,6 +38,8 @@ package class HTTP2Stream {
     /// stream was given more than a window.
     final var receivedBytes = 0
     /// While true, no WINDOW_UPDATE is sent, because the application still has enough input to process.
+    final var isInputPaused = false
+    /// While true, none is sent either, because its message waits for memory.
     final var holdsInput = false
     final var claim = MemoryClaim.none
     final var outbound = OutboundMessages()

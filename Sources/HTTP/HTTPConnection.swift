@@ -25,6 +25,8 @@ final class HTTPConnection: ByteMachine, SessionHost {
     private var wakeUp = WakeUp()
     /// Made when plain HTTP first brings much input.
     private var claim: BodyClaim?
+    /// The session and the claim each may stop the reading. It goes on when neither does.
+    private var isPausedBySession = false
     /// The reason of the end if the session has none.
     private var endReason = EndReason.connectionLost
 
@@ -40,11 +42,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
     func received(_ bytes: UnsafeRawBufferPointer) {
         switch speaking {
         case .sniffing(let earlier): unsafe sniff(earlier, bytes)
-        case .http2(let session):
-            unsafe session.receive(bytes)
-            if session.pageBytes > 0 || claim != nil {
-                update(UnfinishedBodies(heldBytes: session.pageBytes))
-            }
+        case .http2(let session): unsafe session.receive(bytes)
         case .http1(let session):
             unsafe session.receive(bytes)
             let isMuch = bytes.count > Self.uncountedBytesMax
@@ -54,7 +52,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
         }
     }
 
-    private func update(_ bodies: UnfinishedBodies, isMuch: Bool = false) {
+    private func update(_ bodies: UnfinishedBodies, isMuch: Bool) {
         if claim == nil, isMuch || bodies.heldBytes > MemoryBudget.smallBytesMax, let clients = server.clients
         {
             claim = BodyClaim(clients.open(remote: peerDescription, commonName: peerCommonName), of: self)
@@ -62,10 +60,12 @@ final class HTTPConnection: ByteMachine, SessionHost {
         claim?.update(bodies, sizeMax: server.configuration.limits.webBodyBytesMax)
     }
 
+    func pauseBody() { connection.pauseReading() }
+
     /// Reads on after its `BodyClaim` has waited. That time does not count against the client.
     func resumeBody() {
         if case .http1(let session) = speaking { session.restartReadTime() }
-        connection.resumeReading()
+        if !isPausedBySession { connection.resumeReading() }
     }
 
     private func sniff(_ earlier: [UInt8], _ bytes: UnsafeRawBufferPointer) {
@@ -177,10 +177,18 @@ final class HTTPConnection: ByteMachine, SessionHost {
     var peerCommonName: [UInt8]? { connection.peerCommonName }
     var localAddress: SocketAddress? { connection.localAddress }
     func requestFlush() { connection.requestFlush() }
-    func pauseReading() { connection.pauseReading() }
-    func resumeReading() { if claim?.waitingSize == nil { connection.resumeReading() } }
     func closeWhenFlushed() { connection.closeWhenFlushed() }
     func close() { connection.close() }
+
+    func pauseReading() {
+        isPausedBySession = true
+        connection.pauseReading()
+    }
+
+    func resumeReading() {
+        isPausedBySession = false
+        if claim?.waitingSize == nil { connection.resumeReading() }
+    }
 
     func wake(at time: MonotonicTime) {
         wakeUp.ask(at: time, on: connection.loop) { [unowned self] in tick() }

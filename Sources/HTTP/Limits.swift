@@ -23,8 +23,8 @@ package struct HTTPLimits: Sendable {
     package var pingsWithoutCalls = false
     /// The number of strikes after which a client gets ENHANCE_YOUR_CALM. It is 2 in grpc-go.
     package var pingStrikesMax = 2
-    /// The time in which a client must have sent its HTTP/2 preface and SETTINGS, or a whole HTTP/1.1
-    /// request. After it the connection is closed.
+    /// The time in which a client must have sent its HTTP/2 preface and SETTINGS, or an HTTP/1.1 request or
+    /// its next 16 KiB. After it the connection is closed.
     package var handshakeTimeout: Duration = .seconds(10)
     /// The time after which an HTTP/1.1 connection without a request is closed.
     package var idleTimeout: Duration = .seconds(300)
@@ -45,22 +45,22 @@ package struct HTTPLimits: Sendable {
     package var lowWaterBytes = 64 * 1024
     /// The same for calls from within the process.
     static let innerLowWaterBytes = 64 * 1024
-    /// The bytes of unfinished incoming messages of one connection. The call that exceeds it gets code 8. It
-    /// must be at least `messageBytesMax`, so that a single call always fits.
+    /// The bytes of incoming messages of one connection that are unfinished or wait for their handler. The
+    /// call that exceeds it gets code 8. It must be at least `messageBytesMax`, so that a single call fits.
     package var partialBytesMax = 64 * 1024 * 1024
     /// The unsent bytes of the answers of one connection, without message sources. While there are more, new
-    /// calls get code 8.
+    /// calls wait.
     package var unsentBytesMax = 64 * 1024 * 1024
     /// The unread answers to the requests of one stream (`GRPCCall.hasTooMuchUnread`). After more its next
-    /// request ends it with code 8.
+    /// request waits.
     static let unreadAnswerBytesMax = 8 * 1024 * 1024
     /// The size of the headers of one request, as HPACK counts it: names, values and 32 bytes for each field.
     /// A stream that exceeds it is reset.
     package var headerListBytesMax = 65_535
     /// The flow-control window for received bytes, of each stream and of the connection.
     package var windowBytes: Int32 = 1024 * 1024
-    /// The number of streams that a client may reset, or cause to be reset, at once and per second. After
-    /// more the connection ends with GOAWAY.
+    /// The number of streams that a client may reset right after their headers, or cause to be reset, at once
+    /// and per second. After more the connection ends with GOAWAY.
     package var resetsBurst: UInt64 = 2000
     package var resetsPerSecond: UInt64 = 500
     /// The number of CONTINUATION frames of one header block. After more the connection ends with GOAWAY.

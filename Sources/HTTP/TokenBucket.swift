@@ -14,6 +14,8 @@ struct TokenBucket {
         filled = now
     }
 
+    mutating func giveBack() { left = min(burst, left + 1) }
+
     /// Takes one; false when none is left. `now` does not go back.
     mutating func take(_ now: MonotonicTime) -> Bool {
         let seconds = (now - filled) / .seconds(1)

@@ -40,6 +40,9 @@ package protocol WebStreamSource: AnyObject {
     func produce(into output: inout [UInt8], limit: Int)
     /// The same where large parts may be added to `inserts` instead. They count towards `limit`.
     func produce(into output: inout [UInt8], inserts: inout BodyInserts, limit: Int)
+    /// The same with the framing of HTTP/1.1's chunks, for a body in which it matters where they end. By
+    /// default it returns false, and each output of `produce` becomes a chunk.
+    func produceChunks(into output: inout [UInt8], limit: Int) -> Bool
     /// Read after `produce`. True if the body is complete.
     var isFinished: Bool { get }
     /// True if the body is useful after any piece. When the server stops, it then ends the answer where it
@@ -54,6 +57,7 @@ extension WebStreamSource {
         produce(into: &output, limit: limit)
     }
 
+    package func produceChunks(into output: inout [UInt8], limit: Int) -> Bool { false }
     package var isFinished: Bool { false }
     package var mayEndAnywhere: Bool { true }
 }

@@ -118,7 +118,8 @@ final class EngineLink: Engine {
 
     func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) {
         let deadline = MonotonicTime.now() + passwordTimeout
-        if !switchboard.passwords.add(work, for: id, in: lane, deadline: deadline) {
+        let queue = if case .errand = work { switchboard.errands } else { switchboard.passwords }
+        if !queue.add(work, for: id, in: lane, deadline: deadline) {
             switchboard.tell(waiterOf: id, .worked(id, .refused("etcdserver: too many requests")))
         }
     }

@@ -151,6 +151,8 @@ extension GRPCStatus {
     init(_ fault: RequestSchema.Fault) {
         switch fault {
         case .malformed: self = .malformedRequest
+        // Each level counts against --max-txn-ops, so etcd refuses it for that.
+        case .tooDeep: self.init(StoreError.tooManyOperations)
         case .wireType(let type, let field):
             self.init(
                 .internal,

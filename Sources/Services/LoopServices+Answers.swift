@@ -117,8 +117,8 @@ extension LoopServices {
         }
         requests.queue.proposeDue { _ = requests.waiters.remove($0) }
         if let due = requests.queue.nextDue { responder.clients.loop?.beginPass(by: due) }
-        if !heldReads.isEmpty {
-            heldReads.release(perform)
+        if !kv.heldReads.isEmpty {
+            kv.heldReads.release(perform)
             responder.answering = AnswerTimes()
         }
         responder.clients.memory.review()
@@ -137,7 +137,7 @@ extension LoopServices {
         }
         for read in requests.reads.removeExpired(now: now) { requests.fail(read, requests.timeoutStatus()) }
         requests.retryReads()
-        for read in heldReads.removeExpired(now: now) { requests.fail(read, .tooManyRequests) }
+        kv.heldReads.tick()
         responder.clients.memory.tick()
         loops.tick()
         auth.tick()
@@ -153,9 +153,8 @@ extension LoopServices {
     private func perform(_ read: PendingRead) {
         if let (call, method) = read.call {
             guard call.isOpen else { return }
-            if method == .range || method == .txn, let account = call.account, account.isBehindInReading {
-                return heldReads.add(read, of: account, deadline: requests.deadline)
-            }
+            let listsPairs = method == .range || method == .txn || method == .rangeStream
+            if listsPairs, kv.heldReads.holds(read, of: call) { return }
             responder.answering.ready = max(call.passBegan, responder.lastCall.ended)
         }
         switch read {

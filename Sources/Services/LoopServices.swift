@@ -57,7 +57,6 @@ package final class LoopServices: GRPCApplication {
     let concurrency: ConcurrencyService
     let health: HealthService
     let loops: LoopWatchdog
-    let heldReads = HeldReads()
 
     private var unary: UnaryHandlers?
     private var publishDue: MonotonicTime
@@ -196,9 +195,10 @@ package final class LoopServices: GRPCApplication {
     }
 
     private func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
-        if method == .range, let account = call.account, account.isBehindInReading {
-            let read = PendingRead.admission(call, method, bytes.copied())
-            return heldReads.add(read, of: account, deadline: requests.deadline)
+        if method == .range || method == .rangeStream,
+            kv.heldReads.holds(.admission(call, method, bytes.copied()), of: call)
+        {
+            return
         }
         call.times.taken = max(call.passBegan, responder.lastCall.ended)
         switch method {
@@ -286,7 +286,6 @@ package final class LoopServices: GRPCApplication {
     package func shutdown() {
         isStopping = true
         requests.endAll(.serverStopped)
-        for read in heldReads.removeAll() { requests.fail(read, .serverStopped) }
         auth.endAll(.serverStopped)
         maintenance.endAll(.serverStopped)
         watches.endAll(.serverStopped)

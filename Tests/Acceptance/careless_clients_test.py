@@ -18,7 +18,7 @@ import pytest
 
 from certificates import LOCAL, SecureServer, make
 from clusters import Cluster
-from frames import DATA, END_HEADERS, HEADERS, SETTINGS, WINDOW_UPDATE, Connection, call, frame, request_headers
+from frames import DATA, END_HEADERS, HEADERS, RST_STREAM, Connection, call, frame, request_headers
 from long_reads_test import peak_memory
 from proxy_test import Proxy
 from rpc import Client, message
@@ -184,16 +184,15 @@ def test_a_long_answer_in_json_comes_in_pieces(server):
         assert [len(each["response_txn"]["responses"]) for each in json.load(answer)["responses"]] == [200] * 200
 
 
-def test_keep_alives_whose_answers_are_not_read_end_their_stream(server):
+def test_keep_alives_that_ignore_flow_control_and_their_answers_end_their_stream(server):
     connection = Connection(server)
     connection.socket.settimeout(60)
     connection.send(frame(HEADERS, END_HEADERS, 1, request_headers(b"/etcdserverpb.Lease/LeaseKeepAlive")))
     renewal = message("LeaseKeepAliveRequest")(ID=-1).SerializeToString()
-    for _ in range(300):
+    for _ in range(400):
         connection.send(frame(DATA, 0, 1, (b"\0\0\0\0" + bytes([len(renewal)]) + renewal) * 1000))
-    connection.send(frame(SETTINGS, 0, 0, b"\0\4\x40\0\0\0") + frame(WINDOW_UPDATE, 0, 0, b"\x40\0\0\0"))
-    answers, _ = connection.answer(1)
-    assert 8 << 20 < len(answers) < 9 << 20
+    flow_control_error = bytes([0, 0, 0, 3])
+    assert next(payload for kind, *_, payload in connection.frames() if kind == RST_STREAM) == flow_control_error
 
 
 def test_of_pings_whose_pongs_are_not_read_the_last_is_answered(server):

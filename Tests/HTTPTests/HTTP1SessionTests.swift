@@ -240,6 +240,18 @@ extension String {
         #expect(idle.bodies.count == 1)
     }
 
+    @Test(arguments: [(20_000, "200"), (100, "408")])
+    func `a body may take long while it makes progress`(pieceSize: Int, status: String) {
+        let harness = Harness()
+        harness.feed("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: \(5 * pieceSize)\r\n\r\n")
+        for _ in 0..<5 {
+            harness.advance(.seconds(8))
+            harness.feed(String(repeating: "x", count: pieceSize))
+        }
+        harness.flush()
+        #expect(harness.text.hasPrefix("HTTP/1.1 \(status) "))
+    }
+
     @Test func `a client that pipelines without reading is held at a bound`() {
         let harness = Harness()
         let many = String(repeating: "GET /path HTTP/1.1\r\nHost: h\r\n\r\n", count: 1000)

@@ -33,6 +33,20 @@ import Testing
         #expect(harness.application.opened.allSatisfy { !$0.isOpen })
     }
 
+    @Test(arguments: ["Stream", "Silent"])
+    func `resets of streams that were answered or have waited are no flood`(method: String) {
+        let harness = SessionHarness.connected(
+            EchoApplication.configuration { ($0.resetsBurst, $0.resetsPerSecond) = (10, 1) })
+        for stream: UInt32 in stride(from: 1, to: 200, by: 2) {
+            harness.exchange(
+                Frames.headers(stream, Frames.request("/test.Echo/\(method)"))
+                    + Frames.data(stream, Frames.message([1])))
+            if method == "Silent" { harness.advance(.milliseconds(10)) }
+            harness.exchange(Frames.reset(stream))
+        }
+        #expect(harness.reader.goAway == nil && harness.application.opened.count == 100)
+    }
+
     @Test func `a header block of endless CONTINUATIONs ends the connection`() {
         let harness = SessionHarness.connected()
         harness.feed(Frames.frame(1, flags: 0, stream: 1, Frames.block([("a", "b")])))

@@ -105,7 +105,7 @@ import Testing
         #expect(call.queuedBytes == 0)
     }
 
-    @Test func `unread replies are bounded and refuse new calls, then are forgotten`() {
+    @Test func `unread replies are bounded and make new calls wait, then are forgotten`() {
         let harness = SessionHarness.connected(EchoApplication.configuration { $0.unsentBytesMax = 100_000 })
         let large = Frames.message([UInt8](repeating: 1, count: 90_000))
         for stream: UInt32 in [1, 3] {
@@ -114,14 +114,19 @@ import Testing
                 harness.feed(Frames.data(stream, Array(large[start..<min(start + 16_000, large.count)])))
             }
         }
-        harness.exchange(Frames.headers(5, Frames.request("/test.Echo/Unary")))
-        #expect(harness.reader.status(5) == 8)
+        harness.exchange(
+            Frames.headers(5, Frames.request("/test.Echo/Unary"))
+                + Frames.data(5, Frames.message([1]), end: true))
+        #expect(harness.application.opened.last?.hasBacklog == true)
         harness.exchange(Frames.reset(1) + Frames.reset(3))
         #expect(harness.session.unsentBytes == 0)
         harness.exchange(
             Frames.headers(7, Frames.request("/test.Echo/Unary")) + Frames.windowUpdate(0, 1000)
                 + Frames.data(7, Frames.message([1]), end: true))
         #expect(harness.reader.status(7) == 0)
+        harness.advance(.milliseconds(5))
+        harness.flush()
+        #expect(harness.reader.status(5) == 0 && harness.session.partialBytes == 0)
     }
 
     @Test func `a gzip message of two members is both of them`() throws {

@@ -185,6 +185,34 @@ import Testing
         #expect(modest.answered == 1)
     }
 
+    @Test(arguments: [30, 61]) func `refuses held reads only after a minute without progress`(pause: Int)
+        throws
+    {
+        try member.put("k", String(repeating: "v", count: 50_000))
+        careless.readsAnswers = false
+        careless.call(.range, RangeRequest.with { $0.key = data("k") }, times: 100)
+        member.serve([careless], passes: 3)
+        careless.advance(.seconds(pause))
+        member.advance(.seconds(pause))
+        careless.readsAnswers = true
+        member.serve([careless]) { careless.statuses.count == 100 }
+        #expect(pause < 60 ? careless.answered == 100 : careless.statuses.contains(.tooManyRequests))
+    }
+
+    @Test func `proposes writes that list pairs only as fast as their client reads`() throws {
+        try member.put("k", String(repeating: "v", count: 50_000))
+        let request = TxnRequest.with {
+            $0.success = [.with { $0.requestPut.key = data("w") }, .with { $0.requestRange.key = data("k") }]
+        }
+        careless.readsAnswers = false
+        careless.call(.txn, request, times: 200)
+        member.serve([careless], passes: 30)
+        #expect(careless.server.unsentBytes < Self.budget)
+        careless.readsAnswers = true
+        member.serve([careless]) { careless.statuses.count == 200 }
+        #expect(careless.answered == 200 && member.memory.usedBytes == 0)
+    }
+
     @Test(arguments: [true, false])
     func `makes answers only as fast as their client reads`(isSerializable: Bool) throws {
         try member.put("k", String(repeating: "v", count: 50_000))

@@ -3,14 +3,15 @@ import Net
 
 /// Cancels calls to the member no faster than it accepts.
 ///
-/// A member closes a connection that resets more than 2000 streams at once, or 500 a second. All clients
-/// share the proxy's connection, so one that gives up many calls would end the calls of all others. A call
-/// that has to wait takes no more messages. It is still an open stream, so the member's limit of those bounds
-/// the queues.
+/// A member closes a connection that resets more than 2000 new streams at once, or 500 a second; earlier
+/// releases count old streams too. All clients share the proxy's connection, so one that gives up many calls
+/// would end the calls of all others. A call that has to wait takes no more messages.
 final class Cancellations {
     private static let burst = 1500
     private static let interval: Duration = .milliseconds(100)
     private static let perInterval = 40
+    /// Beyond this the oldest calls of a queue are cancelled anyway, or they would use up the open streams.
+    private static let waitingMax = 10_000
 
     private let loop: EventLoop
     private var left = burst
@@ -52,6 +53,8 @@ final class Cancellations {
             // Most requests are answered while they wait.
             requests.removeAll { !$0.isOpen }
             while left > 0, let call = requests.popFirst() ?? streams.popFirst() { _ = cancelNow(call) }
+            while requests.count > Self.waitingMax { requests.removeFirst().cancel() }
+            while streams.count > Self.waitingMax { streams.removeFirst().cancel() }
             if streams.isEmpty { streams = [] }
             if left < Self.burst { tickLater() }
         }

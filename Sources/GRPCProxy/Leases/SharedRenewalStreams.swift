@@ -85,7 +85,7 @@ private final class SharedRenewals: GRPCResponseHandler {
 
 /// The renewals that one client asks for on one stream.
 final class ClientRenewals: GRPCHandler {
-    /// Requests without an answer; who sends more is refused.
+    /// Requests without an answer; further ones wait.
     private static let pendingMax = 4096
 
     private unowned let calls: ProxyCalls
@@ -101,13 +101,11 @@ final class ClientRenewals: GRPCHandler {
         call.begin()
     }
 
+    func acceptsMessage(_ call: GRPCCall) -> Bool { pending < Self.pendingMax && !call.hasTooMuchUnread() }
+
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         calls.metrics.received(.leaseKeepAlive)
         guard let request = try? Fields(decoding: bytes) else { return end(.malformedRequest) }
-        guard pending < Self.pendingMax else {
-            return end(GRPCStatus(.resourceExhausted, "too many renewals"))
-        }
-        if call.hasTooMuchUnread() { return end(GRPCStatus(.resourceExhausted)) }
         pending += 1
         calls.renewals.renew(request.number(1), for: self)
     }
@@ -123,7 +121,7 @@ final class ClientRenewals: GRPCHandler {
         guard call.isOpen else { return }
         pending -= 1
         calls.send(call, .leaseKeepAlive, message)
-        if isHalfClosed, pending == 0 { end(.ok) }
+        if isHalfClosed, pending == 0 { end(.ok) } else { call.resumeInput() }
     }
 
     func end(_ status: GRPCStatus) { calls.finish(call, .leaseKeepAlive, status) }

@@ -79,12 +79,13 @@ final class ClientWatches: GRPCHandler {
 
     // From the client.
 
+    func acceptsMessage(_ call: GRPCCall) -> Bool {
+        !call.hasTooMuchUnread(beyond: Self.waitingMax + largestMessage)
+    }
+
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         calls.metrics.received(.watch)
         guard let request = try? Fields(decoding: bytes) else { return end(.malformedRequest) }
-        if call.hasTooMuchUnread(beyond: Self.waitingMax + largestMessage) {
-            return end(GRPCStatus(.resourceExhausted))
-        }
         if request.has(1) {
             do throws(WireError) { try create(request.bytes(1)) } catch { end(.malformedRequest) }
         } else if let cancellation = request.message(2) {

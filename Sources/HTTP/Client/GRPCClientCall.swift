@@ -67,13 +67,11 @@ package final class GRPCClientCall: HTTP2Stream {
 
     /// Lets the server send no more than its window still takes, until `resumeInput`: messages that have
     /// come, at most a window more, are still delivered.
-    package func pauseInput() { holdsInput = true }
+    package func pauseInput() { isInputPaused = true }
 
     /// Takes more messages.
     package func resumeInput() {
-        guard holdsInput else { return }
-        holdsInput = false
-        session?.inputResumed(self)
+        if isInputPaused { session?.resumeInput(of: self) }
     }
 
     /// Cancels the call. `ended` is called with code 1 as soon as the stream is closed.

@@ -67,13 +67,6 @@ import Net
 
     func cancel(_ call: GRPCClientCall) { reset(call, .cancel) }
 
-    /// The call's messages are wanted again.
-    func inputResumed(_ call: GRPCClientCall) {
-        guard call.isListed, !call.isRemoteClosed, call.resetCode == nil else { return }
-        openWindow(call)
-        settle()
-    }
-
     /// Writes the headers of a request and gives it its number, if the server accepts another stream and no
     /// earlier request waits.
     override func writeHead(_ stream: HTTP2Stream) -> Bool {

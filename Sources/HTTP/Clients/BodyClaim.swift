@@ -7,7 +7,7 @@ struct UnfinishedBodies {
     var size: Int?
 }
 
-/// What a connection has of the `MemoryBudget` for a large body of plain HTTP, or a large message of a
+/// What a connection has of the `MemoryBudget` for a large body of HTTP/1.1, or a large message of a
 /// WebSocket. These have no flow control, so the connection is not read until it is its turn.
 ///
 ///     none ──fits──▶ reserved ──whole, or its client sends nothing──▶ none
@@ -58,7 +58,7 @@ final class BodyClaim {
         budget.waitingCount += 1
         budget.needsReview = true
         budget.loop?.readsLittle = true
-        connection?.pauseReading()
+        connection?.pauseBody()
     }
 
     /// Takes the memory that it waits for.

@@ -9,6 +9,8 @@ package final class ClientAccount {
     package var queuedEntries = 0
     /// The bytes of the entries of its calls, queued or proposed.
     package internal(set) var entryBytes = 0
+    /// The sum of `GRPCCall.reservedAnswerBytes` of its calls.
+    var reservedAnswerBytes = 0
     /// True while reads wait until this connection has taken its answers.
     package var hasHeldReads = false
     /// Unique among the accounts and records of the ledger.
@@ -40,7 +42,9 @@ package final class ClientAccount {
     package var clientNumber: Int { record.number }
 
     /// The memory that its requests and its unread answers hold.
-    var heldBytes: Int { entryBytes + (session.map { $0.partialBytes + $0.unsentBytes } ?? 0) }
+    var heldBytes: Int {
+        entryBytes + reservedAnswerBytes + (session.map { $0.partialBytes + $0.unsentBytes } ?? 0)
+    }
 
     /// From now on the connection counts for this user, and so does what it has cost in the last second
     /// without one.

@@ -51,12 +51,20 @@ extension HTTP2ServerSession {
     private var budget: MemoryBudget? { account?.ledger.memory }
     private var hasSmallWindows: Bool { streamWindowBytes == Self.smallWindowBytes }
 
+    /// Whether the client has to read before it gets more answers, however much memory is free.
+    var hasMuchUnread: Bool { unsentBytes > limits.unsentBytesMax / 2 }
+
     // Large messages.
+
+    /// What the stream has received of its message, or of the body of a plain request, and the whole size.
+    private func unfinished(_ stream: HTTP2Stream) -> (held: Int, size: Int) {
+        call(stream).page?.unfinishedBody ?? (stream.assembler.heldBytes, stream.assembler.length)
+    }
 
     /// Has to be called when the stream has received a part of a message that is not whole yet.
     func claimMemory(for stream: HTTP2Stream) {
         guard let budget else { return }
-        let size = stream.assembler.length
+        let size = unfinished(stream).size
         switch stream.claim {
         case .reserved, .lapsed: memory.silentTicks = 0
         case .waiting: noteExcess(of: stream, budget)
@@ -76,7 +84,7 @@ extension HTTP2ServerSession {
     }
 
     private func noteExcess(of stream: HTTP2Stream, _ budget: MemoryBudget) {
-        let excess = max(0, stream.assembler.heldBytes - Self.smallWindowBytes)
+        let excess = max(0, unfinished(stream).held - Self.smallWindowBytes)
         var growth = excess
         if case .waiting(let before) = stream.claim { growth -= before }
         stream.claim = .waiting(excess: excess)
@@ -85,9 +93,10 @@ extension HTTP2ServerSession {
     }
 
     /// A client that has stopped would otherwise collect windows for all its messages, one lapse after
-    /// another.
+    /// another. One that has much unread has to read first.
     private func mayPromise(_ size: Int, _ budget: MemoryBudget) -> Bool {
-        memory.promised.isEmpty
+        if hasMuchUnread { return false }
+        return memory.promised.isEmpty
             || memory.promisedBytes + size <= min(budget.bytes, limits.partialBytesMax) / 2
     }
 
@@ -96,7 +105,8 @@ extension HTTP2ServerSession {
         guard memory.waitingCount > 0, let budget else { return nil }
         while let stream = memory.waiting.first {
             if case .waiting = stream.claim {
-                return mayPromise(stream.assembler.length, budget) ? stream.assembler.length : nil
+                let size = unfinished(stream).size
+                return mayPromise(size, budget) ? size : nil
             }
             _ = memory.waiting.popFirst()
         }
@@ -111,7 +121,7 @@ extension HTTP2ServerSession {
     }
 
     private func reserve(_ stream: HTTP2Stream, _ budget: MemoryBudget) {
-        let size = stream.assembler.length
+        let size = unfinished(stream).size
         stream.claim = .reserved(size: size)
         stream.assembler.reserveWhole()
         if memory.promised.isEmpty { memory.silentTicks = 0 }
@@ -159,11 +169,12 @@ extension HTTP2ServerSession {
 
     /// Lets the rest of a message come at once, although the windows are small.
     private func openWindowForRest(of stream: HTTP2Stream) {
-        guard hasSmallWindows, !isTerminated, stream.assembler.heldBytes > 0 else { return }
+        guard hasSmallWindows, !isTerminated else { return }
+        let (held, size) = unfinished(stream)
         let coming = input.dataStream === stream ? input.dataLeft : 0
-        let rest = stream.assembler.length - stream.assembler.heldBytes - coming
+        let rest = size - held - coming
         let lacking = rest - (streamWindowBytes - stream.receivedBytes)
-        guard rest > 0, lacking > 0 else { return }
+        guard held > 0, rest > 0, lacking > 0 else { return }
         appendWindowUpdate(stream.streamID, lacking)
         stream.receivedBytes -= lacking
     }
@@ -173,8 +184,9 @@ extension HTTP2ServerSession {
     /// Stops reading while flow control is not enough to hold this connection back, and goes on afterwards.
     func pauseOrResume() {
         guard let account, let budget else { return }
-        let isHeavy =
-            account.queuedEntries > 0 && budget.isFullOfEntries || memory.waitingCount > 0 && budget.isCrowded
+        // Messages that wait for their client to read need its window updates.
+        let crowds = memory.waitingCount > 0 && budget.isCrowded && !hasMuchUnread
+        let isHeavy = crowds || account.queuedEntries > 0 && budget.isFullOfEntries
         let mustPause = isHeavy && memory.promised.isEmpty
         guard mustPause != memory.isPaused else { return }
         memory.isPaused = mustPause
@@ -194,9 +206,9 @@ extension HTTP2ServerSession {
                 budget?.reservedBytes -= size
                 stream.claim = .lapsed(size: size)
             }
-            stalledBytes += stream.assembler.heldBytes
+            stalledBytes += unfinished(stream).held
             if stream.isOpen, stalledBytes > limits.partialBytesMax {
-                stream.abort(.tooManyUnfinishedBytes)
+                call(stream).page?.refuseBody() ?? stream.abort(.tooManyUnfinishedBytes)
                 dropInput(stream)
             }
         }
@@ -221,11 +233,36 @@ extension HTTP2ServerSession {
 }
 
 extension ClientAccount {
-    /// Whether its reads have to wait: unread answers fill the budget, and many of them are its own.
+    /// Whether its reads have to wait: unread and reserved answers fill the budget and many of them are its
+    /// own, or it has much unread by itself.
     package var isBehindInReading: Bool {
-        guard let session, session.unsentBytes > HTTP2ServerSession.unreadBytesMax else { return false }
-        session.countUnsent()
-        return ledger.memory.unsentBytes > ledger.memory.bytes
+        let unread = reservedAnswerBytes + (session?.unsentBytes ?? 0)
+        guard unread > HTTP2ServerSession.unreadBytesMax else { return false }
+        session?.countUnsent()
+        return ledger.memory.unsentBytes > ledger.memory.bytes || session?.hasMuchUnread == true
+    }
+
+    /// Whether its client has taken next to nothing for `HTTPLimits.stallTimeout`.
+    package var hasStoppedReading: Bool {
+        session.map { $0.now >= $0.lastProgress + $0.limits.stallTimeout } ?? true
+    }
+}
+
+extension GRPCCall {
+    /// Counts memory that its answer takes outside the queue, or will take, like an unread answer. This
+    /// replaces its earlier reservation, and ends with the stream.
+    package func reserveAnswer(bytes: Int) {
+        let growth = bytes - reservedAnswerBytes
+        guard growth != 0, isOpen || growth < 0, let account else { return }
+        reservedAnswerBytes = bytes
+        account.reservedAnswerBytes += growth
+        account.ledger.memory.unsentBytes += growth
+        if growth < 0, account.hasHeldReads { account.ledger.loop?.doorbell.ring() }
+    }
+
+    /// The part of the budget for answers that is free.
+    package var roomForAnswers: Int {
+        account.map { $0.ledger.memory.bytes - $0.ledger.memory.unsentBytes } ?? .max
     }
 }
 

@@ -30,7 +30,7 @@ package final class MemoryBudget {
     private var smallEntryBytes = 0
     /// What waiting messages have sent with the window that they had before they were held back.
     var excessBytes = 0
-    /// The unread answers of all connections, as of the last write of each.
+    /// The unread answers of all connections, as of the last write of each, and the reserved ones.
     var unsentBytes = 0
     /// The connections with reservations, waiting messages or small windows, and those that are not read.
     private var sessions: [HTTP2ServerSession] = []

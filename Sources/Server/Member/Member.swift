@@ -163,9 +163,11 @@ final class Member: Sendable {
                 metrics: telemetry.metrics)
             thread.run()
         }
-        for index in links.switchboard.passwords.bells.indices {
-            try threads.start("passwords-\(index)") { [links] in
-                PasswordThread(index: index, switchboard: links.switchboard).run()
+        for (name, queue) in links.switchboard.pools {
+            for index in queue.bells.indices {
+                try threads.start("\(name)-\(index)") { [links] in
+                    PasswordThread(index: index, of: queue, switchboard: links.switchboard).run()
+                }
             }
         }
     }
@@ -306,13 +308,15 @@ final class Member: Sendable {
         links.switchboard.deliver(.stop, to: links.switchboard.snapshot)
         endOfRenewal.send()
         scrubber.stop()
-        links.switchboard.passwords.stop()
+        for pool in links.switchboard.pools { pool.queue.stop() }
         for name in ["housekeeper", "replica", "maintenance", "scrub", "snapshot", "renewal"] {
             threads.join(name)
         }
         links.switchboard.deliver(.stop, to: links.switchboard.peers)
         threads.join("peers")
-        for index in links.switchboard.passwords.bells.indices { threads.join("passwords-\(index)") }
+        for (name, queue) in links.switchboard.pools {
+            for index in queue.bells.indices { threads.join("\(name)-\(index)") }
+        }
         links.switchboard.deliver(.stop, to: links.switchboard.apply)
         threads.join("apply")
         links.switchboard.deliver(.stop, to: links.switchboard.flush)

@@ -3,7 +3,7 @@ import Net
 import Services
 import Synchronization
 
-/// Has the password threads make long answers of the peer port, so that heartbeats do not wait for them.
+/// Has the errand threads make long answers of the peer port, so that heartbeats do not wait for them.
 /// Belongs to the peers thread.
 final class PeerErrands {
     private let engine: any Engine
@@ -34,6 +34,6 @@ final class PeerErrands {
         loop.schedule(after: timeout) { [weak self] in self?.ended(id) }
     }
 
-    /// Has to be called with each answer of a password thread.
+    /// Has to be called with each answer of an errand thread.
     func ended(_ id: UInt64) { waiting.removeValue(forKey: id)?() }
 }

@@ -88,6 +88,8 @@ final class Switchboard: Sendable {
     let snapshot: Mailbox<SnapshotInput>
     let maintenance: Mailbox<MaintenanceInput>
     let passwords: PasswordQueue
+    /// Long requests and lists have threads of their own, so that they do not wait for bcrypt.
+    let errands: PasswordQueue
     let loops: [Mailbox<LoopInput>]
     let housekeeper: Mailbox<LoopInput>
     let peers: Mailbox<PeersInput>
@@ -116,6 +118,8 @@ final class Switchboard: Sendable {
         noticeAlarm = NoticeAlarm(bell: peersBell)
         var workerBells: [Doorbell] = []
         for _ in 0..<passwordThreads { workerBells.append(try Doorbell()) }
+        var errandBells: [Doorbell] = []
+        for _ in 0..<min(loopCount, passwordThreads) { errandBells.append(try Doorbell()) }
         var bells: [Doorbell] = []
         for _ in 0..<loopCount { bells.append(try Doorbell()) }
         loopBells = bells
@@ -126,11 +130,15 @@ final class Switchboard: Sendable {
         snapshot = Mailbox(doorbell: snapshotBell, capacity: Self.answersMax)
         maintenance = Mailbox(doorbell: maintenanceBell, capacity: Self.proposalsMax)
         passwords = PasswordQueue(bells: workerBells, capacity: Self.proposalsMax)
+        errands = PasswordQueue(bells: errandBells, capacity: Self.proposalsMax)
         loops = bells.map { Mailbox(doorbell: $0, capacity: Self.answersMax) }
         housekeeper = Mailbox(doorbell: housekeeperBell, capacity: Self.answersMax)
         peers = Mailbox(doorbell: peersBell, capacity: Self.messageBatchesMax)
         peersAnswers = Mailbox(doorbell: peersBell, capacity: Self.answersMax)
     }
+
+    /// The queues of slow work, with the names of their threads.
+    var pools: [(name: String, queue: PasswordQueue)] { [("passwords", passwords), ("errands", errands)] }
 
     /// The mailbox for answers to requests with this loop number, or nil if no thread has that number.
     func mailbox(loop: Int) -> Mailbox<LoopInput>? {

@@ -28,7 +28,7 @@ final class Access {
         }
         // The certificate of a gateway does not name the user for whom it calls.
         guard context.limits.knowsUsersByCertificate, call.metadata("grpcgateway-accept") == nil,
-            let name = call.peerCommonName
+            !call.isInner, let name = call.peerCommonName
         else { return AuthIdentity() }
         return AuthIdentity(user: name, revision: context.auth.revision)
     }

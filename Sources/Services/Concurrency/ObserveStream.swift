@@ -10,13 +10,14 @@ import SwiftProtobuf
 ///     finding ──leader──▶ following(its key) ──deleted──▶ finding
 ///        └─no leader──▶ awaiting(the prefix) ──first put──▶ following
 final class ObserveStream: InnerCall {
-    /// A client that leaves this much unread is ended.
-    private static let queuedBytesMax = 8 * 1024 * 1024
+    /// While the client has this much unread, only its place in the history is kept.
+    private static let queuedBytesMax = 1024 * 1024
 
     private enum State {
         case finding
         case awaiting(WatcherID)
         case following(WatcherID)
+        case paused(key: Data, revision: Int64)
         case over
     }
 
@@ -60,6 +61,9 @@ final class ObserveStream: InnerCall {
 
     private func follow(_ key: Data, from revision: Int64) {
         stopWatching()
+        guard call.queuedBytes < Self.queuedBytesMax else {
+            return state = .paused(key: key, revision: revision)
+        }
         state = .following(watch(KeyRange(key: Array(key)), from: revision, wantsDeletes: true))
     }
 
@@ -100,7 +104,9 @@ final class ObserveStream: InnerCall {
             return false
         case .following:
             send(pair, revision: revision)
-            return call.isOpen
+            guard call.isOpen, call.queuedBytes >= Self.queuedBytesMax else { return call.isOpen }
+            follow(pair.key, from: pair.modRevision + 1)
+            return false
         case .awaiting where !isDelete:
             send(pair, revision: pair.modRevision)
             if call.isOpen { follow(pair.key, from: pair.modRevision + 1) }
@@ -110,7 +116,6 @@ final class ObserveStream: InnerCall {
     }
 
     private func send(_ leader: KeyValue, revision: Int64) {
-        guard call.queuedBytes < Self.queuedBytesMax else { return failed(GRPCStatus(.resourceExhausted)) }
         let header = service.responder.responses.begin(revision: revision)
         service.responder.send(call, .observe, header + LeaderResponse.with { $0.kv = leader }.encoded)
     }
@@ -125,6 +130,10 @@ final class ObserveStream: InnerCall {
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {}
+
+    func drained(_ call: GRPCCall) {
+        if case .paused(let key, let revision) = state { follow(key, from: revision) }
+    }
 
     func cancelled(_ call: GRPCCall) {
         close()
@@ -142,7 +151,7 @@ final class ObserveStream: InnerCall {
     private func stopWatching() {
         switch state {
         case .awaiting(let watcher), .following(let watcher): service.watches.watchers.end(watcher)
-        case .finding, .over: break
+        case .finding, .paused, .over: break
         }
         seen.removeAll()
     }

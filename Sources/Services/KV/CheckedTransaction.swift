@@ -11,6 +11,9 @@ struct CheckedTransaction: Sendable {
 
     let quotaCost: Int
     let verdict: Verdict
+    /// Whether its answer is likely to list pairs. That of a compare-and-swap is not, which reads its key
+    /// only when it fails. It is false for a long Txn, of which the `ProposalQueue` lets few pass at a time.
+    let listsPairs: Bool
 
     /// Nil for bytes that are no TxnRequest. `isLong` is for one with many fields. That would hold up the
     /// log, so it is read without it even if it has nested Txns, unless it is `forLog`.
@@ -19,6 +22,9 @@ struct CheckedTransaction: Sendable {
     ) {
         guard let transaction = try? Transaction(decoding: bytes) else { return nil }
         quotaCost = transaction.quotaCost
+        listsPairs =
+            !isLong
+            && (transaction.success.contains { $0.mayRead } || transaction.failure.count { $0.mayRead } > 1)
         do { try transaction.validate(operationsMax: operationsMax, in: bytes) } catch {
             verdict = .refused(error)
             return
@@ -29,6 +35,15 @@ struct CheckedTransaction: Sendable {
             verdict = .writes(isBrief: true, changes: 1)
         } else {
             verdict = .writes(isBrief: false, changes: transaction.steps)
+        }
+    }
+}
+
+extension Transaction.Operation {
+    fileprivate var mayRead: Bool {
+        switch self {
+        case .range, .transaction: true
+        case .put, .deleteRange, .empty: false
         }
     }
 }

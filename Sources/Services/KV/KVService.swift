@@ -15,6 +15,7 @@ final class KVService {
     /// Large answers of which a part was sent in this pass.
     var pulled: [RangeMessage] = []
     let turns = ReadTurns()
+    let heldReads: HeldReads
     let longRequests: LongRequests
     /// The units that reads may still take in this pass without waiting for turns.
     var immediateWork = KVService.immediateWorkMax
@@ -28,6 +29,7 @@ final class KVService {
         self.requests = requests
         self.access = access
         self.reader = reader
+        heldReads = HeldReads(requests)
         longRequests = LongRequests(requests)
     }
 
@@ -100,8 +102,13 @@ final class KVService {
         switch checked.verdict {
         case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
         case .writes(let isBrief, let changes):
+            if checked.listsPairs, heldReads.hasRoomForWrites {
+                if heldReads.holds(.admission(call, .txn, bytes.copied()), of: call) { return }
+                call.reserveAnswer(bytes: ReadWork.copiedBytesMax)
+            }
             requests.proposeOrRefuse(call, .txn, .txn, bytes, .txn(call), isBrief: isBrief, changes: changes)
-        case .reads(let transaction) where transaction.isSerializable: evaluate(call, transaction)
+        case .reads(let transaction) where transaction.isSerializable:
+            if !heldReads.holds(.txn(call, transaction), of: call) { evaluate(call, transaction) }
         case .reads(let transaction): requests.reads.gather(.txn(call, transaction))
         }
     }
@@ -152,6 +159,7 @@ final class KVService {
 
     func endAll(_ status: GRPCStatus) {
         for call in compactions.removeAll() { responder.finish(call, .compact, status) }
+        heldReads.endAll(status)
         turns.endAll(status)
         longRequests.endAll(status)
     }

@@ -40,12 +40,14 @@ extension KVService {
 ///
 /// Chunks begin with 10 pairs and double while they stay below half of --max-request-bytes; one above
 /// twice that halves the next. Header, `more` and `count` are in the last chunk only, so that all
-/// chunks merged are what Range would have answered.
+/// chunks merged are what Range would have answered. While memory is short, each portion is a chunk.
 final class RangeStreamCall: GRPCHandler, ReadTask {
     private static let firstChunk = 10
     /// A chunk ends early at this size, for example where large values follow many small ones.
     private static let chunkBytesMax = 16 << 20
     private static let queuedBytesMax = 256 * 1024
+    /// About the size of a portion. An open stream always has that much reserved, so that it can go on.
+    private static let reservedBytesMin = 1 << 20
 
     private let call: GRPCCall
     private let service: KVService
@@ -73,6 +75,7 @@ final class RangeStreamCall: GRPCHandler, ReadTask {
 
     func start() {
         call.handler = self
+        call.reserveAnswer(bytes: Self.reservedBytesMin)
         service.turns.add(self)
     }
 
@@ -101,6 +104,9 @@ final class RangeStreamCall: GRPCHandler, ReadTask {
             pin.release()
             service.responder.finish(call, .rangeStream, ReadError(error))
         }
+        if call.isOpen, !pairs.isEmpty, account?.isBehindInReading == true { sendChunk() }
+        // A connection counts the queues of its streams, and the gateway does not.
+        call.reserveAnswer(bytes: Self.reservedBytesMin + pairs.count + (call.isInner ? call.queuedBytes : 0))
         guard call.isOpen, call.queuedBytes >= Self.queuedBytesMax else { return call.isOpen }
         isWaiting = true
         pin.setWaiting(true)
@@ -129,7 +135,7 @@ final class RangeStreamCall: GRPCHandler, ReadTask {
         message.reserveCapacity(pairs.count + 8)
         message.appendField(RangeStreamResponse.Field.rangeResponse, always: pairs)
         let limit = service.context.limits.requestBytesMax
-        if pairs.count < limit / 2 {
+        if pairs.count < limit / 2, pairCount == chunk {
             chunk *= 2
         } else if pairs.count > 2 * limit {
             chunk = max(1, chunk / 2)

@@ -17,7 +17,7 @@ import Wire
 /// - the lease carries a checkpointed rest: a checkpoint of 0 is proposed and applied first;
 /// - another member leads: it is asked, for several requests at once, because each answer may wait for
 ///   the entries that it is applying.
-/// The clock tick looks again. The queue is bounded; a client that sends more without reading is ended.
+/// The clock tick looks again. While the queue is full or much is unread, the client is held back.
 final class KeepAliveStream: GRPCHandler {
     static let waitingMax = 4096
     /// The requests that are forwarded at once. Each takes a connection to the leader.
@@ -28,6 +28,8 @@ final class KeepAliveStream: GRPCHandler {
     private let call: GRPCCall
     private var watchdog: LeaderWatchdog?
     private var waiting: [Request] = []
+    /// When the front request times out. Its wait for those before it does not count.
+    private var deadline = MonotonicTime(nanoseconds: 0)
     /// When the reset of the front request's lease was proposed; it may get lost, and is then proposed again.
     private var resetProposed: MonotonicTime?
     private var isHalfClosed = false
@@ -43,7 +45,6 @@ final class KeepAliveStream: GRPCHandler {
         var lease: Int64
         /// Of the header: the store's when the request came, so that it never passes the renewal's.
         var revision: Int64
-        var deadline: MonotonicTime
         /// The read round that gathered when it came.
         var round: UInt64
     }
@@ -55,19 +56,22 @@ final class KeepAliveStream: GRPCHandler {
         service.keepAlives[call.id] = self
     }
 
+    func acceptsMessage(_ call: GRPCCall) -> Bool {
+        waiting.count < Self.waitingMax && !call.hasTooMuchUnread()
+    }
+
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         service.responder.countReceived(.leaseKeepAlive, size: bytes.byteCount)
         guard let request = try? TwoNumbers(decoding: bytes) else {
             service.responder.counters.keepAliveStreamFailures += 1
             return end(.malformedStreamMessage)
         }
-        if call.hasTooMuchUnread() { return end(GRPCStatus(.resourceExhausted), because: .clientTooSlow) }
         if waiting.isEmpty, service.renewAtOnce(request.first, for: call) { return }
-        guard waiting.count < Self.waitingMax else { return end(.tooManyRequests) }
+        if waiting.isEmpty { deadline = service.requests.deadline }
         waiting.append(
             Request(
                 lease: request.first, revision: service.context.keyspace.currentRevision,
-                deadline: service.requests.deadline, round: service.requests.reads.number))
+                round: service.requests.reads.number))
         answerWaiting()
     }
 
@@ -91,7 +95,7 @@ final class KeepAliveStream: GRPCHandler {
             return end(.noLeader)
         }
         answerWaiting()
-        if let front = waiting.first, front.deadline <= service.requests.now {
+        if !waiting.isEmpty, deadline <= service.requests.now {
             end(service.requests.timeoutStatus())
         }
     }
@@ -120,7 +124,7 @@ final class KeepAliveStream: GRPCHandler {
         }
         waiting.removeFirst(answered)
         if !forwarded.isEmpty { forwardMore() }
-        if isHalfClosed, waiting.isEmpty { end(.ok) }
+        if isHalfClosed, waiting.isEmpty { end(.ok) } else { call.resumeInput() }
     }
 
     /// Joins the round that gathers now, if this member leads others.
@@ -152,6 +156,7 @@ final class KeepAliveStream: GRPCHandler {
 
     private func answer(_ request: Request, ttl: Int64) {
         resetProposed = nil
+        deadline = service.requests.deadline
         service.answerRenewal(of: request.lease, ttl: ttl, revision: request.revision, to: call)
     }
 

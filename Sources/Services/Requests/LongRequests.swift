@@ -5,7 +5,7 @@ import Synchronization
 
 /// The calls of an event loop that wait for an `Errand`: the check of a long request, or a long list.
 ///
-/// Clients take turns, and the password threads get one errand at a time. So the bytes of a call that is
+/// Clients take turns, and the errand threads get one at a time. So the bytes of a call that is
 /// cancelled are freed at once. Until then they count against the memory budget like an entry.
 final class LongRequests {
     private struct Waiting {
@@ -17,7 +17,7 @@ final class LongRequests {
         let then: () -> Void
     }
 
-    /// Beyond this, requests are refused. It matters for those that flow control does not hold back.
+    /// Beyond this and twice the budget, requests are refused. Flow control holds large ones back before.
     private static let bytesMax = 64 << 20
 
     private let requests: EngineRequests
@@ -41,7 +41,7 @@ final class LongRequests {
         _ work: @escaping @Sendable () -> Value, then: @escaping (Value) -> Void
     ) {
         guard call.isOpen else { return }
-        guard bytes < Self.bytesMax else {
+        guard bytes < max(Self.bytesMax, 2 * requests.responder.clients.memory.bytes) else {
             return refused?(.tooManyRequests) ?? requests.responder.finish(call, method, .tooManyRequests)
         }
         bytes += size
@@ -83,7 +83,7 @@ final class LongRequests {
         return waiting[running.callID]?.call
     }
 
-    /// Takes the result of a password thread, which may be for somebody else.
+    /// Takes the result of another thread, which may be for somebody else.
     func worked(_ id: UInt64, _ result: PasswordResult) {
         guard running?.id == id else { return }
         requests.responder.refreshTerm()

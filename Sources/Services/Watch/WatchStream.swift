@@ -53,7 +53,8 @@ final class WatchStream: GRPCHandler {
     private var progressRequests = 0
     /// The watchers that have not been looked at for the present notification of progress.
     private var notifying: Dictionary<Int64, Watching>.Iterator?
-    private var held = HeldRequests()
+    /// Until then requests wait for this member to apply the entry of their token.
+    private var tokenDeadline: MonotonicTime?
     private let progressInterval: Duration
     private var progressDue: MonotonicTime
 
@@ -72,27 +73,21 @@ final class WatchStream: GRPCHandler {
 
     // From the client.
 
-    func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        service.responder.countReceived(.watch, size: bytes.byteCount)
-        if service.context.auth.isEnabled, !held.isEmpty || service.access.isTokenAhead(of: call) {
-            let deadline = service.requests.deadline
-            if !held.hold(bytes.copied(), until: deadline) {
-                end(GRPCStatus(.resourceExhausted), because: .clientTooBusy)
-            }
-            return
+    func acceptsMessage(_ call: GRPCCall) -> Bool {
+        if service.context.auth.isEnabled, service.access.isTokenAhead(of: call) {
+            let deadline = tokenDeadline ?? service.requests.deadline
+            tokenDeadline = deadline
+            if service.requests.now < deadline { return false }
         }
-        take(bytes)
+        return !call.hasTooMuchUnread(beyond: Self.queuedBytesMax + largestResponse)
+            && sending?.answerBytes ?? 0 < Self.connectionBytesMax
     }
 
-    private func take(_ bytes: borrowing RawSpan) {
+    func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        service.responder.countReceived(.watch, size: bytes.byteCount)
         guard let message = try? WatchMessage(decoding: bytes) else {
             service.responder.counters.watchStreamFailures += 1
             return end(.malformedStreamMessage)
-        }
-        let events = Self.queuedBytesMax + largestResponse
-        guard !call.hasTooMuchUnread(beyond: events), sending?.answerBytes ?? 0 < Self.connectionBytesMax
-        else {
-            return end(GRPCStatus(.resourceExhausted), because: .clientTooSlow)
         }
         switch message {
         case .create(let creation): create(creation)
@@ -243,10 +238,7 @@ final class WatchStream: GRPCHandler {
         {
             return end(.noLeader)
         }
-        if !held.isEmpty, !service.access.isTokenAhead(of: call) || held.isOverdue(at: service.requests.now) {
-            // Each span lives as long as its request.
-            for request in held.takeAll() where call.isOpen { unsafe take(request.span.bytes) }
-        }
+        call.resumeInput()
         if let sending, service.requests.now >= sending.keptUntil {
             service.watchers.hub.stopKeeping(for: sending.watcher)
         }

@@ -7,6 +7,8 @@ extension RequestSchema {
     /// Why bytes are no request of this schema.
     package enum Fault: Error {
         case malformed
+        /// Txns are nested deeper than `Transaction.depthMax`.
+        case tooDeep
         case wireType(Int, field: StaticString)
     }
 
@@ -45,7 +47,7 @@ extension RequestSchema {
     }
 
     private func isPlain(_ bytes: borrowing RawSpan, _ range: Range<Int>, depth: Int) throws(Fault) -> Bool {
-        guard depth < Self.depthMax else { throw .malformed }
+        guard depth < Self.depthMax else { throw .tooDeep }
         var cursor = WireCursor(range: range)
         var isPlain = true
         // A bit for each field number; that of field 64 is bit 0.

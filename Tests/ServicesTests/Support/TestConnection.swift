@@ -11,7 +11,7 @@ import SwiftProtobuf
 final class TestConnection: GRPCResponseHandler {
     private final class End: SessionHost {
         let peerDescription: String
-        let now = MonotonicTime(nanoseconds: 1_000_000_000_000)
+        var now = MonotonicTime(nanoseconds: 1_000_000_000_000)
         var isPaused = false
 
         init(_ remote: String) { peerDescription = remote }
@@ -46,6 +46,9 @@ final class TestConnection: GRPCResponseHandler {
 
     var isPaused: Bool { end.isPaused }
     var answered: Int { statuses.count { $0 == .ok } }
+
+    /// Moves the clock of the server's end.
+    func advance(_ time: Duration) { end.now = end.now + time }
 
     @discardableResult
     func call(_ method: EtcdAPI.Method, _ request: some SwiftProtobuf.Message, times: Int = 1)
