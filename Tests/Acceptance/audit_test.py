@@ -3,8 +3,10 @@
 import json
 import os
 import stat
+import subprocess
 import time
 
+from certificates import LOCAL, SecureServer, make
 from clusters import Cluster
 from events_test import wait_for
 from rpc import message
@@ -17,6 +19,16 @@ def entries(path, count, seconds=10):
         assert time.monotonic() < deadline, lines
         time.sleep(0.05)
     return [json.loads(line) for line in lines]
+
+
+def test_a_call_through_the_gateway_is_recorded_with_its_certificate(tmp_path):
+    path, authority = tmp_path / "audit.log", make(tmp_path, "ca")
+    own, pair = make(tmp_path, "server", authority, LOCAL), make(tmp_path, "client", authority, LOCAL, common="alice")
+    with SecureServer(authority, own, f"--audit-log={path}", pair=pair).start() as server:
+        for version in ("--http1.1", "--http2"):
+            url = f"https://{server.endpoint}/v3/kv/put"
+            subprocess.run(["curl", "-sf", version, *server.credentials, "-d", '{"key":"aw=="}', url], check=True)
+        assert [(line.get("certificate"), line.get("user")) for line in entries(path, 2)] == [("alice", None)] * 2
 
 
 def test_every_change_is_a_line_with_its_author(tmp_path):

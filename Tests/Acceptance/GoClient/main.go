@@ -30,6 +30,7 @@ func main() {
 	deadline := flag.Duration("deadline", 250*time.Millisecond, "of each write")
 	writers := flag.Int("writers", 8, "how many write at once")
 	leases := flag.Int("leases", 0, "how many leases of 5 s are kept alive")
+	resets := flag.Int("resets", 0, "how many renewals and watches are made and ended first")
 	flag.Parse()
 
 	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoints, ",")})
@@ -39,6 +40,9 @@ func main() {
 	running, stop := context.WithCancel(context.Background())
 	for i := 0; i < *leases; i++ {
 		keepAlive(running, client)
+	}
+	if *resets > 0 {
+		resetStreams(running, client, *resets)
 	}
 
 	found := report{Acknowledged: []string{}, Errors: map[string]int{}}
@@ -85,6 +89,24 @@ func write(client *clientv3.Client, key string, inTxn bool, deadline time.Durati
 		_, err = client.Put(call, key, key)
 	}
 	return err
+}
+
+// The client ends the stream of each such renewal and watch by a reset.
+func resetStreams(running context.Context, client *clientv3.Client, count int) {
+	lease, err := client.Grant(running, 600)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for i := 0; i < count; i++ {
+		if _, err := client.KeepAliveOnce(running, lease.ID); err != nil {
+			log.Fatal(err)
+		}
+		watcher := clientv3.NewWatcher(client)
+		if answer := <-watcher.Watch(running, fmt.Sprint(i), clientv3.WithCreatedNotify()); !answer.Created {
+			log.Fatal("no watch: ", answer.Err())
+		}
+		_ = watcher.Close()
+	}
 }
 
 func keepAlive(running context.Context, client *clientv3.Client) {
