@@ -14,7 +14,7 @@ from certificates import SecureCluster
 from check_test import assert_refused_untouched, check
 from clusters import Cluster, Member
 from differential_test import Generator, flat
-from divergence_test import ODD, QUICK, TXN
+from divergence_test import ODD, QUICK, TXN, alarm
 from load import Watcher, Writers
 from migrate_page_test import ENDPOINTS, THREE_MEMBERS, debian, on, section
 from migrate_page_test import run as run_on_machines
@@ -257,6 +257,8 @@ def test_what_an_old_member_lacks_is_refused_until_it_is_gone(old):
                 assert_refused_for("m3", call())
             else:
                 assert call()[0] == "ok"
+        if minor_of(old) < 3:
+            assert_refused_for("m3", outcome(alarm, ours, "ACTIVATE", "CORRUPT"))
         cluster.assert_same_state()
         third.swap()
         for call in lacking:
@@ -283,6 +285,9 @@ def test_users_and_leases_have_the_same_results(old):
             revoked = outcome(member.client().lease, "LeaseRevoke", message("LeaseRevokeRequest")(ID=1), metadata=alice)
             assert shared[0] == revoked[0] == ("ok" if member is other and minor_of(old) < 3 else "error")
         eventually(lambda: ours.client().kv("Range", RANGE(key=b"z2"), metadata=root).count == 0)
+        run(ours, "--user=root:secret", "role", "grant-permission", "r", "--from-key", "write", "x")
+        assert txn(ours, put(b"a/l"), user=alice)[0] == "ok"
+        assert txn(ours, put(b"y"), user=alice)[0] == ("ok" if minor_of(old) > 1 else "error")
         assert ours.etcdctl("--user=root:secret", "user", "delete", "root")[0] != 0
         run(ours, "--user=root:secret", "auth", "disable")
         cluster.assert_same_state()
