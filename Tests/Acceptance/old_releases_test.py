@@ -270,12 +270,12 @@ def test_what_an_old_member_lacks_is_refused_until_it_is_gone(old):
 
 
 def test_users_and_leases_have_the_same_results(old):
-    with cluster_of(old) as cluster:
-        ours, other, _ = cluster.members
+    with cluster_of(old, "--election-timeout=2000") as cluster:
+        other, ours = cluster.leader(), cluster.followers()[0]
         add_alice(other)
         run(other, "--user=root:secret", "put", "k", "v")
+        eventually(lambda: ours.etcdctl("--user=root:secret", "get", "k")[1])
         ours.swap()
-        cluster.lead(other)
         root, alice = token(ours, "root", "secret"), token(other, "alice", "pw")
         for lease, seconds in ((1, 600), (2, 3)):
             other.client().lease("LeaseGrant", message("LeaseGrantRequest")(ID=lease, TTL=seconds), metadata=root)
