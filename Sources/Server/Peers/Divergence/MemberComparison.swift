@@ -51,6 +51,8 @@ final class MemberComparison {
         }
     }
 
+    /// True while this member has to find out by itself whether it has more than the others.
+    var isHealing = false
     private let store: MemberStore
     private let peers: PeerClient
     private let clients: PeerClient
@@ -77,6 +79,7 @@ final class MemberComparison {
         self.store = store
         self.peers = peers
         clients = PeerClient(forClientPorts: configuration.security.client, loop: loop)
+        clients.latencyAllowance = configuration.latencyAllowance
         self.pages = pages
         self.queries = queries
     }
@@ -188,7 +191,7 @@ final class MemberComparison {
 
     private func catchUp(_ url: String, _ program: PeerProgram, _ done: @escaping (Bool) -> Void) {
         // A member of this server finds out by itself that it is behind.
-        guard program.isEtcd, program.version >= ClusterVersion(major: 3, minor: 5) else {
+        guard program.isEtcd || isHealing, program.version >= ClusterVersion(major: 3, minor: 5) else {
             return done(false)
         }
         peers.request("GET", url: url, path: "/downgrade/enabled", timeout: Self.timeout) {
