@@ -126,7 +126,7 @@ extension StartCheck {
         guard let survey else { return found }
         if case .nothing = survey.content { return checkFirstStart(found, identity) }
         let urls = found.ownURLs.map(\.description) + found.others.flatMap(\.peerURLs)
-        let views = ClusterInquiry.views(of: urls, security: identity, timeout: Self.patience)
+        let views = ClusterInquiry.views(of: urls, security: identity, timeout: patience)
         guard let view = views.first(where: { $0.members.contains { $0.id == survey.localID } }) else {
             found.localID = survey.localID
             return found
@@ -139,7 +139,7 @@ extension StartCheck {
         var found = listed
         found.isNew = configuration.cluster.initialState == .new
         let ownURLs = found.ownURLs.map(\.description)
-        if let view = ClusterInquiry.views(of: ownURLs, security: identity, timeout: Self.patience).first {
+        if let view = ClusterInquiry.views(of: ownURLs, security: identity, timeout: patience).first {
             data.add(
                 .problem,
                 "a member is serving at \(view.url), but not from this directory. Name its data directory "

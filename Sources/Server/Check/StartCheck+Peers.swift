@@ -10,9 +10,9 @@ import Transfer
 // Whether the other members answer this one, and whether their releases can be in a cluster with it.
 extension StartCheck {
     /// The time that a member has for its answer.
-    static let patience: Duration = .seconds(5)
+    var patience: Duration { .seconds(5) + configuration.latencyAllowance }
 
-    static func anyAnswers(_ members: [ClusterMember], _ identity: TLSIdentity?) -> Bool {
+    func anyAnswers(_ members: [ClusterMember], _ identity: TLSIdentity?) -> Bool {
         !ClusterInquiry.versions(of: members.flatMap(\.peerURLs), security: identity, timeout: patience)
             .isEmpty
     }
@@ -21,10 +21,10 @@ extension StartCheck {
     mutating func checkPeers(_ cluster: Cluster, _ survey: DirectorySurvey?, _ identity: TLSIdentity?) -> Bool
     {
         let takeover = takeoverFacts(survey)
-        let isComplete = askPeers(cluster, takeover, identity, within: Self.patience).isComplete
+        let isComplete = askPeers(cluster, takeover, identity, within: patience).isComplete
         // The etcd that is to be replaced tells its release too.
         let ownURLs = takeover == nil ? [] : cluster.ownURLs.map(\.description)
-        if let own = ClusterInquiry.versions(of: ownURLs, security: identity, timeout: Self.patience).first {
+        if let own = ClusterInquiry.versions(of: ownURLs, security: identity, timeout: patience).first {
             releases.add(.fact, "this member runs etcd \(own.value.server)")
         }
         return isComplete
@@ -35,7 +35,8 @@ extension StartCheck {
     mutating func checkPeersOfTakeover(
         _ cluster: Cluster, _ survey: DirectorySurvey, _ identity: TLSIdentity?
     ) throws(BootError) {
-        guard let refusal = askPeers(cluster, takeoverFacts(survey), identity, within: .seconds(1)).refusal
+        let time = .seconds(1) + configuration.latencyAllowance
+        guard let refusal = askPeers(cluster, takeoverFacts(survey), identity, within: time).refusal
         else { return }
         throw .cluster("the database of etcd is not taken over, and is left as it was: \(refusal)")
     }

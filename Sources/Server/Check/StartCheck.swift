@@ -107,7 +107,7 @@ struct StartCheck {
         let obstacle = check.checkCertificates(security, cluster, areAccepted: false)
         // A member that nobody can call still takes part if it can call the others.
         if let obstacle, cluster.others.contains(where: { !$0.isLearner }),
-            !anyAnswers(cluster.others, security.calling?.identity)
+            !check.anyAnswers(cluster.others, security.calling?.identity)
         {
             throw .configuration(
                 "the database of etcd is not taken over, and is left as it was, because the other members "
