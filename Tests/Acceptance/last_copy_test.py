@@ -8,10 +8,10 @@ import pytest
 
 from advice_test import KEYS, cut_log, damage_log, delete_log, has_keys, refusal
 from clusters import Cluster
-from damage import count_keys, flush, put_many, segments
+from damage import count_keys, flush, put_many, segments, snapshots
 from doctor_test import findings
 from healing_test import database, flip_all
-from peer_healing_test import HEALED, QUICK, assert_whole, crash, fill
+from peer_healing_test import HEALED, QUICK, assert_whole, crash, delete_state, fill
 from servers import OURS, Server, eventually
 from tools import run
 
@@ -201,3 +201,16 @@ def test_a_log_on_a_mount_point_or_behind_a_link_heals_where_it_is():
                 assert len(each.logged(HEALED)) == count
         assert list((mounted.data / "disk/wal.broken").glob("*.wal"))
         assert (linked.data / "d/member/wal").is_symlink()
+
+
+def test_a_member_that_learns_of_the_others_from_a_snapshot_connects_with_them():
+    with Cluster(*QUICK, "--snapshot-count=10", "--snapshot-catchup-entries=1") as cluster:
+        fill(cluster)
+        eventually(lambda: all(snapshots(each) for each in cluster.members))
+        victim = cluster.followers()[0]
+        victim.stop()
+        delete_state(victim)
+        os.truncate(segments(victim)[0], 0)
+        victim.log_path.unlink()
+        assert victim.start().logged("applied snapshot")
+        eventually(lambda: len(victim.logged("established TCP streaming connection")) >= 4)

@@ -134,6 +134,7 @@ package struct ApplyWorker: ~Copyable {
         bytesSinceTold = 0
         outbox.send(.wakeReplica)
         outbox.send(.snapshot(.received(metadata)))
+        outbox.send(.membershipChanged)
         outbox.send(.restored)
         // Watchers have to switch to the new state even if no key has changed.
         show(machine.keyspace.currentRevision)

@@ -51,6 +51,7 @@ final class HealingComparison {
         let others = voters.compactMap { voter in (programs[voter.id] ?? nil).map { (voter, $0) } }
         (results, awaited, round) = ([], others.count, round + 1)
         comparison.isHealing = true
+        if others.isEmpty { judge(voterCount: voters.count, healing) }
         for (other, program) in others {
             comparison.compare(other, program, turn: round) { [self] result in
                 results.append(result)
