@@ -19,6 +19,7 @@ package final class MemberStatus: Sendable {
 
     private struct State {
         var standing = Standing()
+        var stalemate = Stalemate()
         /// True while this member is the only one, and leads.
         var isSoleLeader = false
         /// The term whose first entry this member has applied as its leader.
@@ -35,10 +36,22 @@ package final class MemberStatus: Sendable {
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
     private let expiryPassCount = Atomic<UInt64>(0)
+    private let diverged = Atomic(false)
 
     package init() {}
 
+    /// Whether this member has found that its state is not that of the cluster. It then serves no data.
+    package var hasDiverged: Bool {
+        get { diverged.load(ordering: .relaxed) }
+        set { diverged.store(newValue, ordering: .relaxed) }
+    }
+
     package var standing: Standing { state.withLock { $0.standing } }
+
+    /// As of the last tick at which the member was healing.
+    package var stalemate: Stalemate { state.withLock { $0.stalemate } }
+
+    func publish(_ stalemate: Stalemate) { state.withLock { $0.stalemate = stalemate } }
 
     /// How often the leader has changed.
     package var leaderChanges: UInt64 { state.withLock { $0.leaderChanges } }

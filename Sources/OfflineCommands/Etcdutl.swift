@@ -12,8 +12,8 @@ package struct Etcdutl: ParsableCommand {
         commandName: "etcdutl",
         abstract: "Works on data directories and snapshots, without a running member.",
         subcommands: [
-            SnapshotCommand.self, Defrag.self, HashKV.self, Migrate.self, Revert.self, Completion.self,
-            ShowVersion.self,
+            SnapshotCommand.self, Defrag.self, HashKV.self, Migrate.self, Revert.self, Furthest.self,
+            Completion.self, ShowVersion.self,
         ])
 
     package init() {}
@@ -108,7 +108,6 @@ struct ShowVersion: ParsableCommand {
 
     func run() {
         let output = Output.standard()
-        output.line("etcdutl version: \(Version.etcd)")
-        output.line("API version: \(Version.etcd.split(separator: ".").prefix(2).joined(separator: "."))")
+        output.write(Version.text(tool: "etcdutl", isForTerminal: output.isTerminal))
     }
 }

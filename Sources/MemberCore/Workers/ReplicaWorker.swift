@@ -51,7 +51,9 @@ package struct ReplicaWorker: ~Copyable {
         localID = settings.localID
         self.lessor = lessor
         self.status = status
-        stalls = StallWatch(electionTicks: settings.replica.node.electionTicks, logger: logger)
+        stalls = StallWatch(
+            electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
+            logger: logger)
         etcdPeers = EtcdPeers(logger: logger)
         let pace = LeadershipLog.Pace(
             heartbeatInterval: settings.heartbeatInterval, electionTimeout: settings.electionTimeout)
@@ -71,7 +73,9 @@ package struct ReplicaWorker: ~Copyable {
     /// Tells the replica that a heartbeat interval has passed; `late`: how long ago the tick was due. `turn`
     /// carries out the effects.
     package mutating func tick(late: Duration, at now: Instant) {
+        let isHealing = replica.status.healing != nil
         replica.handle(.tick, into: &effects)
+        if isHealing { status.publish(replica.stalemate) }
         // A member that is alone has no progress to publish, and no other that could lead in its place.
         guard journaler == nil else { return }
         leadership.tick(at: now)
@@ -174,6 +178,7 @@ package struct ReplicaWorker: ~Copyable {
         case .met(let member, let version):
             etcdPeers.met(member, etcd: version)
             replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
+        case .publishProgress: if isLeading { status.publish(replica.progress) }
         case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
             if journaler != nil {

@@ -74,7 +74,7 @@ struct StartCheck {
         checkListeners()
         let security = loadCertificates()
         let identity = security?.calling?.identity
-        let survey = surveyDirectory()
+        let survey = surveyDirectory(identity)
         checkSpace(for: survey)
         let cluster = findCluster(survey, identity)
         checkNames(cluster)
@@ -88,8 +88,8 @@ struct StartCheck {
         if let security { _ = checkCertificates(security, cluster, areAccepted: isAccepted) }
     }
 
-    /// Makes the checks that need no peer, if the start is going to convert the database of an etcd. It
-    /// throws only when the member could not serve afterwards; other findings are logged.
+    /// Makes the checks if the start is going to convert the database of an etcd. It
+    /// throws only when the member could not serve, or would part from the others; other findings are logged.
     static func beforeTakeover(
         _ configuration: ServerConfiguration, _ security: MemberSecurity, _ logger: Logger
     ) throws(BootError) {
@@ -99,10 +99,7 @@ struct StartCheck {
         if let problem = check.flags.findings.first(where: { $0.weight == .problem }) {
             throw .configuration(problem.text)
         }
-        let survey: DirectorySurvey
-        do throws(BootError) { survey = try check.booter().recovery.survey() } catch .lost {
-            return  // The recovery finds the loss too, and gives advice.
-        }
+        let survey = try check.booter().recovery.survey()
         guard case .etcd = survey.content else { return }
         var cluster = check.storedCluster(survey)
         if configuration.cluster.forceNewCluster { cluster.others = [] }
@@ -110,12 +107,13 @@ struct StartCheck {
         let obstacle = check.checkCertificates(security, cluster, areAccepted: false)
         // A member that nobody can call still takes part if it can call the others.
         if let obstacle, cluster.others.contains(where: { !$0.isLearner }),
-            !anyAnswers(cluster.others, security.calling?.identity)
+            !check.anyAnswers(cluster.others, security.calling?.identity)
         {
             throw .configuration(
                 "the database of etcd is not taken over, and is left as it was, because the other members "
                     + "could not reach this one: \(obstacle). `etcd --check` tells more")
         }
+        try check.checkPeersOfTakeover(cluster, survey, security.calling?.identity)
         for point in check.points {
             for finding in point.findings where finding.weight != .fact {
                 logger.warning(

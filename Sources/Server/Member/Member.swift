@@ -11,11 +11,12 @@ import Raft
 import Replication
 import Services
 import Store
+import Synchronization
 import Telemetry
 
 /// Starts and stops the threads of one member, and gives each of them the parts that it uses.
 ///
-/// Starting order: the event loops, which do not listen yet; the threads for peers, journal, apply, flush,
+/// Starting order: the event loops, which take no client yet; the threads for peers, journal, apply, flush,
 /// snapshot, maintenance and passwords; the replica, which takes part in elections; the housekeeper, which
 /// publishes the member. Stopping order: first the leadership is given away. Then the event loops end, so
 /// that no more requests arrive; then housekeeper, replica, snapshot and peers; then apply and flush, so that
@@ -64,7 +65,8 @@ final class Member: Sendable {
             store: store, loopCount: loopCount, batchLimit: configuration.storage.batchLimit,
             requestTimeout: configuration.requestTimeout)
         progress = HealingProgress(
-            isHealing: booted.isHealing, directory: directory, links: links, telemetry: telemetry)
+            isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
+            telemetry: telemetry)
         scrubber = try ScrubThread(
             directory: directory, environment: booted.environment, configuration: configuration,
             membership: store.membership, links: links, telemetry: telemetry)
@@ -75,10 +77,13 @@ final class Member: Sendable {
 
     private var localID: MemberID { store.membership.localID }
 
-    /// Starts the event loops, which serve clients and metrics once they are told `.serve`.
+    /// Starts the event loops, which serve metrics at once, and clients once they are told `.serve`.
     func startLoops(sockets: Sockets, budget: ConnectionBudget) throws(NetError) {
         let feed = MemberFeed(configuration: configuration, store: store, links: links, telemetry: telemetry)
-        telemetry.registry.beforeText { feed.update() }
+        telemetry.registry.beforeText { [progress] in
+            feed.update()
+            progress.updateMetrics()
+        }
         let setup = LoopSetup(
             configuration: configuration, store: store, links: links, telemetry: telemetry,
             security: security, sockets: sockets, budget: budget,
@@ -95,6 +100,7 @@ final class Member: Sendable {
         healing: Healing? = nil, published: @escaping @Sendable () -> Void
     ) throws {
         let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
+        if let healing, healing.hasKeptState { findings.uncompared.withLock { $0 = healing } }
         try startPeers(sockets: peerSockets, founders: founders, budget: budget)
         let settings = settings(lastSnapshot: booted.lastSnapshot)
         let replica = try Replica(settings.replica, start: booted.start)

@@ -28,6 +28,7 @@ final class PeersThread {
     private let versions: ClusterVersionPoll
     private let corruption: CorruptionMonitor
     private let divergence: DivergenceMonitor
+    private let healed: HealingComparison
     private let initialCheck: InitialCorruptionCheck
     private let promotion: AutomaticPromotion
     private var earlyElection: EarlyElection
@@ -37,7 +38,7 @@ final class PeersThread {
     private var batch: [PeersInput] = []
     private var answers: [LoopInput] = []
 
-    private static let tickInterval: Duration = .milliseconds(250)
+    static let tickInterval: Duration = .milliseconds(250)
 
     /// `founders` are the other members that `Booter` has found. `snapshots` is the folder for received
     /// snapshots.
@@ -82,7 +83,8 @@ final class PeersThread {
             configuration: configuration, store: store, status: links.status, logger: telemetry.logger,
             client: transport.client, pages: pages, queries: queries)
         let comparison = MemberComparison(configuration, store, transport.client, pages, queries, loop: loop)
-        divergence = DivergenceMonitor(store, engine: links.engine, telemetry, comparison)
+        divergence = DivergenceMonitor(store, links, telemetry, comparison)
+        healed = HealingComparison(store.membership, links, findings, comparison, telemetry.logger)
         initialCheck = InitialCorruptionCheck(
             isEnabled: configuration.features.isEnabled(.initialCorruptCheck), membership: store.membership,
             findings: findings, logger: telemetry.logger, fatal: telemetry.fatal, client: transport.client,
@@ -134,6 +136,7 @@ final class PeersThread {
         versions.tick(now: loop.now)
         corruption.tick(now: loop.now)
         divergence.tick(now: loop.now)
+        healed.tick(now: loop.now)
         promotion.tick(now: loop.now)
         loop.schedule(after: Self.tickInterval) { [unowned self] in tick() }
     }
@@ -198,6 +201,7 @@ extension PeerSettings {
     fileprivate init(_ configuration: ServerConfiguration) {
         self.init(electionTimeout: configuration.consensus.electionTimeout)
         readTimeout = configuration.consensus.readTimeout
+        latencyAllowance = configuration.latencyAllowance
         writeTimeout = configuration.consensus.writeTimeout
         if configuration.features.isEnabled(.setMemberLocalAddr) {
             let addresses = configuration.cluster.advertisePeerURLs.lazy.compactMap { url in

@@ -49,14 +49,17 @@ package final class StateMachine {
     /// The last entry applied. Entries at or below it are passed over.
     package private(set) var consistentIndex: LogIndex
     package private(set) var consistentTerm: Term
+    private var stamp: HistoryStamp?
     /// Counts of the applied requests since `counts.removeAll()`.
     package var counts = ApplyCounts()
     /// Changes of other buckets since the last batch for the flush.
     var changes: [BucketChange] = []
     /// What `apply` has to tell besides its answers.
     var events: [StateEvent] = []
-    /// A write of etcd's v2 API is told once.
-    var hasToldOfVersion2 = false
+    /// The keys at the top of etcd's v2 API whose creation has been told.
+    var toldVersion2Keys: Set<String> = []
+    /// Those that the entry which is being applied lists.
+    private var listedDifferences: EtcdDifferences = []
 
     /// `state` is the one from which `store` was made.
     /// `compacted` is called on the flush thread when the records below a revision are gone for good.
@@ -74,6 +77,7 @@ package final class StateMachine {
         self.compacted = compacted
         consistentIndex = state.consistentIndex
         consistentTerm = state.consistentTerm
+        stamp = state.stamp
         storeFirstAuthRevision(state)
     }
 
@@ -108,7 +112,7 @@ package final class StateMachine {
             isChanged = true
         }
         if counts.puts + counts.grantedTTLs.count > growth { alarms.noteGrowth() }
-        if isChanged { enqueueFlush() }
+        if isChanged { enqueueFlush(after: entries) }
         if !events.isEmpty {
             results.events += events
             events.removeAll()
@@ -130,6 +134,7 @@ package final class StateMachine {
         if !request.hasHeader, let bare = BareRequest(decoding: bytes) {
             return applyV2(bare, into: &results)
         }
+        listedDifferences = request.differences
         guard let kind = request.kind else { return .unknownRequest }
         if kind == .v2 {
             guard let bare = BareRequest(decoding: bytes.extracting(request.at)) else { return .unreadable }
@@ -180,6 +185,14 @@ package final class StateMachine {
         }
     }
 
+    /// Whether the present entry is applied by that rule of an etcd before 3.4. Ordinary requests to such a
+    /// member meet these rules, and the version of the cluster tells them. An entry that lists the difference
+    /// was proposed without such a member.
+    func follows(_ difference: EtcdDifference) -> Bool {
+        membership.hasEtcd && !listedDifferences.contains(.init(difference))
+            && EtcdRelease(membership.servedVersion).has(difference)
+    }
+
     /// Whether a call of this member waits for the request with this id.
     func isAwaited(_ id: UInt64) -> Bool { boot.issued(id) }
 
@@ -205,12 +218,17 @@ package final class StateMachine {
         storeFirstAuthRevision(state)
         consistentIndex = metadata.id.index
         consistentTerm = metadata.id.term
+        stamp = state.stamp
     }
 
-    private func enqueueFlush() {
+    private func enqueueFlush(after entries: [Entry]) {
+        if let last = entries.last(where: { !$0.data.isEmpty }) {
+            stamp = HistoryStamp(index: last.index.rawValue, term: last.term.rawValue, data: last.data)
+        }
         // A change of a role also changes the auth revision.
         if !changes.isEmpty { changes += auth.takeUnstoredRoles() }
-        keyspace.enqueueFlush(changes, position: consistentIndex.rawValue, term: consistentTerm.rawValue)
+        keyspace.enqueueFlush(
+            changes, position: consistentIndex.rawValue, term: consistentTerm.rawValue, stamp: stamp)
         if !changes.isEmpty { changes.removeAll(keepingCapacity: true) }
     }
 

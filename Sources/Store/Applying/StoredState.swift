@@ -11,6 +11,8 @@ package struct StoredState: Sendable, Equatable {
     /// The last entry whose effects are in the database; 0 in a fresh one.
     package var consistentIndex = LogIndex(0)
     package var consistentTerm = Term(0)
+    /// Nil in a state of etcd or of an earlier release.
+    package var stamp: HistoryStamp?
     /// Raft's configuration at that entry; nil when none was applied.
     package var configuration: ConfigurationState?
     package var leases: [LeaseRecord] = []
@@ -20,6 +22,7 @@ package struct StoredState: Sendable, Equatable {
     package var clusterVersion: ClusterVersion?
     package var downgrade = DowngradeTarget(enabled: false, version: "")
     package var hasEtcd = false
+    var refusedLearners: [MemberID: ClusterMember] = [:]
     package var auth = StoredAuth()
 
     /// A fresh store's.
@@ -85,6 +88,10 @@ package struct StoredState: Sendable, Equatable {
                 return clusterVersion != nil
             }
             if key == Membership.etcdRecord.key { hasEtcd = true }
+            if key.starts(with: Membership.refusedLearnerPrefix) {
+                guard let learner = ClusterMember(json: value) else { return false }
+                refusedLearners[learner.id] = learner
+            }
             if key == Array("downgrade".utf8) {
                 guard let target = DowngradeTarget(json: value) else { return false }
                 downgrade = target
@@ -103,6 +110,10 @@ package struct StoredState: Sendable, Equatable {
         case MetaKey.term:
             consistentTerm = Term(number ?? 0)
             return number != nil
+        case MetaKey.stamp:
+            // Its key sorts behind that of the index.
+            stamp = HistoryStamp(record: value, at: consistentIndex.rawValue)
+            return true
         case Key.configuration:
             configuration = StoredState.configuration(value)
             return configuration != nil
@@ -135,7 +146,8 @@ package struct StoredState: Sendable, Equatable {
         lessor: Lessor, membership: Membership, alarms: Alarms, auth: AuthStore, keyspace: Keyspace
     ) throws(LoadError) {
         membership.restore(
-            members: members, removed: removed, clusterVersion: clusterVersion, downgrade: downgrade)
+            members: members, removed: removed, clusterVersion: clusterVersion, downgrade: downgrade,
+            refusedLearners: refusedLearners)
         _ = membership.setHasEtcd(hasEtcd)
         alarms.restore(self.alarms)
         auth.restore(self.auth)
