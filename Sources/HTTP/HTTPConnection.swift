@@ -97,7 +97,9 @@ final class HTTPConnection: ByteMachine, SessionHost {
     private func choose(isHTTP2: Bool) -> Bool {
         if isHTTP2 {
             let isOffered = server.offersHTTP2 && connection.isSecure
-            guard let application = server.grpc ?? (isOffered ? NoMethods.shared : nil) else { return false }
+            guard let application = server.grpc ?? (isOffered ? NoMethods(server.clients) : nil) else {
+                return false
+            }
             speaking = .http2(
                 HTTP2ServerSession(
                     configuration: server.configuration, application: application, pages: pages, host: self))

@@ -105,8 +105,11 @@ package final class HTTPServer {
 }
 
 /// Answers the gRPC calls at a port that has only pages.
-final class NoMethods: GRPCApplication, Sendable {
-    static let shared = NoMethods()
+final class NoMethods: GRPCApplication {
+    /// Has the memory for the bodies of large requests.
+    let clients: ClientLedger?
+
+    init(_ clients: ClientLedger?) { self.clients = clients }
 
     func opened(_ call: GRPCCall) { call.finish(GRPCStatus(.unimplemented, "this port does not serve gRPC")) }
 }

@@ -11,7 +11,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 
 # The files that take longest, by `--durations`. They begin first, so that no worker is left with one at the end.
 LONGEST = [
-    "migrate_page", "write_once", "differential", "etcdctl_commands", "membership", "operations_members",
+    "migrate_page", "write_once", "thresholds", "flow_control", "differential",
+    "etcdctl_commands", "membership", "operations_members",
     "divergence", "names", "etcd_snapshots", "revert", "versions",
     "peer_healing", "archive", "moving_metrics", "crash", "snapshot", "operations_backup", "ends", "doctor",
     "benchmark_watch", "failover", "takeover", "benchmark", "cluster_etcdctl", "advice", "auth", "round_trip",

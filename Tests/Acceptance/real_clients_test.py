@@ -56,5 +56,5 @@ def test_the_go_client_ends_thousands_of_streams_by_a_reset_on_one_connection(go
                 pass
             assert not report["Errors"]
         # The client would have connected again without telling.
-        ends = [line for line in member.get("/metrics")[1].splitlines() if "too_busy" in line]
-        assert ends and all(line.endswith(" 0") for line in ends), ends
+        metrics = member.get("/metrics")[1]
+        assert "cancelled_by_client" in metrics and "client_too_busy" not in metrics

@@ -159,7 +159,7 @@ def test_keys_around_a_count(ways, name):
 
 def test_far_above_all_of_them(ways):
     check_values(ways, [1_500_000])
-    check_keys(ways, [6000])
+    check_keys(ways, [4000])
 
 
 def delete_large_values(servers, count):

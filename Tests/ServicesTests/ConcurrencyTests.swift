@@ -131,7 +131,7 @@ import Testing
         #expect(member.status(observer) == nil)
     }
 
-    @Test func `an observer that does not read is ended, and holds back nobody`() throws {
+    @Test func `an observer that does not read is paused, and holds back nobody`() throws {
         let member = try TestMember(window: 1024)
         try grant(member, 1)
         let observer = member.open(.observe)
@@ -147,10 +147,7 @@ import Testing
             $0.leader = leader
             $0.value = data(String(repeating: "v", count: 1 << 20))
         }
-        // It may have 8 MiB waiting.
-        for _ in 0..<8 { let _: ProclaimResponse = try member.call(.proclaim, proclaim) }
-        #expect(member.services.concurrency.open.count == 1)
-        for _ in 0..<2 { let _: ProclaimResponse = try member.call(.proclaim, proclaim) }
-        #expect(member.services.concurrency.open.isEmpty)
+        for _ in 0..<10 { let _: ProclaimResponse = try member.call(.proclaim, proclaim) }
+        #expect(member.services.concurrency.open.count == 1 && member.memory.usedBytes < 3 << 20)
     }
 }

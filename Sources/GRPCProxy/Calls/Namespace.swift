@@ -14,6 +14,9 @@ struct Namespace: Sendable {
     /// A member refuses transactions that are nested more than 512 deep, and each is two messages.
     private static let depthMax = 2 * 512
 
+    /// Why a message cannot be rewritten.
+    enum Fault: Error { case malformed, tooDeep }
+
     private enum Direction { case inward, outward }
 
     init(_ prefix: [UInt8]) {
@@ -26,7 +29,7 @@ struct Namespace: Sendable {
     }
 
     /// A client's request, as the cluster is asked.
-    func entering(_ shape: Shape, _ message: borrowing RawSpan) throws(WireError) -> [UInt8] {
+    func entering(_ shape: Shape, _ message: borrowing RawSpan) throws(Fault) -> [UInt8] {
         var output: [UInt8] = []
         // Of a field that comes twice the last counts, so this one does only where the client sent none.
         if shape == .queue { output.appendField(1, always: prefix) }
@@ -35,7 +38,7 @@ struct Namespace: Sendable {
     }
 
     /// The cluster's answer, as the client sees it.
-    func leaving(_ shape: Shape, _ message: borrowing RawSpan) throws(WireError) -> [UInt8] {
+    func leaving(_ shape: Shape, _ message: borrowing RawSpan) throws(Fault) -> [UInt8] {
         var output: [UInt8] = []
         output.reserveCapacity(message.byteCount)
         try rewrite(shape, message, 0..<message.byteCount, .outward, into: &output)
@@ -50,11 +53,12 @@ struct Namespace: Sendable {
     private func rewrite(
         _ shape: Shape, _ bytes: borrowing RawSpan, _ range: Range<Int>, _ direction: Direction,
         depth: Int = 0, into output: inout [UInt8]
-    ) throws(WireError) {
-        guard depth <= Self.depthMax else { throw .malformed(offset: range.lowerBound) }
+    ) throws(Fault) {
+        guard depth <= Self.depthMax else { throw .tooDeep }
         var cursor = WireCursor(range: range)
         var start = range.lowerBound
-        while let field = try cursor.next(in: bytes) {
+        while start < range.upperBound {
+            guard let field = try? cursor.next(in: bytes) else { throw .malformed }
             defer { start = cursor.offset }
             guard case .bytes(let place) = field.value, let part = shape.part(field.number) else {
                 output.appendSpan(bytes.extracting(start..<cursor.offset))

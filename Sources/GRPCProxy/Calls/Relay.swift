@@ -45,7 +45,7 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         if request != nil { return }  // there is one, whatever else is sent
         calls.metrics.received(method)
-        do throws(WireError) {
+        do {
             let request = try calls.namespace?.entering(method.shapes.request, bytes) ?? bytes.copied()
             self.request = request
             // Other calls may wait for as long as a lock is held.
@@ -54,6 +54,8 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
             if method == .memberList, let directory = calls.directory {
                 return directory.list { [self] answer in finish(with: answer) }
             }
+        } catch Namespace.Fault.tooDeep {
+            return calls.finish(call, method, .tooManyOperations)
         } catch {
             return calls.finish(call, method, .malformedRequest)
         }
@@ -133,7 +135,7 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
         hasAnswer = true
         calls.heard(header)
         let answer: [UInt8]
-        do throws(WireError) {
+        do {
             answer = try calls.namespace?.leaving(method.shapes.answer, bytes) ?? bytes.copied()
         } catch {
             asked.cancel()
@@ -172,4 +174,6 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
 extension GRPCStatus {
     /// As a member says it.
     static let malformedRequest = GRPCStatus(.internal, "grpc: error unmarshalling request: unexpected EOF")
+    static let tooManyOperations = GRPCStatus(
+        .invalidArgument, "etcdserver: too many operations in txn request")
 }

@@ -109,7 +109,7 @@ final class SharedWatch: GRPCResponseHandler {
 
     func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) {
         guard call === self.call else { return }
-        do throws(WireError) {
+        do {
             let answer = try WatchAnswer(bytes)
             pause = Self.pauseMin
             watches.heard(answer.header)
@@ -163,7 +163,7 @@ final class SharedWatch: GRPCResponseHandler {
         watches.mergeInto(self)
     }
 
-    private func tell(_ answer: WatchAnswer, _ bytes: borrowing RawSpan) throws(WireError) {
+    private func tell(_ answer: WatchAnswer, _ bytes: borrowing RawSpan) throws {
         var revisions: [Int64] = []
         for event in answer.events { revisions.append(try WatchAnswer.revision(bytes, ofEvent: event)) }
         let whole = try message(answer, answer.events[...], bytes)
@@ -189,7 +189,7 @@ final class SharedWatch: GRPCResponseHandler {
     /// The answer with these of its events, for any watcher: without an id.
     private func message(
         _ answer: WatchAnswer, _ events: ArraySlice<Range<Int>>, _ bytes: borrowing RawSpan
-    ) throws(WireError) -> [UInt8] {
+    ) throws -> [UInt8] {
         var message = answer.header.encoded(revision: answer.header.revision)
         message.appendField(7, answer.isFragment)
         for event in events { message.appendField(11, always: bytes.extracting(event)) }
