@@ -10,6 +10,7 @@ import pytest
 from check_test import check, files
 from clusters import Cluster
 from damage import count_keys, flip, put_many, snapshots
+from damaged_files_test import wait_until_logged
 from doctor_test import findings
 from servers import ETCDCTL_3_4, ETCDUTL, OURS, REAL, REAL_3_4, Server, eventually
 from tools import PROGRAMS, run
@@ -42,8 +43,7 @@ def taken_over():
         attempt(ETCDUTL, "snapshot", "restore", backup, "--data-dir", server.data / "d")
         server.binary = OURS
         server.start().logged('"saved snapshot"')
-        # The log records the snapshot before this write.
-        put_many(server, 3)
+        wait_until_logged(server)
         (folder(server) / "db.etcd").unlink()
         yield server
 
@@ -61,7 +61,7 @@ def test_a_snapshot_follows_a_takeover_and_is_made_again_when_it_is_deleted(take
     for each in snapshots(taken_over):
         each.unlink()
     eventually(lambda: len(taken_over.logged('"saved snapshot"')) == 2)
-    put_many(taken_over, 3)
+    wait_until_logged(taken_over)
     assert_rebuilds(taken_over)
 
 
@@ -100,11 +100,11 @@ def test_only_the_last_damaged_snapshot_is_kept_and_the_doctor_tells_of_it():
         put_many(server.start(), 60)
         for _ in range(3):
             (snapshot,) = eventually(lambda: snapshots(server))
+            wait_until_logged(server)
             put_many(server, 3)
             flip(snapshot, snapshot.stat().st_size // 2)
             kept = snapshot.with_suffix(".snap.broken")
             eventually(lambda kept=kept: list(folder(server).glob("*.broken")) == [kept])
-        eventually(lambda: snapshots(server))
         server.stop()
         server.start()
         eventually(lambda: "etcd_disk_broken_snapshots 1" in server.get("/metrics")[1])
@@ -156,7 +156,7 @@ def test_snapshot_save_syncs_the_name_of_its_file(tmp_path):
 
 
 def test_a_defragmentation_takes_little_memory():
-    with Server(OURS) as server, concurrent.futures.ThreadPoolExecutor() as pool:
+    with Server(OURS, "--experimental-snapshot-catchup-entries=1") as server, concurrent.futures.ThreadPoolExecutor() as pool:
         put_many(server.start(), 400, size=250_000)
         server.stop()
         before = peak = server.start().memory()[0]

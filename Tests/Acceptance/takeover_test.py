@@ -211,6 +211,8 @@ def test_what_etcdctl_restores_is_served(binary, tmp_path):
         # What it holds is nowhere else: without it there is no start, and never an empty store.
         database(target).unlink()
         database(target).with_name("db.etcd").unlink()
+        for snapshot in database(target).parent.glob("*.snap"):
+            snapshot.unlink()
         refused(target, "cannot be used", "it is missing", "etcdutl snapshot restore")
 
 

@@ -108,7 +108,8 @@ final class Member: Sendable {
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
         let (environment, newestFile) = (booted.environment, booted.newestFile)
-        let hasRecord = booted.lastSnapshot > LogIndex(0)
+        // The state of a member that heals is not proved yet. It makes its snapshot when it has healed.
+        let needsFile = booted.isHealing ? false : booted.lastSnapshot > LogIndex(0)
         let snapshotsMax = Int(configuration.consensus.snapshotsMax)
         let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
         let journaler = journaler(of: booted.intoLog())
@@ -133,7 +134,7 @@ final class Member: Sendable {
             var worker = SnapshotWorker(
                 directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
             )
-            worker.isFileNeeded = hasRecord
+            worker.isFileNeeded = needsFile
             var thread = SnapshotThread(
                 worker, keyspace: store.keyspace, switchboard: links.switchboard,
                 metrics: telemetry.metrics.snapshots)
