@@ -31,7 +31,7 @@ import Testing
     @Test func `text from outside cannot break a line`() {
         #expect(
             line(.json, ["k\"": "a\nb\u{01}\u{7f}\u{1b}[0m\\"], "\"\t\r").hasSuffix(
-                #""msg":"\"\t\r","k\"":"a\nb\u0001\#u{7f}\u001b[0m\\"}"# + "\n"))
+                #""msg":"\"\t\r","k\"":"a\nb\u0001\u007f\u001b[0m\\"}"# + "\n"))
     }
 
     @Test func `a console line has tabs and its fields as JSON`() {
