@@ -165,7 +165,7 @@ let package = Package(
             "Simulation",
             [
                 "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "EtcdAPI", "Wire", "Telemetry", logging, heap,
+                "EtcdAPI", "Wire", "Telemetry", "Archive", logging, heap,
             ]),
         .executableTarget(
             name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),

@@ -38,7 +38,7 @@ extension Cluster {
     func deliver(_ request: Request) {
         trace.event(now, 12, request.member, UInt64(request.call))
         let member = members[request.member]
-        if let running = member.running {
+        if let running = member.running, !member.isSuspect {
             member.take(request, in: running)
         } else if let client = request.client {
             answer(client, request.call, .unsent, after: 200)

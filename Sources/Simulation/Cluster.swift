@@ -1,4 +1,3 @@
-import Invariants
 import MVCC
 import MemberCore
 import Raft
@@ -24,6 +23,8 @@ final class Cluster {
     /// Where the scenario has one.
     var chase: LeaderChase?
     var operating: Operator
+    /// Where the scenario has incidents.
+    var administrator: Administrator?
     var damage: DiskDamage
     var steadiness = SteadinessChecker()
     var hungLeader = HungLeaderChecker()
@@ -47,6 +48,7 @@ final class Cluster {
         self.chance = chance.fork()
         if scenario.chasesLeaders { chase = LeaderChase(scenario, chance: chance.fork()) }
         damage = DiskDamage(chance: chance.fork())
+        if !scenario.incidents.isEmpty { administrator = Administrator(self, chance: chance.fork()) }
         try found(memberChance)
         invite(clientChance)
         plan()
@@ -55,14 +57,27 @@ final class Cluster {
     private func found(_ chance: Chance) throws {
         var chance = chance
         for _ in 0..<scenario.voters { _ = try addMember(isFounder: true, chance.fork()) }
-        for (place, founder) in founders.enumerated() {
-            let change = Operation.change(.add(Member.record(of: place)))
-            invariant(
-                founder.id == Member.id(of: place),
-                "A founder of the cluster does not have the id that follows from its place.")
-            referee.proposed(UInt64(place + 1), change, call: nil)
-        }
+        found(by: members)
         operating.memberChance = chance.fork()
+    }
+
+    /// Makes these members found a cluster if they start without files.
+    func found(by members: [Member]) {
+        id = clusterID(of: members.map(\.id))
+        founders = members.map { member in
+            let (change, request) = (MembershipChange.add(member.record()), UInt64(member.place + 1))
+            member.isFounder = true
+            referee.proposals[request] = Referee.Proposal(operation: .change(change))
+            return Node.BootstrapMember(id: member.id, data: change.proposal(id: request).data)
+        }
+    }
+
+    /// The clients forget what they know, as they have to when a cluster may have gone back.
+    func restartClients() {
+        for place in clients.indices { clients[place].restart(in: self) }
+        for place in watchers.indices {
+            watchers[place] = Watching(number: place, scenario: scenario, chance: chance.fork())
+        }
     }
 
     private func invite(_ chance: Chance) {
@@ -84,6 +99,11 @@ final class Cluster {
         }
         for watcher in watchers.indices { queue.add(.watcherActs(watcher), at: Moment(200_000)) }
         queue.add(.phase(.wild), at: wild)
+        if let administrator { administrator.begin() } else { planCalm(at: wild + scenario.wildTime) }
+    }
+
+    func planCalm(at moment: Moment) {
+        calmBegins = moment
         queue.add(.phase(.calm), at: calmBegins)
         let quiet = calmBegins + scenario.calmTime
         queue.add(.phase(.quiet), at: quiet)
@@ -92,8 +112,9 @@ final class Cluster {
     }
 
     private static let wildBegins = Moment(3_000_000)
-    var calmBegins: Moment { Cluster.wildBegins + scenario.wildTime }
-    private var end = Moment.start
+    /// In a run with incidents, these two are known only after the last one.
+    private(set) var calmBegins = Moment(.max / 2)
+    private var end = Moment(.max)
     /// The time after which no process is paused any more.
     private var pausesEnd = Moment.start
 
@@ -105,11 +126,9 @@ final class Cluster {
     }
 
     /// The configuration changes every founder begins its log with.
-    lazy var founders: [Node.BootstrapMember] = (0..<scenario.voters).map { place in
-        let change = MembershipChange.add(Member.record(of: place))
-        return Node.BootstrapMember(
-            id: Member.id(of: place), data: change.proposal(id: UInt64(place + 1)).data)
-    }
+    private(set) var founders: [Node.BootstrapMember] = []
+    var id: UInt64 = 0
+    var archiveFolder: String { directory.path + "/archive" }
 
     /// `address`: of the member it replaces; nil: a machine of its own.
     func addMember(isFounder: Bool, at address: Int? = nil, _ chance: Chance) throws -> Member {
@@ -145,6 +164,7 @@ final class Cluster {
                 events += 1
             }
         }
+        administrator?.end()
         if referee.violation == nil { checkEnd() }
         note("events by kind: \(trace.counts)")
         return RunReport(
@@ -206,6 +226,9 @@ final class Cluster {
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 7, boot.member, UInt64(running.keyspace.currentRevision))
             member.showWatchers(running)
+        case .archive(let boot):
+            guard let (member, running) = living(boot) else { return false }
+            member.writeArchive(running)
         case .snapshotArrives(let stream): return deliver(stream)
         case .snapshotSent(let boot, let to, let hasArrived):
             guard let (member, running) = living(boot) else { return false }
@@ -231,6 +254,7 @@ final class Cluster {
             guard turn == chase?.turn else { return false }
             chase?.act(on: self)
         case .operatorActs: operating.act(on: self)
+        case .administratorActs: administrator?.act()
         case .leave(let boot):
             guard let (member, _) = living(boot) else { return false }
             operating.retire(member)

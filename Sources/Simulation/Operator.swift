@@ -40,11 +40,7 @@ struct Operator {
         else { return }
         if chance.happens(50) { return addRole(leader, running) }
         guard let change = nextChange(running, lost, cluster) else { return }
-        cluster.note("operator: \(change)")
-        let id = running.ids.draw()
-        cluster.referee.proposed(id, .change(change), call: nil)
-        proposed.append(id)
-        leader.tell(.proposeConfigurationChange(tag: id, change.proposal(id: id)), in: running)
+        proposed.append(leader.propose(change, running))
     }
 
     private mutating func nextChange(
@@ -172,14 +168,15 @@ struct Operator {
 extension Member {
     /// The attributes of a member for the cluster.
     func record(isLearner: Bool = false) -> ClusterMember {
-        Member.record(of: place, at: address, isLearner: isLearner)
+        ClusterMember(id: id, peerURLs: ["http://10.0.0.\(address + 1):2380"], isLearner: isLearner)
     }
 
-    /// The same of a founder, whose machine has its number.
-    static func record(of place: Int) -> ClusterMember { record(of: place, at: place, isLearner: false) }
-
-    private static func record(of place: Int, at address: Int, isLearner: Bool) -> ClusterMember {
-        let url = "http://10.0.0.\(address + 1):2380"
-        return ClusterMember(id: id(of: place), peerURLs: [url], isLearner: isLearner)
+    /// Proposes a change for an operator, and returns the id of the request.
+    func propose(_ change: MembershipChange, _ running: Running) -> UInt64 {
+        cluster.note("operator: \(change)")
+        let id = running.ids.draw()
+        cluster.referee.proposed(id, .change(change), call: nil)
+        tell(.proposeConfigurationChange(tag: id, change.proposal(id: id)), in: running)
+        return id
     }
 }

@@ -75,6 +75,7 @@ struct Scenario {
     var damageInterval: UInt64 = 0
     /// Towards the end of the faults, any number of members may be damaged at once.
     var damagesMajority = false
+    var incidents: [Incident] = []
 
     // Limits of the members.
     /// Each start of a member takes one of these, because flags may differ between members and between
@@ -84,6 +85,7 @@ struct Scenario {
     var replica = Replica.Limits()
     var snapshotsMax = 2
     var walsMax = 2
+    var archiveSizeMax: UInt64?
 
     var electionTimeout: UInt64 { tick * electionTicks }
     var minimumTTL: Int64 { 2 }
@@ -124,6 +126,16 @@ struct Scenario {
         hangsLeader = chance.happens(300)
         restartPermille = chance.pick([0, 200, 600])
         snapshotCounts = chance.pick([[20], [100], [1_000], [20, 1_000], [20, 100_000]])
+        if seed % 4 == 3 {
+            makeOrderly(&chance)
+            drawLimits(&chance)
+            drawIncidents(&chance)
+        } else {
+            drawFaults(&chance)
+        }
+    }
+
+    private mutating func drawFaults(_ chance: inout Chance) {
         if chance.happens(300) { makeTurbulent(&chance) } else if chance.happens(300) { makeOrderly(&chance) }
         drawLimits(&chance)
         if chasesLeaders { makeChase() } else { etcdPermille = chance.pick([0, 0, 0, 0, 300, 700]) }

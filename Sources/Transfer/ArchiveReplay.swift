@@ -5,7 +5,7 @@ import Raft
 
 /// Makes the database of one moment from an archive: loads a base, and applies the entries behind it with the
 /// state machine of a member. An entry is applied whole or not at all, and so is a Txn.
-final class ArchiveReplay {
+package final class ArchiveReplay {
     /// What is applied goes to the database in transactions of about this size.
     private static let flushSize = 16 << 20
 
@@ -19,7 +19,7 @@ final class ArchiveReplay {
 
     /// Makes the database at `path`, and returns it with the time of its moment.
     /// `progress` gets the bytes so far.
-    static func run(
+    package static func run(
         _ route: Route, to target: Target, path: String, progress: (UInt64) -> Void
     ) throws(TransferError) -> (Environment, Timestamp) {
         var done: UInt64 = 0

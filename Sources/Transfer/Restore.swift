@@ -16,6 +16,7 @@ package struct RestorePlan: Sendable {
     package var dataDirectory: String
     /// Nil: `<data-dir>/member/wal`.
     package var walDirectory: String?
+    package var logOptions = LogOptions()
     /// The members of the new cluster, with ids.
     package var members: [ClusterMember]
     /// Which of them this is.
@@ -220,7 +221,7 @@ package struct Restore {
         }
         let state = HardState(term: Term(1), vote: plan.members[0].id, commit: position.id.index)
         do throws(JournalError) {
-            var log = try DurableLog.create(in: plan.wal, metadata: metadata)
+            var log = try DurableLog.create(in: plan.wal, metadata: metadata, options: plan.logOptions)
             try log.save(entries, hardState: state, mustSync: true)
             try log.saveSnapshot(position)
             try log.close()

@@ -5,6 +5,7 @@ import Simulation
 /// Runs seeds one after the other, says how it goes, and stops at the first that fails.
 struct Session {
     private let deadline: Double?
+    private let patience: UInt32
     private let began = Stopwatch.now()
     private var runs = 0
     private var events = 0
@@ -12,13 +13,13 @@ struct Session {
     private var saidAt = 0.0
 
     /// `deadline`: on the stopwatch; nil: no end but that of the seeds.
-    init(deadline: Double?) { self.deadline = deadline }
+    init(deadline: Double?, patience: UInt32) { (self.deadline, self.patience) = (deadline, patience) }
 
     /// Throws `ExitCode.failure` when a run fails.
-    mutating func run(_ seeds: SeedRange, traces: Bool, isSingle: Bool) throws {
+    mutating func run(_ seeds: SeedRange, step: UInt64, traces: Bool, isSingle: Bool) throws {
         var seed = seeds.first
         while true {
-            CrashReport.seed(seed)
+            CrashReport.begin(seed, patience: patience)
             let report = try Runs.run(seed: seed, trace: traces ? { print($0) } : nil)
             count(report)
             if isSingle || report.violation != nil { print(report.text) }
@@ -27,8 +28,8 @@ struct Session {
                 print("again: sim --seed \(seed) --trace")
                 throw ExitCode.failure
             }
-            if seed == seeds.last || isOver { break }
-            seed += 1
+            if seeds.last - seed < step || isOver { break }
+            seed += step
             sayProgress(seed)
         }
         if !isSingle { print("\(summary): no failure") }

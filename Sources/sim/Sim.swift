@@ -21,15 +21,25 @@ struct Sim: ParsableCommand {
     @Option(help: "The first seed of --hours.")
     var from: UInt64 = 1
 
+    @Option(help: "Runs only every so many of the seeds. From 3 on, every fourth has incidents.")
+    var step: UInt64 = 1
+
+    @Option(help: "A run that takes longer than so many seconds of processor time counts as endless, and fails.")
+    var patience: UInt32 = 600
+
     @Flag(help: "Prints everything that happens.")
     var trace = false
+
+    func validate() throws {
+        if step == 0 || patience == 0 { throw ValidationError("--step and --patience must be 1 or more") }
+    }
 
     func run() throws {
         CrashReport.install()
         let seeds = SeedRange(
             first: seed ?? self.seeds?.first ?? from, last: seed ?? self.seeds?.last ?? .max)
-        var session = Session(deadline: hours.map { Stopwatch.now() + $0 * 3600 })
-        try session.run(seeds, traces: trace, isSingle: seed != nil)
+        var session = Session(deadline: hours.map { Stopwatch.now() + $0 * 3600 }, patience: patience)
+        try session.run(seeds, step: step, traces: trace, isSingle: seed != nil)
     }
 }
 

@@ -11,6 +11,7 @@ package struct ArchiveSettings: Sendable {
     package var retention = Retention()
     /// The member's log, from which a start takes the entries that the archive lacks.
     package var logDirectory: String
+    package var logDisk: any Disk = SystemDisk()
     /// The folders whose file systems the archive must not fill.
     package var sparedDirectories: [String] = []
 

@@ -260,7 +260,7 @@ extension Archiver {
     private func resume(at start: EntryID) throws(ArchiveError) {
         guard let run = runs.last(where: { $0.lastIndex ?? LogIndex(0) > LogIndex(0) }) else { return }
         guard run === runs.last, let origin = run.origin,
-            let found = Resumption(run, start: start, logDirectory: settings.logDirectory)
+            let found = Resumption(run, start: start, settings: settings)
         else {
             // No moment is missing if the new run begins where that one ends.
             let end = run.stretches.last?.span?.last

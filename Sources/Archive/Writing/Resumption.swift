@@ -17,14 +17,14 @@ struct Resumption {
     let expected: [Entry]
 
     /// `start` is the last entry that the database holds. Nil if the run cannot be continued.
-    init?(_ run: Run, start: EntryID, logDirectory: String) {
+    init?(_ run: Run, start: EntryID, settings: ArchiveSettings) {
         guard let stretch = run.stretches.last, let base = stretch.bases.last,
             stretch.to.index == run.lastIndex
         else { return nil }
         let end = stretch.to.index
         let from = max(stretch.from.index, end.lowered(by: Limits.comparedEntries))
         let last = max(end, start.index)
-        let logged = Self.entries(in: logDirectory, after: from, through: last, on: run.disk)
+        let logged = Self.entries(in: settings.logDirectory, after: from, through: last, on: settings.logDisk)
         let archived = run.entries(after: from, through: end)
         guard archived.contains(where: \.isRequest), logged.count == Int(last - from),
             logged.prefix(Int(end - from)).elementsEqual(archived)

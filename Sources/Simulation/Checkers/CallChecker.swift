@@ -24,7 +24,7 @@ struct CallChecker {
         var compacted: Int64 = -1
     }
 
-    private(set) var horizon = Horizon()
+    var horizon = Horizon()
     private(set) var answered = 0
     private(set) var unknown = 0
     private(set) var reads = 0

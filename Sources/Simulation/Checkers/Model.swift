@@ -231,6 +231,13 @@ struct Model {
             learners: members.filter(\.value).keys.sorted())
     }
 
+    /// What a restore does to a state.
+    mutating func replaceMembers(by voters: [MemberID]) {
+        for id in members.keys { set(id, to: nil) }
+        for id in voters { set(id, to: false) }
+        removed = []
+    }
+
     private mutating func set(_ id: MemberID, to isLearner: Bool?) {
         if let old = members[id] { sum.remove(member: id, isLearner: old) }
         if let isLearner { sum.add(member: id, isLearner: isLearner) }

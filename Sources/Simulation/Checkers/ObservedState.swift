@@ -1,3 +1,4 @@
+import Backend
 import MVCC
 import Raft
 import Store
@@ -27,6 +28,16 @@ struct ObservedState {
         }
         for member in membership.members { members.append((member.id, member.isLearner)) }
         hash = try keyspace.hashKV(revision: 0).hash
+    }
+
+    /// The state in a database that no member has open.
+    init(_ environment: Environment) throws {
+        let store = try MemberStore(
+            Keyspace(environment: environment), StoredState.load(from: environment), localID: MemberID(0),
+            clusterID: 0, minimumTTL: 2, tokens: .none)
+        try self.init(
+            keyspace: store.keyspace, reader: store.keyspace.makeReader(), lessor: store.lessor,
+            membership: store.membership)
     }
 
     var digest: UInt64 {

@@ -23,27 +23,34 @@ final class Referee {
     var model: Model
     var leases: LeaseChecker
     var calls = CallChecker()
-    private(set) var proposals: [UInt64: Proposal] = [:]
+    var proposals: [UInt64: Proposal] = [:]
     /// The calls that have an entry in the log. Only those about leases may have several.
-    private var written: Set<CallID> = []
+    var written: Set<CallID> = []
     /// Committed entries from index 1 on.
-    private(set) var log: [Entry] = []
+    var log: [Entry] = []
     /// Digest of the state after each index, from index 0 on.
-    private var digests: [UInt64] = []
+    var digests: [UInt64] = []
     /// HashKV at an index, as the first member that was asked has answered.
-    private var hashes: [LogIndex: UInt32] = [:]
+    var hashes: [LogIndex: UInt32] = [:]
     /// The leader of each term.
-    private var leaders: [Term: MemberID] = [:]
+    var leaders: [Term: MemberID] = [:]
     /// The highest term that had a leader, for reports.
     private(set) var termMax = Term(0)
     private(set) var elections = 0
     private(set) var statesCompared = 0
     var now = Moment.start
+    /// The state before the first entry of the log.
+    var origin: Model
+    var past = Past()
+    /// The members that have no clients, because their files may be of an earlier history.
+    var suspects: Set<MemberID> = []
+    var lossAllowedAfter: LogIndex?
 
     init(keys: Int, minimumTTL: Int64, leases: LeaseChecker) {
         model = Model(keys: keys, minimumTTL: minimumTTL)
         self.leases = leases
         digests = [model.digest]
+        origin = model
     }
 
     func fail(_ text: @autoclosure () -> String) {
@@ -69,6 +76,7 @@ final class Referee {
 
     /// A member hands an entry to its state machine.
     func committed(_ entry: Entry, by member: MemberID) {
+        guard admits(entry, by: member) else { return }
         let place = Int(entry.index.rawValue) - 1
         if place < log.count {
             let known = log[place]
@@ -83,10 +91,15 @@ final class Referee {
         log.append(entry)
         execute(entry)
         digests.append(model.digest)
+        past.states.append((now, model.digest))
     }
 
     private func execute(_ entry: Entry) {
         if entry.data.isEmpty { return }
+        if !suspects.isEmpty, proposals[RequestID.of(entry) ?? 0] == nil, let forced = Self.removal(in: entry) {
+            _ = model.execute(forced)
+            return
+        }
         guard let id = RequestID.of(entry) else {
             return fail("index \(entry.index.rawValue) holds no request of this run")
         }
@@ -126,6 +139,7 @@ final class Referee {
     /// Compares the whole state of a member after `index` with the model.
     func compare(_ state: ObservedState, of member: MemberID, at index: LogIndex) {
         statesCompared += 1
+        if suspects.contains(member), past.had(state.digest, at: index) { return }
         let place = Int(index.rawValue)
         guard place < digests.count else {
             return fail("member \(member.hex) has applied \(index.rawValue), which was never committed")

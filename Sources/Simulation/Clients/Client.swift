@@ -49,6 +49,11 @@ struct Client {
         return true
     }
 
+    mutating func restart(in cluster: Cluster) {
+        if call.take() != nil { cluster.queue.add(.clientActs(number), at: cluster.now) }
+        workload.forget()
+    }
+
     private mutating func changeMember(in cluster: Cluster) {
         let usable = cluster.members.filter { !$0.isRetired }.map(\.place)
         member = chance.pick(usable)

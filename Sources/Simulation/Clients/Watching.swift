@@ -40,7 +40,7 @@ struct Watching {
     }
 
     private mutating func connect(in cluster: Cluster) {
-        let usable = cluster.members.filter { !$0.isRetired && $0.running != nil }
+        let usable = cluster.members.filter { !$0.isRetired && !$0.isSuspect && $0.running != nil }
         guard !usable.isEmpty else { return }
         let member = chance.pick(usable)
         guard let running = member.running else { return }

@@ -80,6 +80,8 @@ struct Workload {
         }
     }
 
+    mutating func forget() { (leases, ended, revision, known) = ([], [], 1, nil) }
+
     private mutating func value() -> [UInt8] {
         written += 1
         var value = Array("\(client).\(written).".utf8)

@@ -10,13 +10,13 @@ extension Event {
         case .tick(let boot), .turn(let boot), .written(let boot), .apply(let boot), .flush(let boot),
             .snapshot(let boot), .snapshotDrafted(let boot), .snapshotSent(let boot, _, _),
             .housekeeping(let boot), .expire(let boot, _, _), .showWatchers(let boot), .leave(let boot),
-            .stop(let boot, _):
+            .stop(let boot, _), .archive(let boot):
             boot.member
         case .message(let message): cluster.member(message.to)?.place
         case .snapshotArrives(let stream): cluster.member(stream.message.to)?.place
         case .request(let request): request.member
         case .answer, .clientActs, .clientLooks, .watcherActs, .torment, .chase, .operatorActs, .crash,
-            .start, .damage, .leaderHangs, .leaderHung, .phase:
+            .start, .damage, .leaderHangs, .leaderHung, .phase, .administratorActs:
             nil
         }
     }

@@ -34,6 +34,8 @@ enum Event {
     case housekeeping(BootID)
     /// Expired leases, found while the member led `term`, reach the replica.
     case expire(BootID, Term, [Int64])
+    /// The member writes to its archive.
+    case archive(BootID)
     /// Watchers get new events.
     case showWatchers(BootID)
     /// A client's request reaches a member.
@@ -54,6 +56,8 @@ enum Event {
     case chase(turn: Int)
     /// The operator changes the membership.
     case operatorActs
+    /// The next step of an incident is due.
+    case administratorActs
     /// A member that knows it was removed ends, as the daemon does.
     case leave(BootID)
     /// The operator ends a member in good order; it is down for so many microseconds.

@@ -1,4 +1,5 @@
 import Glibc
+import Journal
 
 /// A directory in memory for the databases of one run, removed with this object.
 final class ScratchDirectory {
@@ -19,15 +20,5 @@ final class ScratchDirectory {
         path = made
     }
 
-    deinit {
-        guard let directory = unsafe opendir(path) else { return }
-        while let entry = unsafe readdir(directory) {
-            let name = unsafe withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-                unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name != ".", name != ".." { unsafe unlink(path + "/" + name) }
-        }
-        unsafe closedir(directory)
-        unsafe rmdir(path)
-    }
+    deinit { try? SystemDisk().removeTree(path) }
 }

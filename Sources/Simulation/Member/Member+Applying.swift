@@ -20,6 +20,7 @@ extension Member {
             do { try running.applyWorker.take(input, at: now, into: &running.outbox) } catch {
                 return end(for: error)
             }
+            archive(input, running)
             deliver(running)
             switch input {
             case .committed:

@@ -20,10 +20,10 @@ final class Member {
     /// The version of etcd that the member plays since its last start; nil for this server.
     var etcdVersion: ClusterVersion?
     /// Whether the member has founded the cluster, or was added later.
-    let isFounder: Bool
+    var isFounder: Bool
     /// Added to the cluster, or about to be, and not started yet.
     var isWaiting = false
-    /// True while the chase of leaders keeps the member down.
+    /// True while the chase of leaders or the administrator keeps the member down.
     var isHeld = false
     /// True when the operator has removed the machine.
     var isRetired = false
@@ -35,7 +35,14 @@ final class Member {
     var wasDamaged = false
     /// True from a damage until the member runs and is whole.
     var isHealing = false
-    var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost }
+    /// True while it is started with --force-new-cluster.
+    var isForced = false
+    /// Why it has refused to start. It stays down until the administrator acts.
+    var refusal: String?
+    var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost && refusal == nil }
+    var isSuspect: Bool { cluster.referee.suspects.contains(id) }
+    /// Whether it is whole, and has applied a request that it has made since its start.
+    var isServing: Bool { running?.isPublished == true && !isHealing }
 
     /// The time until which the disk is slow.
     var slowUntil = Moment.start
@@ -48,8 +55,9 @@ final class Member {
     /// By how much the clock runs faster than real time, in millionths.
     let skew: Int64
     let clockOffset: UInt64
+    /// By how many microseconds the time of day is ahead. Only the archive reads that.
+    var timeError: Int64 = 0
 
-    static let clusterID: UInt64 = 0xc1
     /// The time at which the clock begins after a reboot. It is far from 0, so that a wrong calculation is
     /// noticed.
     private static let clockOrigin: UInt64 = 1_000_000_000_000
@@ -61,12 +69,13 @@ final class Member {
         self.isFounder = isFounder
         self.chance = chance
         id = Member.id(of: place)
-        directory = DataDirectory(root: "", wal: "", database: cluster.directory.path + "/db-\(place)")
+        directory = DataDirectory(
+            root: "", wal: cluster.administrator == nil ? "" : Member.logMount + "/wal",
+            database: cluster.directory.path + "/\(place)/db")
         let permille = Int64(cluster.scenario.skewPermille)
         skew = permille == 0 ? 0 : Int64(self.chance.between(0, UInt64(2000 * permille))) - 1000 * permille
         clockOffset = self.chance.between(0, 1_000_000_000)
-        for folder in [directory.member, directory.snapshots] { try disk.createDirectory(folder) }
-        for folder in ["/", directory.member] { try disk.syncDirectory(folder) }
+        try makeFolders()
     }
 
     /// Ids differ in their low 16 bits, which request ids carry.

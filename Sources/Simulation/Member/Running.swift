@@ -1,3 +1,4 @@
+import Archive
 import Journal
 import MVCC
 import MemberCore
@@ -44,6 +45,7 @@ final class Running {
     var draft: SnapshotWriter?
     var draftCost = SnapshotCost()
     var isDrafting = false
+    var archive: (queue: ArchiveQueue, archiver: Archiver)?
 
     // Clients, and requests of its own.
     let reader: KeyspaceReader
@@ -75,7 +77,7 @@ final class Running {
         let scenario = member.cluster.scenario
         let replica = try Replica(settings.replica, start: booted.start)
         store = try MemberStore(
-            booted.keyspace, booted.state, localID: member.id, clusterID: Member.clusterID,
+            booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
             minimumTTL: scenario.minimumTTL, tokens: .none)
         boot = BootID(member: member.place, number: member.boots)
         let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
