@@ -24,7 +24,8 @@ struct Sim: ParsableCommand {
     @Option(help: "Runs only every so many of the seeds. From 3 on, every fourth has incidents.")
     var step: UInt64 = 1
 
-    @Option(help: "A run that takes longer than so many seconds of processor time counts as endless, and fails.")
+    @Option(
+        help: "A run that takes longer than so many seconds of processor time counts as endless, and fails.")
     var patience: UInt32 = 600
 
     @Flag(help: "Prints everything that happens.")

@@ -70,7 +70,7 @@ final class ArchiveLink: Sendable {
         try Thread(name: "archive") { [settings] in
             let archiver = Archiver(settings, queue: link.queue, start: start, term: term, on: SystemDisk())
             var thread = ArchiveThread(archiver, link)
-            thread.run()
+            if link.waitUntilHealed(directory) { thread.run() }
             link.hasEnded.store(true, ordering: .releasing)
             link.endBell.ring()
         }.detach()
@@ -83,6 +83,16 @@ final class ArchiveLink: Sendable {
             start: start, sizeMax: min(Self.queueSizeMax, (ControlGroup.own.memoryBytes ?? .max) / 16))
         status = ArchiveStatus(path: path, queue: queue, telemetry: telemetry)
         (archiveBell, baseBell, endBell) = (try Doorbell(), try Doorbell(), try Doorbell())
+    }
+
+    /// The state of a member that heals may turn out to be of another history, so nothing is archived before
+    /// it was compared. False if the member stops first.
+    private func waitUntilHealed(_ directory: DataDirectory) -> Bool {
+        while (try? PromiseFile(.healing, in: directory, on: SystemDisk()).read()) != nil {
+            if isStopping.load(ordering: .acquiring) { return false }
+            archiveBell.wait(timeout: .milliseconds(250))
+        }
+        return true
     }
 
     /// Has to be called after each batch, by whoever has applied it.

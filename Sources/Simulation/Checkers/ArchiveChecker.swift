@@ -15,7 +15,8 @@ struct ArchiveChecker {
         if let state = try replayUnlessRefused(.newest) {
             expect(state, at: cluster.now)
             referee.expect(
-                !keepsAll || !referee.past.hidesKeys, "the newest moment is that of a cluster which began empty")
+                !keepsAll || !referee.past.hidesKeys,
+                "the newest moment is that of a cluster which began empty")
         } else {
             referee.expect(!referee.past.histories.isEmpty, "the archive of one history has no newest moment")
         }
@@ -23,9 +24,11 @@ struct ArchiveChecker {
             expect(state, at: time)
         }
         if let state = try replayUnlessRefused(.revision(revision)) {
-            referee.expect(state.revision == revision, "revision \(revision) is restored as \(state.revision)")
+            referee.expect(
+                state.revision == revision, "revision \(revision) is restored as \(state.revision)")
         } else {
-            referee.expect(!keepsAll || !referee.past.histories.isEmpty, "the archive lacks revision \(revision)")
+            referee.expect(
+                !keepsAll || !referee.past.histories.isEmpty, "the archive lacks revision \(revision)")
         }
     }
 
@@ -34,7 +37,8 @@ struct ArchiveChecker {
         guard let route = try Catalog(folder)?.route(to: target) else { throw ArchiveError.noArchive(folder) }
         let scratch = try ScratchDirectory()
         defer { withExtendedLifetime(scratch) {} }
-        let state = try ObservedState(ArchiveReplay.run(route, to: target, path: scratch.path + "/db") { _ in }.0)
+        let state = try ObservedState(
+            ArchiveReplay.run(route, to: target, path: scratch.path + "/db") { _ in }.0)
         cluster.trace.event(cluster.now, 44, 0, state.digest)
         cluster.note("archive: \(target) gives revision \(state.revision)")
         cluster.referee.expect(
@@ -52,7 +56,9 @@ struct ArchiveChecker {
 
     private func expect(_ state: ObservedState, at time: Moment) {
         cluster.referee.expect(
-            cluster.referee.past.had(state.digest, from: Moment(time - Moment(Self.slack)), to: time + Self.slack),
-            "the archive gives revision \(state.revision), which the cluster did not have at \(time.microseconds)")
+            cluster.referee.past.had(
+                state.digest, from: Moment(time - Moment(Self.slack)), to: time + Self.slack),
+            "the archive gives revision \(state.revision), which the cluster did not have at \(time.microseconds)"
+        )
     }
 }

@@ -15,8 +15,8 @@ struct ObservedState {
     /// HashKV at the present revision.
     var hash: UInt32
 
-    init(keyspace: Keyspace, reader: KeyspaceReader, lessor: Lessor, membership: Membership) throws(MVCCError)
-    {
+    init(_ store: MemberStore, reader: KeyspaceReader) throws(MVCCError) {
+        let (keyspace, lessor, membership) = (store.keyspace, store.lessor, store.membership)
         revision = keyspace.currentRevision
         compacted = keyspace.compactedRevision
         let selection = try reader.select(.all)
@@ -35,9 +35,7 @@ struct ObservedState {
         let store = try MemberStore(
             Keyspace(environment: environment), StoredState.load(from: environment), localID: MemberID(0),
             clusterID: 0, minimumTTL: 2, tokens: .none)
-        try self.init(
-            keyspace: store.keyspace, reader: store.keyspace.makeReader(), lessor: store.lessor,
-            membership: store.membership)
+        try self.init(store, reader: store.keyspace.makeReader())
     }
 
     var digest: UInt64 {

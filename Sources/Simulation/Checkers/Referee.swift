@@ -96,7 +96,8 @@ final class Referee {
 
     private func execute(_ entry: Entry) {
         if entry.data.isEmpty { return }
-        if !suspects.isEmpty, proposals[RequestID.of(entry) ?? 0] == nil, let forced = Self.removal(in: entry) {
+        if !suspects.isEmpty, proposals[RequestID.of(entry) ?? 0] == nil, let forced = Self.removal(in: entry)
+        {
             _ = model.execute(forced)
             return
         }

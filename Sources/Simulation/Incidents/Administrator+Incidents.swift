@@ -134,7 +134,8 @@ extension Administrator {
         let parts: [DirectoryCopy.Part] = chance.pick([
             [.database], [.snapshots], [.database, .snapshots], [.log], [.marks],
         ])
-        stop([member])
+        // Only the mark of a stop tells whose log belongs into a directory.
+        if parts == [.log] { stop([member], by: [.stopped]) } else { stop([member]) }
         then { [self] in
             cluster.note("operator: member \(member.place) gets other \(parts)")
             suspect([member])

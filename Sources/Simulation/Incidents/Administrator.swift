@@ -59,7 +59,11 @@ final class Administrator {
     func wait(ticks: Int = 300, until holds: @escaping () -> Bool, otherwise: @escaping () throws -> Void) {
         then(after: cluster.scenario.tick) { [self] in
             if holds() { return }
-            if ticks > 0 { wait(ticks: ticks - 1, until: holds, otherwise: otherwise) } else { try otherwise() }
+            if ticks > 0 {
+                wait(ticks: ticks - 1, until: holds, otherwise: otherwise)
+            } else {
+                try otherwise()
+            }
         }
     }
 

@@ -9,7 +9,8 @@ struct DirectoryCopy {
         init(of file: String) {
             switch parent(of: file) {
             case DirectoryCopy.logFolder: self = .log
-            case parent(of: DirectoryCopy.database): self = file == DirectoryCopy.database ? .database : .snapshots
+            case parent(of: DirectoryCopy.database):
+                self = file == DirectoryCopy.database ? .database : .snapshots
             default: self = .marks
             }
         }

@@ -37,10 +37,10 @@ extension Member {
     /// Gives the whole state to the referee.
     func compare(_ running: Running) {
         running.appliesSinceCompared = 0
+        // It serves nothing before it has compared its state.
+        if isHealing, isSuspect { return }
         do {
-            let state = try ObservedState(
-                keyspace: running.keyspace, reader: running.reader, lessor: running.lessor,
-                membership: running.membership)
+            let state = try ObservedState(running.store, reader: running.reader)
             cluster.referee.compare(state, of: id, at: running.machine.consistentIndex)
         } catch {
             cluster.referee.fail("member \(place) cannot be read: \(error)")

@@ -23,7 +23,9 @@ extension Member {
         let start = moment(running)
         let queue = ArchiveQueue(start: start, sizeMax: 1 << 20)
         let term = isForced ? nil : running.machine.consistentTerm
-        running.archive = (queue, Archiver(settings, queue: queue, start: start, term: term, on: SystemDisk()))
+        running.archive = (
+            queue, Archiver(settings, queue: queue, start: start, term: term, on: SystemDisk())
+        )
         writeArchive(running)
     }
 
@@ -39,6 +41,7 @@ extension Member {
     func writeArchive(_ running: Running) {
         guard let archiver = running.archive?.archiver, !cluster.phase.isCalm else { return }
         plan(.archive(running.boot), in: Self.archiveInterval)
+        if isHealing { return }
         let now = moment(running).time
         do {
             try archiver.writeEntries(at: now)

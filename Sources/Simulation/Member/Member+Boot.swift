@@ -24,6 +24,7 @@ extension Member {
             let running = try Running(self, booted, settings)
             self.running = running
             disk.arm(.none)
+            try beginArchive(running)
             begin(running)
             return true
         } catch BootError.disk(let error) where disk.hasFailed {
@@ -32,6 +33,8 @@ extension Member {
         } catch BootError.removed where cluster.referee.model.members[id] == nil {
             cluster.note("member \(place) does not start, because it was removed")
             isRetired = true
+        } catch let error as BootError where isSuspect {
+            refuse("\(error)")
         } catch {
             cluster.referee.fail("member \(place) cannot start: \(error)")
         }
@@ -49,11 +52,12 @@ extension Member {
     var recovery: DirectoryRecovery {
         var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: Member.logger) { [self] in
             Newcomer(
-                localID: id, clusterID: Member.clusterID,
+                localID: id, clusterID: cluster.id,
                 start: isFounder ? .bootstrap(cluster.founders) : .join,
                 members: [])
         }
         recovery.isFounder = isFounder
+        if isForced { recovery.forcedPeerURL = record().peerURLs.first }
         recovery.appliedMax = cluster.scenario.replica.catchUpEntries
         recovery.logOptions = LogOptions(segmentSize: cluster.scenario.segmentSize, preparation: .onTheSpot)
         recovery.logOptions.marksSyncs = true

@@ -26,6 +26,7 @@ extension Member {
         plan(.tick(running.boot), in: tickInterval)
         searchExpiredLeases(running)
         if isHealing { endHealingIfWhole(running) }
+        guard self.running != nil else { return }
         running.tickDue = running.tickDue ?? now
         decide(running)
     }

@@ -13,7 +13,8 @@ extension Member {
     var files: [String] {
         [directory.member, directory.snapshots].flatMap { folder in
             disk.files(in: folder).map { folder + "/" + $0 }
-        } + [DirectoryCopy.database] + disk.files(in: directory.wal).map { DirectoryCopy.logFolder + "/" + $0 }
+        } + [DirectoryCopy.database]
+            + disk.files(in: directory.wal).map { DirectoryCopy.logFolder + "/" + $0 }
     }
 
     func location(of file: String) -> (disk: any Disk, path: String) {

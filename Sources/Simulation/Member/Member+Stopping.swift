@@ -36,6 +36,7 @@ extension Member {
     /// of a run loses data unnoticed.
     func end(for failure: MemberFailure) {
         if case .logDamaged(_, let promises) = failure { return healLog(keeping: promises) }
+        if case .logLost(let loss) = failure, loss.contradicted != nil, isSuspect { return leaveHistory() }
         if case .logLost = failure, wasDamaged { return healLog(keeping: nil) }
         guard case .logNotWritten = failure else {
             return cluster.referee.fail("member \(place): \(failure)")
