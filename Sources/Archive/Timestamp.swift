@@ -68,6 +68,9 @@ package struct Timestamp: Comparable, Sendable, CustomStringConvertible {
         return text + String(1_000_000 + fraction).dropFirst() + "Z"
     }
 
+    /// `20261122T090554.312000Z`, with which the name of a run begins.
+    var compact: String { description.filter { $0 != "-" && $0 != ":" } }
+
     package static func < (a: Timestamp, b: Timestamp) -> Bool { a.microseconds < b.microseconds }
 
     package static func - (a: Timestamp, b: Timestamp) -> Duration {

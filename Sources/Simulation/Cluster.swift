@@ -29,6 +29,8 @@ final class Cluster {
     var steadiness = SteadinessChecker()
     var hungLeader = HungLeaderChecker()
     private(set) var phase = Phase.beginning
+    /// Set when `DiskDamage` has destroyed every copy of an entry, and a member has said so. The run ends.
+    var hasLostWrites = false
     var trace: Trace
     var chance: Chance
 
@@ -155,7 +157,7 @@ final class Cluster {
     func run() -> RunReport {
         var events = 0
         while referee.violation == nil, let (at, event) = queue.next() {
-            if at > end { break }
+            if at > end || hasLostWrites { break }
             now = at
             referee.now = at
             if now < pausesEnd, let place = event.target(in: self), now < members[place].pausedUntil {
@@ -165,7 +167,7 @@ final class Cluster {
             }
         }
         administrator?.end()
-        if referee.violation == nil { checkEnd() }
+        if referee.violation == nil, !hasLostWrites { checkEnd() }
         note("events by kind: \(trace.counts)")
         return RunReport(
             seed: scenario.seed, events: events, simulated: now, trace: trace.hash, referee: referee)

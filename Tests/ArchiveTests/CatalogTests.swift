@@ -115,6 +115,14 @@ struct CatalogTests {
         #expect(archive.refusal(.revision(6))?.contains("ambiguous") == true)
     }
 
+    @Test func `a time that has expired is not taken from the history before`() throws {
+        try Member(archive).write(files: 9)
+        let start = Member.moment(1, revision: 5, at: 100)
+        try Member(archive, history: "second", start: start, retention: Retention(sizeMax: 1)).write(files: 5)
+        #expect(archive.refusal(.time(Member.time(102)))?.contains("lies in a gap") == true)
+        #expect(try archive.restored(.time(Member.time(99))) == "first 9")
+    }
+
     @Test(arguments: [7, 8] as [UInt64])
     func `of two clusters that ran at the same time none is chosen`(cluster: UInt64) throws {
         try Member(archive).write(files: 4)

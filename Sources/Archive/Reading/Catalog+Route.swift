@@ -94,8 +94,10 @@ extension Catalog {
         let vote = ClockVote(history, at: time)
         let winners = try vote.winners()
         // Where files tell of later entries and none has the next one, that may have been before the time.
+        // So may the beginning of another history, if its files for that time have expired.
+        let hasExpired = runs.contains { $0.hasExpired(time) }
         guard let index = winners.first?.moment.index,
-            !history.contains(where: { $0.run.lastIndex ?? index > index })
+            (!hasExpired && !history.contains(where: { $0.run.lastIndex ?? index > index }))
                 || winners.contains(where: { $0.moment.time == time || $0.stretch.to.index > index })
         else {
             if vote.undecided.isEmpty { return nil }
@@ -118,22 +120,23 @@ extension Catalog {
         let all = stretches
         let begun = all.filter { $0.from.time <= time }
         guard let leading = begun.max(by: { $0.to.time < $1.to.time }) else { return [] }
-        var (history, hidesKeys) = ([Stretch](), false)
+        var history: [Stretch] = []
         for stretch in all {
             let kinship = stretch.kinship(with: leading)
             if kinship == .same {
                 history.append(stretch)
-            } else if stretch.from.time <= time {
-                if kinship == .unclear || stretch.to.time > leading.from.time {
-                    throw .ambiguous(target, spans)
-                }
-                if stretch.to.revision > 1 { hidesKeys = true }
+            } else if stretch.from.time <= time, kinship == .unclear || stretch.to.time > leading.from.time {
+                throw .ambiguous(target, spans)
             }
         }
         // A member that has lost its directory founds an empty cluster by itself. Unlike a restore, that is
         // nobody's decision to give the earlier keys up.
-        if hidesKeys, time >= leading.to.time, history.contains(where: { $0.from.revision <= 1 }) {
-            throw .ambiguous(target, spans)
+        guard time >= leading.to.time else { return history }
+        for empty in history where empty.from.revision <= 1 && empty.from.time <= time {
+            let earlier = begun.filter { $0.to.revision > 1 && $0.to.time <= empty.from.time }
+            if earlier.contains(where: { $0.kinship(with: empty) == .different }) {
+                throw .ambiguous(target, spans)
+            }
         }
         return history
     }

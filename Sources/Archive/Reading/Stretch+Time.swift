@@ -19,7 +19,8 @@ extension Stretch {
                 && crossings.contains { $0.from.time < fall.from.time && fall.to.time < $0.to.time }
         }
         if !falls.isEmpty { return ((crossings + falls).map(\.from) + falls.map(\.to)).distinct }
-        return first.isLate && first.to.revision > first.from.revision ? [first.from, first.to] : [first.from]
+        return first.isLate && first.to.revision > first.from.revision
+            ? [first.from, first.to] : [first.from]
     }
 
     /// When the member applied the entry at `index`, or nil if that is not in the stretch.
@@ -55,6 +56,14 @@ extension Stretch {
             }
         }
         return steps
+    }
+}
+
+extension Run {
+    /// Whether the run was begun by `time`, and the retention has removed its moments up to then.
+    func hasExpired(_ time: Timestamp) -> Bool {
+        guard let first = files.first, first.from.time > time else { return false }
+        return folder.split(separator: "/").last.map { $0 < time.compact } ?? false
     }
 }
 

@@ -47,7 +47,7 @@ package struct ArchiveSettings: Sendable {
     var suffix: String { "-" + String(identity.memberID.rawValue, radix: 16) + "-" + tag }
 
     func folder(begunAt time: Timestamp) -> String {
-        clusterFolder + "/" + time.description.filter { $0 != "-" && $0 != ":" } + suffix
+        clusterFolder + "/" + time.compact + suffix
     }
 
     /// Throws unless `size` more bytes fit into the archive.

@@ -12,13 +12,14 @@ struct ArchiveChecker {
     func check(time: Moment, revision: Int64) throws {
         let (referee, scenario) = (cluster.referee, cluster.scenario)
         let keepsAll = scenario.archiveSizeMax == nil
+        let mayRefuse = !keepsAll || !referee.past.histories.isEmpty
         if let state = try replayUnlessRefused(.newest) {
             expect(state, at: cluster.now)
             referee.expect(
                 !keepsAll || !referee.past.hidesKeys,
                 "the newest moment is that of a cluster which began empty")
         } else {
-            referee.expect(!referee.past.histories.isEmpty, "the archive of one history has no newest moment")
+            referee.expect(mayRefuse, "the archive of one history has no newest moment")
         }
         if let state = try replayUnlessRefused(.time(Timestamp(microseconds: Int64(time.microseconds)))) {
             expect(state, at: time)
@@ -28,7 +29,7 @@ struct ArchiveChecker {
                 state.revision == revision, "revision \(revision) is restored as \(state.revision)")
         } else {
             referee.expect(
-                !keepsAll || !referee.past.histories.isEmpty, "the archive lacks revision \(revision)")
+                mayRefuse, "the archive lacks revision \(revision)")
         }
     }
 

@@ -82,8 +82,7 @@ extension Referee {
                 Entry(id: EntryID(term: Term(1), index: LogIndex($0)), data: [])
             }
             allowLoss(after: LogIndex(0))
-            return begin(
-                restored, log: log[...], digests: .init(repeating: restored.digest, count: log.count + 1))
+            return begin(restored, log: log[...], digests: digests[...0] + log.map { _ in restored.digest })
         }
     }
 

@@ -113,6 +113,7 @@ extension Administrator {
                     source: span.folder, dataDirectory: scratch.path, members: members.map { $0.record() },
                     localID: member.id)
                 (plan.target, plan.logOptions) = (.revision(revision), member.recovery.logOptions)
+                plan.nonce = chance.next() | 1 << 63
                 cluster.id = try Restore(plan).run().clusterID
                 try member.replaceFiles(by: DirectoryCopy(in: scratch))
             }

@@ -132,14 +132,14 @@ extension Administrator {
 
     private func bringForeignFiles(to member: Member) {
         let parts: [DirectoryCopy.Part] = chance.pick([
-            [.database], [.snapshots], [.database, .snapshots], [.log], [.marks],
+            [.database], [.database], [.snapshots], [.database, .snapshots], [.log], [.marks],
         ])
         // Only the mark of a stop tells whose log belongs into a directory.
         if parts == [.log] { stop([member], by: [.stopped]) } else { stop([member]) }
         then { [self] in
             cluster.note("operator: member \(member.place) gets other \(parts)")
             suspect([member])
-            try member.replace(parts, by: chance.pick(shelf))
+            try member.replace(parts, by: chance.pick(Array(shelf.prefix(chance.happens(500) ? 1 : .max))))
             if members.count == 1 { referee.allowLoss(after: member.heldIndex) }
         }
         start([member])

@@ -31,12 +31,14 @@ enum Incident: CaseIterable {
 extension Scenario {
     /// A run whose only faults are some incidents, one after the other. Its members archive.
     mutating func drawIncidents(_ chance: inout Chance) {
-        voters = chance.pick([1, 1, 3, 3, 3, 3, 5])
+        voters = chance.pick([1, 1, 1, 3, 3, 3, 3, 3, 3, 5])
         let suitable = Incident.allCases.filter { voters > 1 || $0.suitsOneMember }
         incidents = (0..<3).map { _ in chance.pick(suitable) }
+        // Files are most foreign when there has been another history.
+        if incidents[2] == .bringForeignFiles { incidents[1] = chance.pick([.foundAnew, .restore]) }
         membersMax = voters * (incidents.count + 1)
         (changeInterval, hangsLeader, calmTime) = (0, false, 5_000_000)
-        (clients, keys, thinkTime) = (3, 40, chance.pick([20_000, 100_000]))
+        (clients, keys, thinkTime) = (2, 40, chance.pick([40_000, 150_000, 150_000]))
         walsMax = chance.pick([2, 1_000])
         archiveSizeMax = chance.pick([nil, nil, 1])
     }

@@ -59,6 +59,7 @@ extension Member {
     /// Makes one call of the replica worker, delivers its letters, and begins the write that is due.
     func drive(_ running: Running, _ call: () throws(MemberFailure) -> Void) {
         do { try call() } catch { return end(for: error) }
+        if isHealing { observeStalemate(running) }
         observeLeadership(running)
         deliver(running)
         if let due = running.replicaWorker.noticesDue, due.nanoseconds != running.noticesPlanned?.nanoseconds

@@ -57,6 +57,23 @@ extension Member {
         cluster.startLater(self)
     }
 
+    /// A healing majority may give up entries that no voter has any more. Only a run with incidents goes on
+    /// after that.
+    func observeStalemate(_ running: Running) {
+        let stalemate = running.replica.stalemate
+        guard cluster.administrator == nil, stalemate.abandonedAfter != nil, !running.hasAbandoned else {
+            return
+        }
+        running.hasAbandoned = true
+        guard let furthest = stalemate.ends.map(\.last).max(), let last = cluster.referee.log.last,
+            furthest < last.id
+        else { return }
+        cluster.note("member \(place) gives up the entries behind \(furthest.index.rawValue)")
+        cluster.referee.expect(
+            cluster.scenario.damagesMajority, "committed entries are given up beside a whole majority")
+        cluster.hasLostWrites = true
+    }
+
     func refuse(_ reason: String) {
         cluster.note("member \(place) stays down: \(reason)")
         refusal = reason

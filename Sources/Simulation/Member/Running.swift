@@ -26,6 +26,7 @@ final class Running {
     /// The time of the last turn that was planned for the commit notices that the worker holds.
     var noticesPlanned: Instant?
     var leads = false
+    var hasAbandoned = false
 
     var journalWorker = JournalWorker()
     /// The disk is working on the first of them.
