@@ -26,6 +26,8 @@ extension Administrator {
         case .clockSlow:
             let member = chance.pick(members)
             member.timeError = -5_000_000
+            // Once the clock has passed the times that it has shown before, only the others contradict it.
+            then(after: chance.pick([0, 5_000_000, 5_000_000])) {}
             checkArchive()
             then { member.timeError = 0 }
         }
@@ -65,7 +67,7 @@ extension Administrator {
         letClientsWork()
         then { [self] in suspect(chosen) }
         // Without clients, a small archive soon is one base.
-        then(after: chance.pick([0, 2_500_000])) {}
+        then(after: chance.pick([0, 2_500_000, 2_500_000])) {}
         stop(chosen)
         then { [self] in
             for (member, copy) in zip(chosen, copies) { try member.replaceFiles(by: copy) }

@@ -19,7 +19,8 @@ extension Member {
             tag: try ArchiveSettings.tag(at: directory.member + "/archive", on: disk),
             logDirectory: directory.wal)
         settings.logDisk = disk
-        settings.retention = Retention(sizeMax: cluster.scenario.archiveSizeMax)
+        // A new base would hide it if a suspect continued the wrong files.
+        if !isSuspect { settings.retention = Retention(sizeMax: cluster.scenario.archiveSizeMax) }
         let start = moment(running)
         let queue = ArchiveQueue(start: start, sizeMax: 1 << 20)
         let term = isForced ? nil : running.machine.consistentTerm
