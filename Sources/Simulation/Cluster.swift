@@ -27,6 +27,7 @@ final class Cluster {
     var administrator: Administrator?
     var damage: DiskDamage
     var steadiness = SteadinessChecker()
+    var progress = ProgressChecker()
     var hungLeader = HungLeaderChecker()
     private(set) var phase = Phase.beginning
     /// Set when `DiskDamage` has destroyed every copy of an entry, and a member has said so. The run ends.

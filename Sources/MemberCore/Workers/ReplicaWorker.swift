@@ -51,7 +51,9 @@ package struct ReplicaWorker: ~Copyable {
         localID = settings.localID
         self.lessor = lessor
         self.status = status
-        stalls = StallWatch(electionTicks: settings.replica.node.electionTicks, logger: logger)
+        stalls = StallWatch(
+            electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
+            logger: logger)
         etcdPeers = EtcdPeers(logger: logger)
         let pace = LeadershipLog.Pace(
             heartbeatInterval: settings.heartbeatInterval, electionTimeout: settings.electionTimeout)
@@ -176,6 +178,7 @@ package struct ReplicaWorker: ~Copyable {
         case .met(let member, let version):
             etcdPeers.met(member, etcd: version)
             replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
+        case .publishProgress: if isLeading { status.publish(replica.progress) }
         case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
             if journaler != nil {
