@@ -96,6 +96,7 @@ struct CatalogTests {
             ([[4, 14, 24, 34], [10, 20, 30, 40], [10, 20, 30, 40]], 3),
             ([[10, 20, 30, 40], [10, 39, 39, 40]], 3), ([[10, 20, 30], [10, 20, 90], [10, 20, 90]], nil),
             ([[10, 20, 35], [10, 20, 36], [10, 20, 36]], 3),
+            ([[4, 14, 24, 34, 35], [10, 20, 30, 40], [10, 20, 30, 40]], 3),
         ] as [([[UInt64]], Int?)])
     func `a time is given only if the clocks decide it`(clocks: [[UInt64]], index: Int?) throws {
         for (place, times) in clocks.enumerated() { try write(id: UInt64(place + 1), at: times) }

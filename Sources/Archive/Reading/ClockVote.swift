@@ -35,20 +35,32 @@ struct ClockVote {
             let index = furthest.moment.index
             let winners = left.filter { $0.moment.index == index }
             let delays = left.dropFirst(winners.count).compactMap { other in
-                other.stretch.time(of: index).map { (reading: other, delay: $0 - time) }
+                delay(of: other, behind: furthest).map { (reading: other, delay: $0) }
             }
             let against = delays.filter { $0.delay > Limits.clockTolerance }.map(\.reading)
             let support = winners.count + delays.count - against.count
             let lasting = against.filter { other in
                 isSlow(furthest, beside: other, at: min(furthest.stretch.to.index, other.stretch.to.index))
             }
-            if support > against.count || (support == against.count && lasting.isEmpty) { return winners }
+            if support > against.count { return winners }
+            if support == against.count, lasting.isEmpty { return winners }
             guard lasting.count(where: { isSlow(furthest, beside: $0, at: $0.moment.index) }) > support else {
                 throw .uncertain(time, (against + winners).map(\.moment).distinct)
             }
             left.removeFirst(winners.count)
         }
         return []
+    }
+
+    /// How long after the time a member reached the furthest moment, or nil if its files do not tell.
+    private func delay(of other: Reading, behind furthest: Reading) -> Duration? {
+        if let reached = other.stretch.time(of: furthest.moment.index) { return reached - time }
+        // Members write their files at different times, so its last one may end just before that moment.
+        let end = other.stretch.to
+        guard end.time - time > Limits.clockTolerance, let passed = furthest.stretch.time(of: end.index),
+            furthest.moment.time - passed <= Limits.clockTolerance
+        else { return nil }
+        return end.time - time
     }
 
     private func isSlow(_ reading: Reading, beside other: Reading, at index: LogIndex) -> Bool {

@@ -59,7 +59,6 @@ struct ArchiveChecker {
         cluster.referee.expect(
             cluster.referee.past.had(
                 state.digest, from: Moment(time - Moment(Self.slack)), to: time + Self.slack),
-            "the archive gives revision \(state.revision), which the cluster did not have at \(time.microseconds)"
-        )
+            "the archive gives revision \(state.revision) for \(time), which had another")
     }
 }

@@ -106,7 +106,7 @@ extension Referee {
         }
     }
 
-    /// Reads an entry of --force-new-cluster, which nobody has proposed: raftpb.ConfChange {2 type, 3 member}.
+    /// Reads an entry of --force-new-cluster, which nobody proposed: raftpb.ConfChange {2 type, 3 member}.
     static func removal(in entry: Entry) -> Operation? {
         var (reader, numbers) = (MessageReader(entry.data[...]), [Int: UInt64]())
         while let (field, value) = reader.next() {

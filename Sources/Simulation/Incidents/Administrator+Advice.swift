@@ -11,6 +11,8 @@ extension Administrator {
     /// How a cluster has to come back.
     enum Way {
         case byItself
+        /// It has to elect a leader by itself, but a member that was ahead of the others may be replaced.
+        case withoutForce
         case byAdvice
     }
 
@@ -19,7 +21,7 @@ extension Administrator {
         wait { [self] in
             leader != nil && (chosen ?? members).allSatisfy(\.isServing)
         } otherwise: { [self] in
-            guard way == .byAdvice else { return giveUp() }
+            guard way == .byAdvice || (way == .withoutForce && leader != nil) else { return giveUp() }
             followAdvice()
         }
         then { [self] in

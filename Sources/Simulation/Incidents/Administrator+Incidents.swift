@@ -48,8 +48,8 @@ extension Administrator {
         }
         then { [self] in
             let isComplete = isOrdered && zip(copies, lists).allSatisfy { $0.files.count == $1.count }
-            let needsNoHelp = chosen.count < members.count || (isComplete && chosen.count > 1)
-            rollBack(chosen, to: copies, needsNoHelp ? .byItself : .byAdvice)
+            let mustElect = chosen.count < members.count || (isComplete && chosen.count > 1)
+            rollBack(chosen, to: copies, mustElect ? .withoutForce : .byAdvice)
         }
     }
 
