@@ -17,6 +17,7 @@ package struct RestorePlan: Sendable {
     package var dataDirectory: String
     /// Nil: `<data-dir>/member/wal`.
     package var walDirectory: String?
+    package var logOptions = LogOptions()
     /// The members of the new cluster, with ids.
     package var members: [ClusterMember]
     /// Which of them this is.
@@ -239,7 +240,7 @@ package struct Restore {
         let metadata = LogMetadata(memberID: plan.localID, clusterID: clusterID)
         let state = HardState(term: Term(1), vote: plan.members[0].id, commit: position.id.index)
         do throws(JournalError) {
-            var log = try DurableLog.create(in: plan.wal, metadata: metadata)
+            var log = try DurableLog.create(in: plan.wal, metadata: metadata, options: plan.logOptions)
             try log.save(plan.entries, hardState: state, mustSync: true)
             try log.saveSnapshot(position)
             try log.close()

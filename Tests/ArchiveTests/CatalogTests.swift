@@ -96,6 +96,7 @@ struct CatalogTests {
             ([[4, 14, 24, 34], [10, 20, 30, 40], [10, 20, 30, 40]], 3),
             ([[10, 20, 30, 40], [10, 39, 39, 40]], 3), ([[10, 20, 30], [10, 20, 90], [10, 20, 90]], nil),
             ([[10, 20, 35], [10, 20, 36], [10, 20, 36]], 3),
+            ([[4, 14, 24, 34, 35], [10, 20, 30, 40], [10, 20, 30, 40]], 3),
         ] as [([[UInt64]], Int?)])
     func `a time is given only if the clocks decide it`(clocks: [[UInt64]], index: Int?) throws {
         for (place, times) in clocks.enumerated() { try write(id: UInt64(place + 1), at: times) }
@@ -113,6 +114,14 @@ struct CatalogTests {
         #expect(try archive.restored(.revision(5)) == "first 4")
         #expect(try archive.restored(.revision(10)) == "first 9")
         #expect(archive.refusal(.revision(6))?.contains("ambiguous") == true)
+    }
+
+    @Test func `a time that has expired is not taken from the history before`() throws {
+        try Member(archive).write(files: 9)
+        let start = Member.moment(1, revision: 5, at: 100)
+        try Member(archive, history: "second", start: start, retention: Retention(sizeMax: 1)).write(files: 5)
+        #expect(archive.refusal(.time(Member.time(102)))?.contains("lies in a gap") == true)
+        #expect(try archive.restored(.time(Member.time(99))) == "first 9")
     }
 
     @Test(arguments: [7, 8] as [UInt64])

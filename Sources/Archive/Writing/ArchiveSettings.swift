@@ -11,6 +11,7 @@ package struct ArchiveSettings: Sendable {
     package var retention = Retention()
     /// The member's log, from which a start takes the entries that the archive lacks.
     package var logDirectory: String
+    package var logDisk: any Disk = SystemDisk()
     /// The folders whose file systems the archive must not fill.
     package var sparedDirectories: [String] = []
 
@@ -46,7 +47,7 @@ package struct ArchiveSettings: Sendable {
     var suffix: String { "-" + String(identity.memberID.rawValue, radix: 16) + "-" + tag }
 
     func folder(begunAt time: Timestamp) -> String {
-        clusterFolder + "/" + time.description.filter { $0 != "-" && $0 != ":" } + suffix
+        clusterFolder + "/" + time.compact + suffix
     }
 
     /// Throws unless `size` more bytes fit into the archive.

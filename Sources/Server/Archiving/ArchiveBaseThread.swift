@@ -46,7 +46,7 @@ struct ArchiveBaseThread {
         while !isStopping {
             let order = link.order.withLock { $0 }
             if case .wanted(_, true) = order, wasUndecided, view == nil {
-                link.status.gap("it could not be reached at the start")
+                link.status.gap("it could not be reached at the start, or the member was healing")
             }
             wasUndecided = if case .undecided = order { true } else { false }
             switch order {

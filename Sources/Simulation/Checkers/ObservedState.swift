@@ -1,3 +1,4 @@
+import Backend
 import MVCC
 import Raft
 import Store
@@ -14,8 +15,8 @@ struct ObservedState {
     /// HashKV at the present revision.
     var hash: UInt32
 
-    init(keyspace: Keyspace, reader: KeyspaceReader, lessor: Lessor, membership: Membership) throws(MVCCError)
-    {
+    init(_ store: MemberStore, reader: KeyspaceReader) throws(MVCCError) {
+        let (keyspace, lessor, membership) = (store.keyspace, store.lessor, store.membership)
         revision = keyspace.currentRevision
         compacted = keyspace.compactedRevision
         let selection = try reader.select(.all)
@@ -27,6 +28,14 @@ struct ObservedState {
         }
         for member in membership.members { members.append((member.id, member.isLearner)) }
         hash = try keyspace.hashKV(revision: 0).hash
+    }
+
+    /// The state in a database that no member has open.
+    init(_ environment: Environment) throws {
+        let store = try MemberStore(
+            Keyspace(environment: environment), StoredState.load(from: environment), localID: MemberID(0),
+            clusterID: 0, minimumTTL: 2, tokens: .none)
+        try self.init(store, reader: store.keyspace.makeReader())
     }
 
     var digest: UInt64 {
