@@ -1,6 +1,7 @@
 """A member keeps what it needs to rebuild its database, whatever etcd's programs and operators do to its directory."""
 
 import concurrent.futures
+import os
 import re
 import shutil
 import subprocess
@@ -156,7 +157,8 @@ def test_snapshot_save_syncs_the_name_of_its_file(tmp_path):
 
 
 def test_a_defragmentation_takes_little_memory():
-    with Server(OURS, "--experimental-snapshot-catchup-entries=1") as server, concurrent.futures.ThreadPoolExecutor() as pool:
+    few_entries = "--experimental-snapshot-catchup-entries=1"
+    with Server(OURS, few_entries) as server, concurrent.futures.ThreadPoolExecutor() as pool:
         put_many(server.start(), 400, size=250_000)
         server.stop()
         before = peak = server.start().memory()[0]
@@ -164,3 +166,15 @@ def test_a_defragmentation_takes_little_memory():
         while concurrent.futures.wait([defrag], timeout=0.005).not_done:
             peak = max(peak, server.memory()[0])
         assert defrag.result()[0] == 0 and peak - before < 40 << 20
+
+
+def test_a_database_that_is_cut_after_a_defragmentation_is_rebuilt():
+    """The flush ends with SIGBUS, in another map than the member has started with."""
+    with Server(OURS) as server:
+        put_many(server.start(), 30, size=5000)
+        assert server.etcdctl("defrag")[0] == 0
+        os.truncate(folder(server) / "db", 8192)
+        server.etcdctl("put", "key000000", "again", "--command-timeout=1s")
+        server.logged("the database is being rebuilt")
+        server.wait_until_healthy()
+        assert count_keys(server) == 30

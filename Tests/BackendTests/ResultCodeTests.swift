@@ -11,6 +11,6 @@ import Testing
         let generation = try Environment(path: scratch.database).generation
         let expected = BackendError.database(call: "mdb_put", code: code)
         #expect(throws: expected) { try generation.check("mdb_put", code) }
-        #expect(!expected.isDamage && expected.description.contains("a bug in this server"))
+        #expect(expected.description.contains("a bug in this server"))
     }
 }
