@@ -1,5 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
+import HTTP
 import SwiftProtobuf
 import Testing
 
