@@ -81,26 +81,24 @@ final class Healing: Sendable {
                 ["path": "\(directory.database)", "error": "\(error)"])
             fatal("\(error). Start the member again, which rebuilds the database")
         case .state(let reason):
-            do throws(BootError) {
-                try PromiseFile.markState(in: directory, of: identity, on: SystemDisk())
-            } catch {
-                fatal("\(reason). The member cannot heal: \(error)")
-            }
+            mark(reason) { try PromiseFile.markState(in: directory, of: identity, on: SystemDisk()) }
             restart(
                 "the data is not that of the cluster; the member starts again to get all from the others",
                 ["path": "\(directory.database)", "error": "\(reason)"])
             fatal("\(reason). Start the member again, which gets all from the others")
         case .log(let reason, let promises):
-            do throws(BootError) {
+            mark(reason) {
                 try PromiseFile.markLog(in: directory, of: identity, promises: promises, on: SystemDisk())
-            } catch {
-                fatal("\(reason). The member cannot heal: \(error)")
             }
             restart(
                 "the log is damaged; the member starts again to heal from the others",
                 ["path": "\(directory.wal)", "error": "\(reason)"])
             fatal("\(reason). Start the member again, which heals from the others")
         }
+    }
+
+    private func mark(_ reason: String, _ write: () throws -> Void) {
+        do { try write() } catch { fatal("\(reason). The member cannot heal: \(error)") }
     }
 
     /// Returns only if that is forbidden, or the program is no longer in its place.
