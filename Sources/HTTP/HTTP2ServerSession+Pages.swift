@@ -9,7 +9,6 @@ struct HTTP2Pages {
 extension HTTP2ServerSession {
     /// Takes a request that is no call.
     func openPage(_ streamID: Int32, _ pages: HTTP2Pages, endsStream: Bool) {
-        if unsentBytes > limits.unsentBytesMax { return appendReset(streamID, .refusedStream) }
         var request = headers.page(from: pages.peer)
         request.peerCommonName = peerCommonName
         var metadata: [UInt8] = []
@@ -93,10 +92,13 @@ final class HTTP2Page: WebCarrier {
         if let call { session?.resumeInput(of: call) }
     }
 
-    /// The request is whole.
+    /// The request is whole. While the client has too much unread it waits, and this is called again.
     func inputEnded() {
         if let receiver = receiver.take() { return receiver.ended() }
-        if isAnswered { return }
+        guard !isAnswered, let session, let call else { return }
+        session.checkRoom(for: call)
+        // The body still counts as unfinished, but its reservation must not hold up other clients.
+        if call.awaitsRoom { return session.releaseMemory(of: call) }
         let request = request
         forgetBody()
         application.handle(request, WebResponder(self))

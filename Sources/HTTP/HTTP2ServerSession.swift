@@ -141,7 +141,7 @@ import Synchronization
         reviewSoon()
     }
 
-    private func checkRoom(for call: GRPCCall) {
+    func checkRoom(for call: GRPCCall) {
         call.awaitsRoom = unsentBytes > limits.unsentBytesMax
         if call.awaitsRoom { hasCallsAwaitingRoom = true }
     }
@@ -307,7 +307,7 @@ import Synchronization
             return nil
         }
         let (deadline, patience) = (expire(call, now), cutOff(call, now))
-        if call.awaitsRoom { checkRoom(for: call) }
+        if call.awaitsRoom { call.page?.inputEnded() ?? checkRoom(for: call) }
         call.resumeInput()
         guard let deadline, let patience else { return deadline ?? patience }
         return min(deadline, patience)

@@ -12,11 +12,9 @@ struct ParkedReads {
     private struct Read {
         var revision: Int64
         var latest: Int64
-        /// How long it may still wait for its client, counted from `waitingSince` while it does.
-        var patience = Limits.parkedTime
         var waitingSince: Int64?
 
-        var until: Int64 { waitingSince.map { min(latest, $0 + patience) } ?? latest }
+        var until: Int64 { waitingSince.map { min(latest, $0 + Limits.parkedTime) } ?? latest }
     }
 
     private var reads: [Ticket: Read] = [:]
@@ -41,9 +39,14 @@ struct ParkedReads {
     /// A read whose time is over does not get more.
     mutating func setWaiting(_ isWaiting: Bool, _ ticket: Ticket, now: Int64) {
         guard var read = reads[ticket], read.until > now else { return }
-        if let since = read.waitingSince { read.patience -= now - since }
-        read.waitingSince = isWaiting ? now : nil
+        read.waitingSince = isWaiting ? read.waitingSince ?? now : nil
         reads[ticket] = read
+    }
+
+    /// Has to be called when the client of a waiting read has taken a part of it.
+    mutating func renew(_ ticket: Ticket) {
+        let now = platform_monotonic_ns()
+        if holds(ticket, now: now) { reads[ticket]?.waitingSince = now }
     }
 
     mutating func remove(_ ticket: Ticket) { reads[ticket] = nil }

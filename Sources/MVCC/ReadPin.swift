@@ -5,7 +5,7 @@ import Synchronization
 /// Keeps old revisions readable for a read that is done in portions: compactions are accepted meanwhile, but
 /// remove nothing that it needs. It holds no view of the database.
 ///
-/// A compaction does not wait for ever: `Limits.parkedTime` in total while the read waits for its client, and
+/// A compaction does not wait for ever: `Limits.parkedTime` for a client that takes nothing more, and
 /// `Limits.pinnedTime` in any case. After that `select` may miss keys, see `isIntact`.
 package final class ReadPin: @unchecked Sendable {
     // Sendable: the index is read under the lock of the keyspace, and all that changes is in `parked`.

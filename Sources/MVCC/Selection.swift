@@ -94,7 +94,8 @@ package final class Selection {
         guard transaction != nil || !tail.chunks.isEmpty else { return }
         letGo()
         isParked = true
-        if ticket == nil, !isPinned { ticket = keyspace.parked.withLock { $0.add(revision: revision) } }
+        if let ticket { return keyspace.parked.withLock { $0.renew(ticket) } }
+        if !isPinned { ticket = keyspace.parked.withLock { $0.add(revision: revision) } }
     }
 
     private func resume() throws(MVCCError) {

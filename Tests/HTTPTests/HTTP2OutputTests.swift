@@ -105,6 +105,28 @@ import Testing
         #expect(call.queuedBytes == 0)
     }
 
+    @Test func `a plain request waits while too much is unread`() throws {
+        final class Pages: WebApplication {
+            var count = 0
+
+            func handle(_ request: WebRequest, _ responder: WebResponder) {
+                count += 1
+                responder.respond(WebResponse(status: 200, body: [UInt8](repeating: 1, count: 200_000)))
+            }
+        }
+        let (pages, peer) = (Pages(), try #require(SocketAddress(literal: "127.0.0.1")))
+        let harness = SessionHarness(
+            EchoApplication.configuration { $0.unsentBytesMax = 100_000 },
+            pages: HTTP2Pages(application: pages, peer: peer))
+        harness.exchange(Frames.preface + Frames.settings() + Frames.settingsAcknowledgement)
+        let request = [(":method", "GET"), (":scheme", "https"), (":path", "/"), (":authority", "here")]
+        for stream: UInt32 in [1, 3] { harness.exchange(Frames.headers(stream, request, end: true)) }
+        #expect(pages.count == 1)
+        harness.exchange(Frames.windowUpdate(0, 200_000) + Frames.windowUpdate(1, 200_000))
+        harness.advance(.milliseconds(5))
+        #expect(pages.count == 2)
+    }
+
     @Test func `unread replies are bounded and make new calls wait, then are forgotten`() {
         let harness = SessionHarness.connected(EchoApplication.configuration { $0.unsentBytesMax = 100_000 })
         let large = Frames.message([UInt8](repeating: 1, count: 90_000))

@@ -131,16 +131,16 @@ import Testing
         #expect(keyspace.memory.keys == 1)
     }
 
-    @Test func `a pin lapses when its waits for the client add up, and in any case`() {
+    @Test func `a pin lapses when one wait for the client is too long, and in any case`() {
         let second: Int64 = 1_000_000_000
         var reads = ParkedReads()
         let (slow, busy) = (reads.pin(revision: 2, now: 0), reads.pin(revision: 2, now: 0))
         reads.setWaiting(true, slow, now: 40 * second)
         reads.setWaiting(false, slow, now: 60 * second)
         reads.setWaiting(true, slow, now: 100 * second)
-        #expect(reads.holds(slow, now: 109 * second) && !reads.holds(slow, now: 111 * second))
-        reads.setWaiting(false, slow, now: 112 * second)
-        #expect(!reads.holds(slow, now: 113 * second))
+        #expect(reads.holds(slow, now: 129 * second) && !reads.holds(slow, now: 131 * second))
+        reads.setWaiting(false, slow, now: 132 * second)
+        #expect(!reads.holds(slow, now: 133 * second))
         #expect(reads.holds(busy, now: 299 * second) && !reads.holds(busy, now: 301 * second))
     }
 }

@@ -16,10 +16,10 @@ final class SessionHarness: SessionHost {
     let reader = FrameReader()
     private(set) var session: HTTP2ServerSession!
 
-    init(_ configuration: HTTPConfiguration = EchoApplication.configuration) {
+    init(_ configuration: HTTPConfiguration = EchoApplication.configuration, pages: HTTP2Pages? = nil) {
         session = HTTP2ServerSession(
             configuration: configuration,
-            application: application,
+            application: application, pages: pages,
             host: self)
     }
 
