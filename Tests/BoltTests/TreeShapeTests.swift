@@ -42,7 +42,8 @@ import Testing
                     try file.page(branch.child($0).number, reference: 0)
                 }
                 // A node finds its place in its parent by its first key.
-                #expect(children.map { $0.key(0) } == children.indices.map(branch.key), "\(leaves) leaves")
+                let keys = children.indices.map { branch.bytes[branch.key($0)] }
+                try #require(children.map { $0.bytes[$0.key(0)] } == keys, "\(leaves) leaves")
                 return children
             }
         }
