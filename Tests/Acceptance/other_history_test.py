@@ -9,7 +9,7 @@ from advice_test import KEYS, commands, damage_log, refusal, shell
 from clusters import Cluster
 from damage import PUT, count_keys, put_many, snapshots
 from healing_test import database
-from peer_healing_test import QUICK, assert_whole, fill
+from peer_healing_test import QUICK, assert_whole, crash, fill
 from rpc import Client
 from servers import ETCDUTL, OURS, Server, eventually
 from tools import PROGRAMS, run
@@ -104,3 +104,19 @@ def test_the_check_prints_the_plan_of_a_healing_and_changes_nothing():
         status, text = check(victim)
         assert status == 1 and "A start begins a new log" in text and "then heals from the other members" in text
         assert sorted(victim.data.rglob("*")) == before
+
+
+def test_a_member_does_not_start_as_the_one_whose_directory_it_was_given():
+    with Cluster(*QUICK) as cluster:
+        fill(cluster)
+        ids, (victim, donor, _) = cluster.ids(), cluster.members
+        victim.kill()
+        crash(donor)
+        shutil.rmtree(victim.data / "d")
+        subprocess.run(["cp", "-a", "--sparse=always", donor.data / "d", victim.data], check=True)
+        donor.start()
+        text = refusal(victim)
+        assert f"is of member {ids[donor.name]}" in text
+        shell(*commands(text))
+        victim.start()
+        assert_whole(cluster, ids)

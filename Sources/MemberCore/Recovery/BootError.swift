@@ -31,6 +31,8 @@ package enum BootError: Error, Equatable {
     case restoredElsewhere(DataDirectory, found: String)
     /// The file at `path` does not belong to the log.
     case otherHistory(path: String, DataDirectory)
+    /// The log is of another member of the same cluster, whose votes would then be cast twice.
+    case logOfPeer(MemberID, intended: MemberID, DataDirectory)
     /// The log is empty, and of another member than the one that is to be founded.
     case logOfAnother(MemberID, DataDirectory)
     /// The member was removed from its cluster.
@@ -103,6 +105,11 @@ extension BootError: CustomStringConvertible {
                 + "cluster, or from before a restore. Both are left as they are. If the log is the right "
                 + "one: `mv \(path.shellWord) \((path + ".foreign").shellWord)`. Otherwise put the right "
                 + "log there, or go on without one: `\(directory.movingLogAway)`"
+        case .logOfPeer(let found, let intended, let directory):
+            "the log in \(directory.wal) is of member \(found.hex), but --name and "
+                + "--initial-advertise-peer-urls are those of member \(intended.hex). Correct them, put the "
+                + "right log there, or go on without one: `\(directory.movingLogAway) && "
+                + "rm -f \(PromiseFile.path(of: .stopped, in: directory).shellWord)`"
         case .logOfAnother(let member, let directory):
             "the empty log in \(directory.wal) is of member \(member.hex), "
                 + "which --initial-cluster does not name; remove \(directory.member) to found another"

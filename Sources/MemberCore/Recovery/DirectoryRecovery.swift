@@ -41,8 +41,8 @@ package struct DirectoryRecovery {
     package var mayHeal = false
     /// Is asked when there is such a loss and a remedy, and may wait for other members.
     package var consent: (DirectorySurvey) -> Consent = { $0.identity.map(Consent.granted) ?? .denied }
-    /// Is told the plan before anything is written, and may refuse it.
-    package var approve: (DirectorySurvey, StartPlan) throws(BootError) -> Void = { _, _ in }
+    /// Which of the stored members the flags describe, if they leave no doubt.
+    package var intended: ([ClusterMember]) -> MemberID? = { _ in nil }
     /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
     package var forcedPeerURL: String?
     /// Begins to read the log beside the database, and returns what waits for the result. Without a second
@@ -92,7 +92,6 @@ package struct DirectoryRecovery {
                 return database.state
             }
         }
-        try approve(survey, plan)
         // Nobody has the file open when it is replaced.
         if case .keep = plan.database {} else { opened = nil }
         let boot = try carryOut(plan, survey) { () throws(BootError) in
@@ -115,6 +114,11 @@ package struct DirectoryRecovery {
         while true {
             let survey = try read()
             guard isHealable || survey.mark == nil else { throw .healing(directory) }
+            if remedy != .force, let found = survey.localID, let wanted = intended(survey.members),
+                found != wanted, survey.members.contains(where: { $0.id == found })
+            {
+                throw .logOfPeer(found, intended: wanted, directory)
+            }
             var granted: LogMetadata?
             if remedy != .refuse, survey.hasNewLoss {
                 switch consent(survey) {

@@ -46,6 +46,10 @@ struct Booter {
         recovery.databaseOptions.isSynced = !configuration.storage.unsafeNoFsync
         recovery.appliedMax = UInt64(configuration.consensus.snapshotCatchUpEntries)
         recovery.isFounder = configuration.cluster.initialState == .new
+        recovery.intended = { members in
+            let urls = Set(configuration.cluster.advertisePeerURLs.map(\.description))
+            return members.first { $0.name == configuration.member.name && Set($0.peerURLs) == urls }?.id
+        }
         recovery.mayHeal = configuration.mayHeal
         recovery.consent = { advice.consentToHealing($0, logger: logger, mayWait: namePatience > .zero) }
         if configuration.cluster.forceNewCluster {
