@@ -8,7 +8,7 @@ import pytest
 
 from advice_test import KEYS, cut_log, damage_log, delete_log, has_keys, refusal
 from clusters import Cluster
-from damage import count_keys, flush, put_many, segments, snapshots
+from damage import count_keys, flush, put_many, segments
 from doctor_test import findings
 from healing_test import database, flip_all
 from peer_healing_test import HEALED, QUICK, assert_whole, crash, delete_state, fill
@@ -206,9 +206,13 @@ def test_a_log_on_a_mount_point_or_behind_a_link_heals_where_it_is():
 def test_a_member_that_learns_of_the_others_from_a_snapshot_connects_with_them():
     with Cluster(*QUICK, "--snapshot-count=10", "--snapshot-catchup-entries=1") as cluster:
         fill(cluster)
-        eventually(lambda: all(snapshots(each) for each in cluster.members))
-        victim = cluster.followers()[0]
-        victim.stop()
+        victim, *others = cluster.members
+        for each in cluster.members:
+            each.stop()
+        # After a start they have only their last entries in memory.
+        for each in others:
+            each.start(wait=False)
+        cluster.leader()
         delete_state(victim)
         os.truncate(segments(victim)[0], 0)
         victim.log_path.unlink()
