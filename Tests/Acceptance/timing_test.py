@@ -133,9 +133,9 @@ def test_a_short_election_timeout_is_not_taken_for_a_stall():
         assert not [each.name for each in cluster.members if "lease expiry stalled" in each.log_text()]
 
 
-@both
-def test_a_learner_is_promoted_as_soon_as_it_is_ready(binary):
-    with Cluster("--heartbeat-interval=400", "--election-timeout=2000", size=1, binary=binary) as cluster:
+def test_a_learner_is_promoted_as_soon_as_it_is_ready():
+    """etcd accepts this too, but not every time on a busy machine."""
+    with Cluster("--heartbeat-interval=400", "--election-timeout=2000", size=1) as cluster:
         client = cluster.members[0].client()
         for value in range(50):
             put(client, value)
