@@ -85,11 +85,11 @@ let package = Package(
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
         module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", logging]),
 
-        // Floor 1.
+        // Core.
         module("Raft", []),
         module("MVCC", ["Backend", "Wire", "CPlatform", heap]),
 
-        // Floor 2.
+        // Components.
         module("Replication", ["Raft"]),
         module("Journal", ["FileOwner", "Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
@@ -102,7 +102,7 @@ let package = Package(
 
         module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
 
-        // Floor 3.
+        // Interfaces.
         module("Archive", ["Journal", "Raft", "Wire", "CPlatform"]),
         module(
             "Services",
@@ -125,7 +125,7 @@ let package = Package(
         module(
             "DaemonConfiguration", ["GoFlags", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
 
-        // Floor 4 and the roof.
+        // Subsystems and runtimes.
         module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
         module(
             "MemberCore",
@@ -141,7 +141,7 @@ let package = Package(
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
         // Puts the files of the console into the program.
-        .plugin(name: "PagesPlugin", capability: .buildTool(), path: "Sources/PagesPlugin"),
+        .plugin(name: "PagesPlugin", capability: .buildTool()),
         module(
             "Server",
             [
@@ -161,7 +161,7 @@ let package = Package(
             swiftSettings: strict, plugins: ["CommitPlugin"]
         ),
         // For `etcd --version`.
-        .plugin(name: "CommitPlugin", capability: .buildTool(), path: "Sources/CommitPlugin"),
+        .plugin(name: "CommitPlugin", capability: .buildTool()),
         module(
             "Simulation",
             [
@@ -295,6 +295,25 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// A module lies in the folder of its floor (docs/architecture.md).
+let floors = [
+    "C": "CLMDB CZlib COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
+    "Ground": "EtcdAPI Wire Backend Net HPACK TLS Telemetry Bolt Terminal GoFlags FileOwner Invariants",
+    "Core": "Raft MVCC",
+    "Components": "Replication Journal Store HTTP",
+    "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",
+    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Console",
+    "Runtimes": "Server Simulation",
+    "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy",
+    "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",
+    "Plugins": "CommitPlugin PagesPlugin",
+]
+for (floor, modules) in floors {
+    for name in modules.split(separator: " ") {
+        package.targets.first { $0.name == name }?.path = "Sources/\(floor)/\(name)"
+    }
+}
 
 // The timing of the micro benchmarks brings packages that nothing else needs: `tools/benchmark micro` asks
 // for it.

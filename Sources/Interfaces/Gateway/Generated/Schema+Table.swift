@@ -1,4 +1,4 @@
-// Written by tools/generate-gateway from Sources/EtcdAPI/Protos; do not edit.
+// Written by tools/generate-gateway from Sources/Ground/EtcdAPI/Protos; do not edit.
 
 extension Schema {
     static let methods: [Method] = [

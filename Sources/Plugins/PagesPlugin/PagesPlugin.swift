@@ -22,7 +22,7 @@ import PackagePlugin
         """#####
 
     func createBuildCommands(context: PluginContext, target: any Target) throws -> [Command] {
-        let folder = context.package.directoryURL.appending(path: "Sources/\(target.name)/Pages")
+        let folder = target.directoryURL.appending(path: "Pages")
         let files = try FileManager.default.subpathsOfDirectory(atPath: folder.path).sorted()
             .map { folder.appending(path: $0) }
             .filter { ["html", "css", "js", "svg"].contains($0.pathExtension) }

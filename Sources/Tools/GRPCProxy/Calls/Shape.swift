@@ -33,7 +33,7 @@ enum Shape: Sendable {
     }
 
     /// What a field is; nil: nothing that has to do with keys. The numbers are those of the .proto files in
-    /// `Sources/EtcdAPI/Protos`.
+    /// `Sources/Ground/EtcdAPI/Protos`.
     func part(_ field: Int) -> Part? {
         switch (self, field) {
         case (.named, 1), (.interval, 1), (.comparison, 3), (.lockAnswer, 2), (.leader, 1...2): .key
