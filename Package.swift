@@ -16,6 +16,7 @@ let strict: [SwiftSetting] = common + [.strictMemorySafety()]
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
@@ -50,7 +51,7 @@ let package = Package(
         // Without its traits it needs FoundationEssentials only. Foundation would bring ICU: 45 MB.
         .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        // The heap of timers, of leases that are due, of watchers that wait, and of the simulation's events.
+        // Queues, and the heap of timers, of leases that are due and of the simulation's events.
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         // The tools' command lines; it needs FoundationEssentials only, and the daemon does not use it.
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
@@ -87,14 +88,14 @@ let package = Package(
 
         // Core.
         module("Raft", []),
-        module("MVCC", ["Backend", "Wire", "CPlatform", heap]),
+        module("MVCC", ["Backend", "Wire", "CPlatform", deque, heap]),
 
         // Components.
         module("Replication", ["Raft"]),
         module("Journal", ["FileOwner", "Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
-        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform"]),
+        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", deque]),
 
         module("Gateway", ["HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
 
@@ -108,7 +109,7 @@ let package = Package(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", protobuf, logging,
+                "Telemetry", deque, protobuf, logging,
             ]),
         module(
             "Peers",
@@ -154,7 +155,7 @@ let package = Package(
             "GRPCProxy",
             [
                 "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                logging, protobuf,
+                deque, logging, protobuf,
             ]),
         .executableTarget(
             name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
