@@ -69,8 +69,8 @@ def test_lengths_of_files_and_functions_are_bounded():
         (2, "function of 61 lines, at most 60")]
     signature = "    func b(\n        a: Int\n    ) {\n"
     body = "        a()\n" * 56
-    assert breaches("Sources/Ground/Net/A.swift", f"struct A {{\n{signature}{body}    }}\n{signature}{body}    }}\n}}\n") == [
-        ]
+    text = f"struct A {{\n{signature}{body}    }}\n{signature}{body}    }}\n}}\n"
+    assert breaches("Sources/Ground/Net/A.swift", text) == []
 
 
 def test_a_name_that_points_up_is_refused_in_every_module():
