@@ -124,7 +124,8 @@ let package = Package(
                 "CPlatform", "FileOwner",
             ]),
         module(
-            "DaemonConfiguration", ["GoFlags", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
+            "DaemonConfiguration",
+            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
 
         // Subsystems and runtimes.
         module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
@@ -185,7 +186,7 @@ let package = Package(
             "Inspection",
             [
                 "Transfer", "Backend", "Bolt", "MVCC", "Store", "Journal", "Raft", "Terminal", "Wire",
-                "CPlatform",
+                "EtcdAPI", "CPlatform",
             ]),
         .executableTarget(
             name: "etcd-dump-db", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict),
@@ -257,7 +258,7 @@ let package = Package(
         tests("HPACKTests", ["HPACK", "CNgHTTP2"]),
         tests("HTTPTests", ["HTTP", "Net", "CNgHTTP2", "CPlatform"]),
         tests("TracingTests", ["Tracing", "HTTP", "Net", "Telemetry", logging]),
-        tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", protobuf]),
+        tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", "Wire", protobuf]),
         tests(
             "ServicesTests",
             [
@@ -282,7 +283,7 @@ let package = Package(
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
                 "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", logging,
             ]),
-        tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Telemetry", "Wire"]),
+        tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire"]),
         tests("ForwardingTests", ["Forwarding", "Net"]),
         tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
         tests("ArchiveTests", ["Archive", "Journal", "Raft"]),

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Gateway
+@testable import Wire
 
 @Suite struct `The end of a JSON value` {
     private func end(_ text: String) throws(MalformedJSON) -> Int? {

@@ -1,14 +1,15 @@
-/// The messages of every rpc as JSON names them. The table itself is generated from the protos.
-enum Schema {
+/// The messages of every rpc and of the log, for those who read or write any of them by the names of their
+/// fields. The table itself is generated from the protos.
+package enum Schema {
     /// Both sides of one rpc; the numbers are places in `messages`.
-    struct Method: Sendable {
-        enum Kind: Sendable { case unary, serverStream, bidirectional }
+    package struct Method: Sendable {
+        package enum Kind: Sendable { case unary, serverStream, bidirectional }
 
         /// `/etcdserverpb.KV/Put`
-        let path: String
-        let request: Int
-        let response: Int
-        let kind: Kind
+        package let path: String
+        package let request: Int
+        package let response: Int
+        package let kind: Kind
 
         init(_ path: String, _ request: Int, _ response: Int, _ kind: Kind) {
             self.path = path
@@ -19,10 +20,11 @@ enum Schema {
     }
 
     /// The fields of one message.
-    final class Message: Sendable {
+    package final class Message: Sendable {
         /// `etcdserverpb.PutRequest`
-        let name: String
-        let fields: [Field]
+        package let name: String
+        /// In the order of their declaration.
+        package let fields: [Field]
         /// The place of a field in `fields` by its number, -1 where there is none.
         private let places: [Int8]
 
@@ -34,21 +36,23 @@ enum Schema {
             self.places = places
         }
 
-        func field(number: Int) -> Field? {
-            guard number < places.count, places[number] >= 0 else { return nil }
-            return fields[Int(places[number])]
+        /// The place of a field in `fields`.
+        package func place(number: Int) -> Int? {
+            number < places.count && places[number] >= 0 ? Int(places[number]) : nil
         }
 
+        package func field(number: Int) -> Field? { place(number: number).map { fields[$0] } }
+
         /// By the proto's name or the lowerCamelCase of it.
-        func field(named name: ArraySlice<UInt8>) -> Field? {
+        package func field(named name: ArraySlice<UInt8>) -> Field? {
             for field in fields where field.isNamed(name) { return field }
             return nil
         }
     }
 
     /// One field of a message.
-    final class Field: Sendable {
-        enum Kind: Sendable, Equatable {
+    package final class Field: Sendable {
+        package enum Kind: Sendable, Equatable {
             case int32, int64, uint32, uint64, bool, string, bytes
             /// Only answers have it, and it is finite there.
             case double
@@ -58,23 +62,25 @@ enum Schema {
             case message(Int)
         }
 
-        let number: Int
-        let kind: Kind
-        let isRepeated: Bool
+        package let number: Int
+        package let kind: Kind
+        package let isRepeated: Bool
         /// The group of fields of which one is set.
-        let oneof: String?
+        package let oneof: String?
         /// As the proto has it: `create_revision`.
-        let name: [UInt8]
+        package let text: String
+        package let name: [UInt8]
         /// `createRevision`
-        let camelName: [UInt8]
+        package let camelName: [UInt8]
         /// `"create_revision":`
-        let key: [UInt8]
+        package let key: [UInt8]
 
         init(_ number: Int, _ name: String, _ kind: Kind, isRepeated: Bool = false, oneof: String? = nil) {
             self.number = number
             self.kind = kind
             self.isRepeated = isRepeated
             self.oneof = oneof
+            text = name
             self.name = Array(name.utf8)
             camelName = Self.camel(self.name)
             key = Array("\"\(name)\":".utf8)
@@ -102,13 +108,13 @@ enum Schema {
     }
 
     /// The names of an enumeration's values.
-    struct Enumeration: Sendable {
-        let values: [(number: Int32, name: String)]
+    package struct Enumeration: Sendable {
+        package let values: [(number: Int32, name: String)]
 
         init(_ values: [(Int32, String)]) { self.values = values }
 
-        func name(of number: Int32) -> String? { values.first { $0.number == number }?.name }
+        package func name(of number: Int32) -> String? { values.first { $0.number == number }?.name }
 
-        func number(of name: String) -> Int32? { values.first { $0.name == name }?.number }
+        package func number(of name: String) -> Int32? { values.first { $0.name == name }?.number }
     }
 }

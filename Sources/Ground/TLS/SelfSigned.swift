@@ -2,6 +2,7 @@ import COpenSSL
 import CPlatform
 import FileOwner
 import Glibc
+import Net
 
 /// Makes certificates that are signed by their own key only, for members whose operator wants encryption and
 /// no check of identities (--auto-tls).

@@ -1,16 +1,17 @@
 import Invariants
-import Wire
 
 /// Why a request's JSON is refused, in the words of Go's libraries, which clients of etcd know.
-struct MalformedJSON: Error, Equatable {
-    let text: String
+package struct MalformedJSON: Error, Equatable {
+    package let text: String
+
+    package init(text: String) { self.text = text }
 }
 
 /// Finds the end of the next JSON value in bytes that come in pieces, and that it is one (RFC 8259).
 ///
 /// Bytes are looked at once. What is wrong inside of texts (UTF-8, surrogates) is for whoever reads them.
 /// Texts of errors: Go encoding/json scanner.go.
-struct JSONScanner {
+package struct JSONScanner {
     /// Objects and arrays inside of each other.
     private static let depthMax = 10_000
 
@@ -28,10 +29,12 @@ struct JSONScanner {
     /// The text that is being read is a key.
     private var isKey = false
     /// A value has begun.
-    private(set) var hasBegun = false
+    package private(set) var hasBegun = false
+
+    package init() {}
 
     /// Reads on from `offset`, which advances; true when the value's last byte was the one before it.
-    mutating func scan(_ bytes: [UInt8], from offset: inout Int) throws(MalformedJSON) -> Bool {
+    package mutating func scan(_ bytes: [UInt8], from offset: inout Int) throws(MalformedJSON) -> Bool {
         while offset < bytes.count {
             if case .text = state { skipText(bytes, &offset) }
             guard offset < bytes.count else { return false }
@@ -43,7 +46,7 @@ struct JSONScanner {
     }
 
     /// No bytes follow; true when that ends a value (a number), false when there was none.
-    mutating func end() throws(MalformedJSON) -> Bool {
+    package mutating func end() throws(MalformedJSON) -> Bool {
         if !hasBegun { return false }
         switch state {
         case .zero, .integer, .fraction, .exponentDigits: if open.isEmpty { return true }

@@ -1,3 +1,4 @@
+import EtcdAPI
 import HTTP
 import Net
 

@@ -1,3 +1,5 @@
+import EtcdAPI
+
 /// Writes one large message of a stream as a line of JSON, piece by piece.
 ///
 /// etcd sends each message as one chunk of HTTP/1.1, and clients such as etcd3gw parse chunk by chunk. A

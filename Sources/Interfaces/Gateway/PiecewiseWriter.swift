@@ -1,3 +1,4 @@
+import EtcdAPI
 import Wire
 
 /// Writes a protobuf message as JSON while its bytes come. It holds the last piece, or one field that is no

@@ -1,3 +1,4 @@
+import EtcdAPI
 import Wire
 
 /// Turns one JSON value, whose syntax `JSONScanner` has checked, into the protobuf message it stands for,
@@ -11,25 +12,14 @@ struct RequestReader {
     /// of --max-txn-ops allows.
     static let depthMax = 260
 
-    let json: [UInt8]
-    /// Where the value begins: positions in errors count from here.
-    private let start: Int
-    var position: Int
+    var cursor: JSONCursor
     var output: [UInt8] = []
-
-    private init(_ json: [UInt8], at start: Int) {
-        self.json = json
-        self.start = start
-        position = start
-    }
 
     /// Reads the value that begins at `start`, blanks before it left aside.
     static func read(
         _ json: [UInt8], at start: Int, as message: Schema.Message
     ) throws(MalformedJSON) -> [UInt8] {
-        var start = start
-        while isBlank(json[start]) { start += 1 }
-        var reader = RequestReader(json, at: start)
+        var reader = RequestReader(cursor: JSONCursor(json, at: start))
         reader.output.reserveCapacity(json.count - start)
         try reader.readMessage(message, depth: 0)
         return reader.output
@@ -41,65 +31,56 @@ struct RequestReader {
         guard depth < Self.depthMax else {
             throw MalformedJSON(text: "proto: exceeded max recursion depth")
         }
-        guard next() == UInt8(ascii: "{") else { throw unexpectedToken() }
-        position += 1
+        guard cursor.next() == UInt8(ascii: "{") else { throw cursor.unexpectedToken() }
+        cursor.position += 1
         var seen: UInt64 = 0
         var oneofs: [String] = []
-        while next() != UInt8(ascii: "}") {
-            let name = position
-            let field = try readName(message)
-            let value = next()
+        while cursor.next() != UInt8(ascii: "}") {
+            let name = cursor.position
+            let text = try cursor.readName()
+            let field = message.field(named: cursor.bytes(of: text))
+            let value = cursor.next()
             guard let field else {
-                try skipValue()
+                try cursor.skipValue()
                 continue
             }
-            if seen >> UInt64(field.number) & 1 == 1 {
-                throw refusal(at: name, "duplicate field \(rawText(name))")
+            // The bit of field 64 is bit 0.
+            if seen &>> UInt64(field.number) & 1 == 1 {
+                throw cursor.refusal(at: name, "duplicate field \(cursor.rawText(name))")
             }
-            seen |= 1 << UInt64(field.number)
+            seen |= 1 &<< UInt64(field.number)
             if value == UInt8(ascii: "n") {
-                position += 4
+                cursor.position += 4
             } else if field.isRepeated {
                 try readList(field, depth: depth)
             } else {
                 if let oneof = field.oneof {
                     if oneofs.contains(oneof) {
                         let group = "\(message.name).\(oneof)"
-                        throw refusal(
-                            at: name, "error parsing \(rawText(name)), oneof \(group) is already set")
+                        throw cursor.refusal(
+                            at: name, "error parsing \(cursor.rawText(name)), oneof \(group) is already set")
                     }
                     oneofs.append(oneof)
                 }
                 try readValue(field, isPresent: field.oneof != nil, depth: depth)
             }
         }
-        position += 1
-    }
-
-    /// Reads a key and its colon; nil for a field that the message does not have.
-    private mutating func readName(_ message: Schema.Message) throws(MalformedJSON) -> Schema.Field? {
-        let text = try readText()
-        while json[position] != UInt8(ascii: ":") { position += 1 }
-        position += 1
-        switch text {
-        case .plain(let range): return message.field(named: json[range])
-        case .decoded(let bytes): return message.field(named: bytes[...])
-        }
+        cursor.position += 1
     }
 
     private mutating func readList(_ field: Schema.Field, depth: Int) throws(MalformedJSON) {
-        guard json[position] == UInt8(ascii: "[") else { throw unexpectedToken() }
-        position += 1
+        guard cursor.json[cursor.position] == UInt8(ascii: "[") else { throw cursor.unexpectedToken() }
+        cursor.position += 1
         if case .enumeration = field.kind {  // the only numbers in a list; they come packed
             try appendWithLength(field, isPresent: false) { reader throws(MalformedJSON) in
-                while reader.next() != UInt8(ascii: "]") {
+                while reader.cursor.next() != UInt8(ascii: "]") {
                     if let number = try reader.readNumber(field) { reader.output.appendVarint(number) }
                 }
             }
         } else {
-            while next() != UInt8(ascii: "]") { try readValue(field, isPresent: true, depth: depth) }
+            while cursor.next() != UInt8(ascii: "]") { try readValue(field, isPresent: true, depth: depth) }
         }
-        position += 1
+        cursor.position += 1
     }
 
     /// `isPresent`: written even when it is zero.
@@ -116,9 +97,9 @@ struct RequestReader {
                 try reader.readBytes(field)
             }
         case .string:
-            guard json[position] == UInt8(ascii: "\"") else { throw invalidValue(field) }
-            let text = try readText()
-            appendWithLength(field, isPresent: isPresent) { $0.append(text) }
+            guard cursor.json[cursor.position] == UInt8(ascii: "\"") else { throw invalidValue(field) }
+            let text = try cursor.readText()
+            appendWithLength(field, isPresent: isPresent) { $0.output += $0.cursor.bytes(of: text) }
         case .double: throw invalidValue(field)
         case .int32, .int64, .uint32, .uint64, .bool, .enumeration:
             guard let number = try readNumber(field) else { return }
@@ -149,61 +130,6 @@ struct RequestReader {
         }
     }
 
-    // Tokens.
-
-    static func isBlank(_ byte: UInt8) -> Bool {
-        byte == 0x20 || byte == 0x0a || byte == 0x0d || byte == 0x09
-    }
-
-    /// The first byte of the next token; commas say nothing that the syntax has not said.
-    private mutating func next() -> UInt8 {
-        while Self.isBlank(json[position]) || json[position] == UInt8(ascii: ",") { position += 1 }
-        return json[position]
-    }
-
-    private mutating func skipValue() throws(MalformedJSON) {
-        var depth = 0
-        repeat {
-            switch next() {
-            case UInt8(ascii: "{"), UInt8(ascii: "["):
-                depth += 1
-                position += 1
-            case UInt8(ascii: "}"), UInt8(ascii: "]"):
-                depth -= 1
-                position += 1
-            case UInt8(ascii: "\""): _ = try readText()
-            case UInt8(ascii: ":"): position += 1
-            default: position = endOfWord(position)
-            }
-        } while depth > 0
-    }
-
-    /// The end of a number or literal.
-    func endOfWord(_ start: Int) -> Int {
-        var end = start
-        while end < json.count {
-            switch json[end] {
-            case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "a")...UInt8(ascii: "z"),
-                UInt8(ascii: "E"), UInt8(ascii: "+"), UInt8(ascii: "-"), UInt8(ascii: "."):
-                end += 1
-            default: return end
-            }
-        }
-        return end
-    }
-
-    // Errors.
-
-    func refusal(at place: Int, _ text: String) -> MalformedJSON {
-        MalformedJSON(text: "proto: \(position(of: place)): \(text)")
-    }
-
-    func syntaxError(_ text: String) -> MalformedJSON {
-        MalformedJSON(text: "proto: syntax error \(position(of: position)): \(text)")
-    }
-
-    private func unexpectedToken() -> MalformedJSON { syntaxError("unexpected token \(rawText(position))") }
-
     func invalidValue(_ field: Schema.Field) -> MalformedJSON {
         let kind =
             switch field.kind {
@@ -211,28 +137,8 @@ struct RequestReader {
             default: "\(field.kind)"
             }
         let name = String(decoding: field.camelName, as: UTF8.self)
-        return refusal(at: position, "invalid value for \(kind) field \(name): \(rawText(position))")
-    }
-
-    private func position(of place: Int) -> String {
-        let before = json[start..<place]
-        let line = before.count { $0 == UInt8(ascii: "\n") } + 1
-        let lineStart = before.lastIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? start
-        return "(line \(line):\(place - lineStart + 1))"
-    }
-
-    /// A token as it was sent; of a long one its beginning.
-    private func rawText(_ place: Int) -> String {
-        var end = place + 1
-        if json[place] == UInt8(ascii: "\"") {
-            while end < json.count, json[end] != UInt8(ascii: "\"") {
-                end += json[end] == UInt8(ascii: "\\") ? 2 : 1
-            }
-            end += 1
-        } else {
-            end = max(end, endOfWord(place))
-        }
-        let shown = json[place..<min(end, json.count, place + 200)]
-        return String(decoding: shown, as: UTF8.self) + (end - place > 200 ? "…" : "")
+        return cursor.refusal(
+            at: cursor.position, "invalid value for \(kind) field \(name): \(cursor.rawText(cursor.position))"
+        )
     }
 }

@@ -1,3 +1,4 @@
+import EtcdAPI
 import Wire
 
 /// Writes protobuf messages as JSON: names as the protos have them, 64-bit numbers as texts, bytes as base64,

@@ -1,3 +1,6 @@
+import EtcdAPI
+import Wire
+
 /// Turns a sequence of JSON values, which comes in pieces, into protobuf messages.
 struct ValueReader: Sendable {
     /// The messages of one `read`, and what has ended it.

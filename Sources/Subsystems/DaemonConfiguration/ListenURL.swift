@@ -1,5 +1,6 @@
 import GoFlags
 import Invariants
+import Net
 import Wire
 
 /// An address to listen on or to tell others: `http://127.0.0.1:2379`, `unix://localhost:2379`.

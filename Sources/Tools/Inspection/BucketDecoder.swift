@@ -1,4 +1,5 @@
 import Backend
+import EtcdAPI
 import MVCC
 import Store
 import Terminal
@@ -64,7 +65,7 @@ enum BucketDecoder {
     }
 
     private static func role(_ value: borrowing RawSpan) -> String? {
-        guard let role = ProtoMessage("Role", decoding: value), let name = role.bytes("name") else {
+        guard let role = ProtoMessage(.role, decoding: value), let name = role.bytes("name") else {
             return nil
         }
         let permissions = role.fields.compactMap { field -> String? in
@@ -78,7 +79,7 @@ enum BucketDecoder {
     }
 
     private static func user(_ value: borrowing RawSpan) -> String? {
-        guard let user = ProtoMessage("User", decoding: value), let name = user.bytes("name") else {
+        guard let user = ProtoMessage(.user, decoding: value), let name = user.bytes("name") else {
             return nil
         }
         let roles = user.fields.compactMap { field -> String? in

@@ -1,3 +1,4 @@
+import EtcdAPI
 import Glibc
 import Journal
 import Raft
@@ -22,9 +23,9 @@ package enum EntryMessage: Equatable, Sendable {
             }
             return
         }
-        if let request = ProtoMessage("InternalRaftRequest", decoding: bytes) {
+        if let request = ProtoMessage(.internalRaftRequest, decoding: bytes) {
             self = .request(request)
-        } else if let request = ProtoMessage("Request", decoding: bytes), request["Method"] != nil {
+        } else if let request = ProtoMessage(.v2Request, decoding: bytes), request["Method"] != nil {
             self = .v2(request)
         } else {
             self = .undecodable

@@ -1,3 +1,4 @@
+import EtcdAPI
 import Terminal
 import Wire
 
@@ -21,28 +22,25 @@ package struct ProtoMessage: Equatable, Sendable {
 
     private static let depthMax = 100
 
-    /// Reads a message of the named type; nil when the bytes are none. Strict like generated code: a known
+    /// Reads a message of this type; nil when the bytes are none. Strict like generated code: a known
     /// field of another wire type is an error; unknown fields are kept under their numbers.
-    package init?(_ type: String, decoding bytes: borrowing RawSpan, schema: ProtoSchema = .requests) {
-        self.init(
-            schema.message(type), decoding: bytes, in: 0..<bytes.byteCount, schema: schema, depth: 0)
+    package init?(_ type: Schema.Message, decoding bytes: borrowing RawSpan) {
+        self.init(type, decoding: bytes, in: 0..<bytes.byteCount, depth: 0)
     }
 
-    private init?(
-        _ type: Int, decoding bytes: borrowing RawSpan, in range: Range<Int>, schema: ProtoSchema, depth: Int
-    ) {
+    private init?(_ type: Schema.Message, decoding bytes: borrowing RawSpan, in range: Range<Int>, depth: Int)
+    {
         guard depth < Self.depthMax else { return nil }
         var cursor = WireCursor(range: range)
         do throws(WireError) {
             while let field = try cursor.next(in: bytes) {
-                guard let known = schema.messages[type][field.number] else {
+                guard let place = type.place(number: field.number) else {
                     append(Self.unknown(field, bytes), Field.unknownOrder)
                     continue
                 }
-                guard let value = Self.value(field, known.kind, bytes, schema: schema, depth: depth) else {
-                    return nil
-                }
-                append((known.name, value), known.order)
+                let known = type.fields[place]
+                guard let value = Self.value(field, known.kind, bytes, depth: depth) else { return nil }
+                append((known.text, value), place)
             }
         } catch {
             return nil
@@ -56,20 +54,19 @@ package struct ProtoMessage: Equatable, Sendable {
     }
 
     private static func value(
-        _ field: WireField, _ kind: ProtoSchema.Kind, _ bytes: borrowing RawSpan, schema: ProtoSchema,
-        depth: Int
+        _ field: WireField, _ kind: Schema.Field.Kind, _ bytes: borrowing RawSpan, depth: Int
     ) -> Value? {
         switch (kind, field.value) {
         case (.int64, .varint(let number)): return .scalar(String(Int64(bitPattern: number)))
         case (.uint64, .varint(let number)): return .scalar(String(number))
         case (.bool, .varint(let number)): return .scalar(number == 0 ? "false" : "true")
         case (.enumeration(let names), .varint(let number)):
-            return .scalar(
-                schema.enumerations[names][number] ?? String(Int32(truncatingIfNeeded: number)))
+            let value = Int32(truncatingIfNeeded: number)
+            return .scalar(Schema.enumerations[names].name(of: value) ?? String(value))
         case (.string, .bytes(let range)): return .text(copied(bytes, range))
         case (.bytes, .bytes(let range)): return .bytes(copied(bytes, range))
         case (.message(let type), .bytes(let range)):
-            return ProtoMessage(type, decoding: bytes, in: range, schema: schema, depth: depth + 1)
+            return ProtoMessage(Schema.messages[type], decoding: bytes, in: range, depth: depth + 1)
                 .map { .message($0) }
         default: return nil
         }

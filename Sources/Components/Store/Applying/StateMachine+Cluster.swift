@@ -76,7 +76,7 @@ extension StateMachine {
     func applyClusterVersion(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
         guard let request = try? Fields(decoding: bytes, at: at),
             let outcome = setClusterVersion(
-                text(request.bytes(MembershipClusterVersionSetRequest.Field.version)))
+                text(request.bytes(MembershipClusterVersionSetRequest.Field.ver)))
         else { return nil }
         if request.number(Announcement.markNumber) != 0 { changes += membership.setHasEtcd(false) }
         return outcome
@@ -99,7 +99,7 @@ extension StateMachine {
     func applyMemberAttributes(_ entry: EntryRequest, in bytes: borrowing RawSpan) -> Outcome? {
         typealias Field = MembershipClusterMemberAttrSetRequest.Field
         guard let request = try? Fields(decoding: bytes, at: entry.at),
-            let attributes = try? Fields(decoding: request.bytes(Field.attributes))
+            let attributes = try? Fields(decoding: request.bytes(Field.memberAttributes))
         else { return nil }
         if request.number(Announcement.markNumber) == 0 {
             changes += membership.setHasEtcd(RequestIDs.loop(of: entry.id) != Announcement.loop)
@@ -121,7 +121,7 @@ extension StateMachine {
         typealias Field = MembershipDowngradeInfoSetRequest.Field
         let isEnabled = request.number(Field.enabled) != 0
         let target = DowngradeTarget(
-            enabled: isEnabled, version: isEnabled ? text(request.bytes(Field.version)) : "")
+            enabled: isEnabled, version: isEnabled ? text(request.bytes(Field.ver)) : "")
         changes += membership.setDowngrade(target)
         events.append(.downgrade(target))
         return .downgradeInfo

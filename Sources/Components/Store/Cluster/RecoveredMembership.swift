@@ -1,4 +1,5 @@
 import Raft
+import Wire
 
 /// Finds the members at a position of the log from those at an earlier one, as etcd does at its start.
 ///

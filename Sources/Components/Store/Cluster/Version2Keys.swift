@@ -1,5 +1,6 @@
 import EtcdAPI
 import SwiftProtobuf
+import Wire
 
 /// The keys that clients have stored by etcd's v2 API, which is not served here.
 ///

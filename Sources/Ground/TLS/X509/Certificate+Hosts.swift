@@ -1,3 +1,5 @@
+import Net
+
 // The hosts for which a certificate is valid. Source: Go crypto/x509/verify.go VerifyHostname.
 
 extension Certificate {

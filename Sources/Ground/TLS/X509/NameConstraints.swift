@@ -1,3 +1,5 @@
+import Net
+
 /// The names that an authority may and may not certify (RFC 5280 section 4.2.1.10). They apply to all
 /// alternative names of all certificates below it. Source: Go crypto/x509/constraints.go.
 struct NameConstraints {

@@ -1,5 +1,6 @@
 import Glibc
 import Store
+import Wire
 
 /// Compares the wall clock of another member with this one's. The answers to probes have its time.
 ///

@@ -7,6 +7,7 @@ import Raft
 import Services
 import Store
 import Synchronization
+import Wire
 
 /// Asks every member for its version while this member leads and `VersionSteering` needs to know them.
 final class ClusterVersionPoll {

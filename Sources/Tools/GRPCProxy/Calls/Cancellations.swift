@@ -1,3 +1,4 @@
+import DequeModule
 import HTTP
 import Net
 
@@ -17,8 +18,8 @@ final class Cancellations {
     private var left = burst
     private var isTicking = false
     /// Requests go first: the member still works for them, or gives them a lock.
-    private var requests: ArraySlice<GRPCClientCall> = []
-    private var streams: ArraySlice<GRPCClientCall> = []
+    private var requests: Deque<GRPCClientCall> = []
+    private var streams: Deque<GRPCClientCall> = []
 
     init(_ loop: EventLoop) { self.loop = loop }
 

@@ -32,27 +32,40 @@ enum Shape: Sendable {
         case message(Shape)
     }
 
-    /// What a field is; nil: nothing that has to do with keys. The numbers are those of the .proto files in
-    /// `Sources/Ground/EtcdAPI/Protos`.
+    /// What a field is; nil: nothing that has to do with keys. One message stands for all of its shape.
     func part(_ field: Int) -> Part? {
         switch (self, field) {
-        case (.named, 1), (.interval, 1), (.comparison, 3), (.lockAnswer, 2), (.leader, 1...2): .key
-        case (.queue, 1): .name
-        case (.interval, 2), (.comparison, 64): .rangeEnd
-        case (.timeToLiveAnswer, 5): .attachedKey
-        case (.txn, 1): .message(.comparison)
-        case (.txn, 2...3): .message(.operation)
-        case (.operation, 1), (.operation, 3): .message(.interval)
-        case (.operation, 2): .message(.named)
-        case (.operation, 4): .message(.txn)
-        case (.rangeAnswer, 2), (.deleteAnswer, 3), (.pairSecond, 2), (.event, 2...3): .message(.named)
-        case (.rangeStreamAnswer, 1), (.operationAnswer, 1): .message(.rangeAnswer)
-        case (.txnAnswer, 3): .message(.operationAnswer)
-        case (.operationAnswer, 2): .message(.pairSecond)
-        case (.operationAnswer, 3): .message(.deleteAnswer)
-        case (.operationAnswer, 4): .message(.txnAnswer)
-        case (.watchAnswer, 11): .message(.event)
-        case (.leaderFirst, 1), (.leaderSecond, 2): .message(.leader)
+        case (.named, KeyValue.Field.key), (.interval, RangeRequest.Field.key),
+            (.comparison, Compare.Field.key), (.lockAnswer, LockResponse.Field.key),
+            (.leader, LeaderKey.Field.name), (.leader, LeaderKey.Field.key):
+            .key
+        case (.queue, LockRequest.Field.name): .name
+        case (.interval, RangeRequest.Field.rangeEnd), (.comparison, Compare.Field.rangeEnd): .rangeEnd
+        case (.timeToLiveAnswer, LeaseTimeToLiveResponse.Field.keys): .attachedKey
+        default: inner(field).map(Part.message)
+        }
+    }
+
+    private func inner(_ field: Int) -> Shape? {
+        switch (self, field) {
+        case (.txn, TxnRequest.Field.compare): .comparison
+        case (.txn, TxnRequest.Field.success), (.txn, TxnRequest.Field.failure): .operation
+        case (.operation, RequestOp.Field.requestRange): .interval
+        case (.operation, RequestOp.Field.requestDeleteRange): .interval
+        case (.operation, RequestOp.Field.requestPut): .named
+        case (.operation, RequestOp.Field.requestTxn): .txn
+        case (.rangeAnswer, RangeResponse.Field.kvs), (.pairSecond, PutResponse.Field.prevKv): .named
+        case (.deleteAnswer, DeleteRangeResponse.Field.prevKvs): .named
+        case (.event, Event.Field.kv), (.event, Event.Field.prevKv): .named
+        case (.rangeStreamAnswer, RangeStreamResponse.Field.rangeResponse): .rangeAnswer
+        case (.txnAnswer, TxnResponse.Field.responses): .operationAnswer
+        case (.operationAnswer, ResponseOp.Field.responseRange): .rangeAnswer
+        case (.operationAnswer, ResponseOp.Field.responsePut): .pairSecond
+        case (.operationAnswer, ResponseOp.Field.responseDeleteRange): .deleteAnswer
+        case (.operationAnswer, ResponseOp.Field.responseTxn): .txnAnswer
+        case (.watchAnswer, WatchResponse.Field.events): .event
+        case (.leaderFirst, ResignRequest.Field.leader): .leader
+        case (.leaderSecond, CampaignResponse.Field.leader): .leader
         default: nil
         }
     }

@@ -1,3 +1,4 @@
+import DequeModule
 import EtcdAPI
 import EtcdClient
 import HTTP
@@ -54,7 +55,7 @@ final class ClientWatches: GRPCHandler {
     /// The watchers that a compaction has ended. Their cancel is answered, as by a member.
     private var compactedIDs: Set<Int64> = []
     /// Those that are parked, the first one first, and some that were cancelled since.
-    private var parked: ArraySlice<Follower> = []
+    private var parked: Deque<Follower> = []
     private var isReturnPlanned = false
     private let share: PassShare
     /// The size of the largest message, by which the queue may exceed `waitingMax`.
