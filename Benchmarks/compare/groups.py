@@ -3,6 +3,7 @@
 import background
 import beside_redis
 import clusters_of_three
+import distant
 import frontends
 import leases
 import limits
@@ -30,6 +31,7 @@ GROUPS = {
     "ordinary-tls": ("The same with mutual TLS for clients and between the members.", ordinary.secure),
     "redis": ("One member at saturation, beside etcd and a Redis that syncs every write.", beside_redis.saturated),
     "catch-up": ("Three members, of which one was down.", clusters_of_three.catching_up),
+    "distant": ("A member that catches up by a snapshot from far away.", distant.by_snapshot),
     "fan-out": ("A key that 100 clients watch.", watches.fan_out),
     "watchers": ("Many watchers.", watches.many),
     "leases": ("Leases granted and kept alive.", leases.rates),

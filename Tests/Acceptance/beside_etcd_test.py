@@ -31,7 +31,8 @@ def mixed(real, *flags, size=3):
     with Cluster("--bcrypt-cost=4", *flags, binary=real, size=size) as cluster:
         for each in cluster.members:
             eventually(lambda each=each: cluster_version(each) not in ("not_decided", "3.0.0"))
-        swap(cluster.members[0])
+        # It serves before etcd has dialled it, and learns only by that what the others run.
+        swap(cluster.members[0]).logged("another member runs etcd")
         yield cluster
 
 

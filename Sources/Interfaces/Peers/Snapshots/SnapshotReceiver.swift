@@ -171,8 +171,7 @@ final class SnapshotDownload: WebBodyReceiver {
         }
     }
 
-    /// The work of the thread: it writes everything to the disk, then verifies it. Returns the reason if that
-    /// fails.
+    /// The work of the thread: it writes and verifies everything. Returns the reason if that fails.
     private static func store(
         _ pipe: BytePipe, _ directory: SnapshotDirectory, _ number: UInt64, _ position: EntryID
     ) -> String? {
