@@ -2,13 +2,33 @@
 #include "files.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 int platform_allocate(int descriptor, uint64_t size) {
   int result;
   do result = fallocate(descriptor, 0, 0, (off_t)size) == 0 ? 0 : errno;
   while (result == EINTR);
   return result;
+}
+
+unsigned platform_smallest_write(int descriptor) {
+  struct stat status;
+  if (fstat(descriptor, &status) != 0) return 0;
+  unsigned size = 0;
+  // A partition has the queue of the disk above it.
+  for (int is_partition = 0; is_partition < 2 && size == 0; is_partition++) {
+    char path[96];
+    snprintf(path, sizeof path, "/sys/dev/block/%u:%u/%squeue/minimum_io_size", major(status.st_dev),
+             minor(status.st_dev), is_partition ? "../" : "");
+    FILE *file = fopen(path, "re");
+    if (!file) continue;
+    if (fscanf(file, "%u", &size) != 1) size = 0;
+    fclose(file);
+  }
+  return size;
 }
 
 int platform_start_writeback(int descriptor, uint64_t offset, uint64_t size) {
@@ -35,6 +55,7 @@ int platform_open(const char *path, int flags, unsigned permissions) {
   int result;
   do result = open(path, flags | O_CLOEXEC, (mode_t)permissions);
   while (result < 0 && errno == EINTR);
+  if (result >= 0 && flags == O_RDONLY) fcntl(result, F_SETFL, O_NOATIME);
   return result < 0 ? -errno : result;
 }
 

@@ -13,9 +13,6 @@
 
 enum {
   step_bytes = 1 << 20,
-  // The pause after a step. It is shorter if that much time would not do for all the steps that wait.
-  pause_microseconds_max = 10000,
-  catching_up_microseconds = 10000000,
   // With more files than these in the queue they are freed at once: each has a thread and a descriptor.
   waiting_max = 64,
 };
@@ -23,6 +20,7 @@ enum {
 typedef struct {
   int descriptor;
   long steps;
+  long (*pause)(long);
   char path[];
 } removed_file;
 
@@ -47,11 +45,6 @@ static bool make_removal_durable(char *path) {
   return is_synced;
 }
 
-static long pause_microseconds(long steps) {
-  long pause = catching_up_microseconds / steps;
-  return pause < pause_microseconds_max ? pause : pause_microseconds_max;
-}
-
 static void free_in_steps(void *context) {
   removed_file *file = context;
   waiting++;
@@ -62,7 +55,7 @@ static void free_in_steps(void *context) {
   if (make_removal_durable(file->path) && is_sole_user(file->descriptor)) {
     for (long steps = file->steps; steps > 0 && waiting <= waiting_max; steps--) {
       if (ftruncate(file->descriptor, steps * step_bytes) != 0) break;
-      usleep(pause_microseconds(steps + waiting_steps));
+      usleep(file->pause(steps + waiting_steps));
     }
   }
   close(file->descriptor);
@@ -70,11 +63,12 @@ static void free_in_steps(void *context) {
   free(file);
 }
 
-static bool start_freeing(int descriptor, off_t size, const char *path) {
+static bool start_freeing(int descriptor, off_t size, const char *path, long (*pause)(long)) {
   removed_file *file = malloc(sizeof *file + strlen(path) + 1);
   if (!file) return false;
   file->descriptor = descriptor;
   file->steps = size / step_bytes;
+  file->pause = pause;
   strcpy(file->path, path);
   uint64_t thread;
   if (platform_thread_start("free-file", free_in_steps, file, &thread) != 0) {
@@ -85,8 +79,8 @@ static bool start_freeing(int descriptor, off_t size, const char *path) {
   return true;
 }
 
-void platform_close_file(int descriptor, const char *path) {
+void platform_close_file(int descriptor, const char *path, long (*pause)(long)) {
   struct stat status;
   bool is_slow = fstat(descriptor, &status) == 0 && status.st_nlink == 0 && status.st_size > step_bytes;
-  if (!is_slow || !start_freeing(descriptor, status.st_size, path)) close(descriptor);
+  if (!is_slow || !start_freeing(descriptor, status.st_size, path, pause)) close(descriptor);
 }

@@ -24,9 +24,11 @@ package protocol Disk: AnyObject, Sendable {
     /// Appends `count` bytes from `offset` on to `buffer`, or fewer at the end of the file.
     func read(_ file: OpenFile, at offset: UInt64, count: Int, into buffer: inout [UInt8]) throws(DiskError)
     /// Makes the writes of an open file bypass the page cache if the file system supports that. From then on
-    /// the address, the offset and the size of each write must be multiples of `Limits.blockSize`, and
+    /// the address, the offset and the size of each write must be multiples of `writeUnit`, and
     /// nothing may be read through this open file. The contract of `sync` stays the same.
     func bypassCache(_ file: OpenFile)
+    /// The smallest write that the device of a file does well: a sector, or `Limits.blockSize`.
+    func writeUnit(of file: OpenFile) -> Int
     /// Writes all of `bytes`. If it throws, any part of them may have been written.
     func write(_ file: OpenFile, at offset: UInt64, _ bytes: borrowing RawSpan) throws(DiskError)
     /// Reserves blocks and makes the file `size` bytes long. Does nothing on a file system that cannot
@@ -39,9 +41,8 @@ package protocol Disk: AnyObject, Sendable {
     func sync(_ file: OpenFile) throws(DiskError)
     /// Starts to write a range to the disk and does not wait. The disk may ignore this.
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64)
-    /// The bytes given to `startWriteback` since any file was last synced. They may lie in the cache of the
-    /// drive, and the next sync of any file waits until the drive has stored them.
-    var backlog: UInt64 { get }
+    /// Shares out the time of this disk.
+    var pacer: SharedPacer { get }
     /// The bytes that this process may still write to the file system of `path`, or nil if that is unknown.
     func freeBytes(at path: String) -> UInt64?
     /// Locks the file exclusively. Returns false if another open file has the lock.
@@ -62,16 +63,21 @@ package protocol Disk: AnyObject, Sendable {
 }
 
 extension Disk {
+    package var pacer: SharedPacer { .system }
+
+    package func writeUnit(of file: OpenFile) -> Int { Limits.blockSize }
+
     /// Whether `size` bytes may go to something that a member can do without, such as a reserve or a copy.
     /// That is so if as many bytes stay free for the log and the database.
     package func canSpare(_ size: UInt64, at path: String) -> Bool {
         freeBytes(at: path).map { $0 / 2 >= size } ?? true
     }
 
-    /// Syncs a file that is written in the background if the backlog is large, so that the next write of the
-    /// log does not have to wait for it. While the log is synced often, this does nothing.
-    package func limitBacklog(of file: OpenFile) throws(DiskError) {
-        if backlog > Limits.backlogMax { try sync(file) }
+    /// Sends a range that was written in the background to the disk, and tells the pacer. If that asks for
+    /// it, the file is synced, so that the next sync of the log does not have to wait for much of it.
+    package func writeBack(_ file: OpenFile, offset: UInt64, size: UInt64) throws(DiskError) {
+        startWriteback(file, offset: offset, size: size)
+        if pacer.with({ $0.wrote(Int(size)) }) { try sync(file) }
     }
 }
 

@@ -5,7 +5,7 @@ extension DurableLog {
 
     mutating func writeBuffer(to file: OpenFile) throws(JournalError) {
         do throws(DiskError) {
-            try buffer.withBlocks { [disk] offset, blocks throws(DiskError) in
+            try buffer.withBlocks(of: writeUnit) { [disk] offset, blocks throws(DiskError) in
                 try disk.write(file, at: offset, blocks)
             }
         } catch {

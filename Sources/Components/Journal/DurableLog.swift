@@ -26,6 +26,8 @@ package struct DurableLog: ~Copyable, Sendable {
     package let metadata: LogMetadata
     let disk: any Disk
     let options: LogOptions
+    /// The size of the blocks in which the log is written.
+    let writeUnit: Int
     /// The segments that this log has locked, the oldest first. Records are written to the last one.
     var segments: [HeldSegment]
     /// The end of the last segment, in memory.
@@ -56,6 +58,7 @@ package struct DurableLog: ~Copyable, Sendable {
         self.metadata = metadata
         self.disk = disk
         self.options = options
+        writeUnit = disk.writeUnit(of: segments[0].file)
         self.segments = segments
         self.buffer = buffer
         self.hardState = hardState

@@ -6,15 +6,7 @@ enum Limits {
     /// The zeros that the filler writes at once.
     static let fillChunkSize = 512 << 10
 
-    /// The zeros that the filler may write for one save: enough to be done shortly before the cut. Large
-    /// saves earn less, because writing zeros for them takes longer than it saves.
-    static func zeros(forSaveOf size: Int) -> Int { min(size, 256 << 10) * 3 / 2 }
-
-    /// `Disk.backlog` beyond which a background writer syncs its file. Without it the first Put after a quiet
-    /// moment waited 80 ms for the zeros of the next segment.
-    static let backlogMax: UInt64 = 1 << 20
-
-    /// What writes past the page cache are multiples of: no disk in use has larger blocks.
+    /// The largest `Disk.writeUnit`: no disk in use has larger blocks.
     static let blockSize = 4096
 
     /// The sector a disk writes whole or not at all; torn writes are recognised by it.
@@ -40,7 +32,7 @@ enum Limits {
     static let batchBufferKept = 8 << 20
 
     /// Raw bytes after which a snapshot block is closed; a block exceeds it by at most one record.
-    /// One costs some 0.3 ms of CPU (256 KiB: 2 ms and more): the grain of the throttle, for which an event
+    /// One costs some 0.3 ms of CPU (256 KiB: 2 ms and more): the grain of the pacing, for which an event
     /// loop on the same core may have to wait. Such independent streams take 4 % more than ones of 256 KiB.
     static let snapshotBlockSize = 32 << 10
 

@@ -50,7 +50,6 @@ struct PartDraft {
             output.removeAll(keepingCapacity: true)
             encoder.encode(raw, into: &output)
             try file.append(output)
-            try file.limitBacklog()
             try pace()
             return output.count
         }

@@ -13,6 +13,7 @@ package struct ReceivedSnapshot: ~Copyable {
     /// Begins a file in `directory`; no other one of the same `number` may be open.
     package init(in directory: SnapshotDirectory, number: UInt64) throws(JournalError) {
         let file = try UnfinishedFile(directory.receivingPath(number), disk: directory.disk)
+        file.isPaced = false
         self.directory = directory
         self.file = file
     }

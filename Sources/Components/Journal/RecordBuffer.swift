@@ -59,15 +59,17 @@ struct RecordBuffer: ~Copyable, Sendable {
     /// The size of the records appended since `settle`.
     var newsSize: Int { count - written }
 
-    /// Calls `body` with the blocks that contain the new records, and with their offset in the segment.
+    /// Calls `body` with the blocks of `unit` bytes that contain the new records, and with their offset in
+    /// the segment. `unit` divides `Limits.blockSize`.
     mutating func withBlocks<E: Error>(
-        _ body: (_ offset: UInt64, borrowing RawSpan) throws(E) -> Void
+        of unit: Int = Limits.blockSize, _ body: (_ offset: UInt64, borrowing RawSpan) throws(E) -> Void
     ) throws(E) {
-        let size = (count + Limits.blockSize - 1) / Limits.blockSize * Limits.blockSize
+        let (start, size) = (written / unit * unit, (count + unit - 1) / unit * unit)
         unsafe memory.bytes[count..<size].initializeMemory(as: UInt8.self, repeating: 0)
         // Nothing is copied, and the pointer is used only during the call. The memory consists of whole
         // blocks and contains `count` bytes.
-        try unsafe body(base, RawSpan(_unsafeBytes: UnsafeRawBufferPointer(rebasing: memory.bytes[..<size])))
+        let blocks = unsafe UnsafeRawBufferPointer(rebasing: memory.bytes[start..<size])
+        try unsafe body(base + UInt64(start), RawSpan(_unsafeBytes: blocks))
     }
 
     /// Has to be called when the new records are on the disk. Only the last, unfinished block is kept.

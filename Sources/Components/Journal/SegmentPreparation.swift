@@ -57,7 +57,7 @@ import Synchronization
 
     /// Lets the thread write the zeros that belong to a save of so many bytes.
     func follow(saveOf size: Int) {
-        let sum = earned.load(ordering: .relaxed) + Limits.zeros(forSaveOf: size)
+        let sum = earned.load(ordering: .relaxed) + DiskPacer.zeros(forSaveOf: size)
         earned.store(sum % Limits.fillChunkSize, ordering: .relaxed)
         for _ in 0..<sum / Limits.fillChunkSize { unsafe sem_post(chunks) }
     }
@@ -90,7 +90,7 @@ import Synchronization
         do throws(DiskError) {
             result = .success(
                 try Self.prepare(disk: disk, path: path, options: options) { file throws(DiskError) in
-                    try disk.limitBacklog(of: file)
+                    if disk.pacer.with({ $0.wrote(Limits.fillChunkSize) }) { try disk.sync(file) }
                     while unsafe sem_wait(chunks) != 0, errno == EINTR {}
                     if isCancelled.load(ordering: .relaxed) {
                         throw DiskError(.thread, path: path, errno: ECANCELED)

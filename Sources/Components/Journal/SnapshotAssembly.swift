@@ -66,7 +66,6 @@ package final class SnapshotAssembly {
         writer.compressedBefore = encoder.rawSize
         for block in blocks {
             try writer.write(block.raw, recordCount: block.recordCount)
-            try writer.limitBacklog()
             try pace()
         }
         return writer

@@ -3,7 +3,7 @@ import Raft
 /// Writes one `.snap` file (`SnapshotFormat`), record by record.
 ///
 /// The caller brings the records in the order they shall be read, keeps its LMDB snapshot open meanwhile,
-/// and paces the work with a `Throttle`. One thread owns it; memory is one block and its compressed form.
+/// and paces the work as `PacedWork`. One thread owns it; memory is one block and its compressed form.
 /// A writer that is not finished removes what it wrote. The file has version 1, unless the writer comes from
 /// a `SnapshotAssembly` and writes the list of a `SnapshotSection`.
 package struct SnapshotWriter: ~Copyable {
@@ -67,10 +67,6 @@ package struct SnapshotWriter: ~Copyable {
         encoder.add(raw)
         try file.append(encoder.takeOutput())
     }
-
-    /// Keeps syncs of the log from waiting for much of this file. A member that serves requests meanwhile
-    /// calls it after each block.
-    package func limitBacklog() throws(JournalError) { try file.limitBacklog() }
 
     /// Completes the file: returns when it is on disk under its own name.
     package consuming func finish() throws(JournalError) -> SnapshotSummary {

@@ -1,13 +1,9 @@
 import CPlatform
 import FileOwner
 import Glibc
-import Synchronization
 
 /// The operating system's files.
 package final class SystemDisk: Disk {
-    /// All instances share it, because they share the drive.
-    private static let backlog = Atomic<UInt64>(0)
-
     /// For a backup, which stays its maker's in whatever folder it lies.
     package static let keepingFiles = SystemDisk(isForOwners: false)
 
@@ -35,7 +31,10 @@ package final class SystemDisk: Disk {
 
     package func close(_ file: OpenFile) {
         platform_unlock(file.descriptor)
-        unsafe platform_close_file(file.descriptor, file.path)
+        unsafe platform_close_file(file.descriptor, file.path) { steps in
+            let pause = SharedPacer.system.withTime { $0.pauseAfterFreeing(stepsLeft: steps, at: $1) }
+            return Int(pause / .microseconds(1))
+        }
     }
 
     package func size(_ file: OpenFile) throws(DiskError) -> UInt64 {
@@ -71,6 +70,11 @@ package final class SystemDisk: Disk {
     }
 
     package func bypassCache(_ file: OpenFile) { _ = platform_bypass_cache(file.descriptor, true) }
+
+    package func writeUnit(of file: OpenFile) -> Int {
+        let sector = Int(Limits.sectorSize)
+        return platform_smallest_write(file.descriptor) == sector ? sector : Limits.blockSize
+    }
 
     package func write(
         _ file: OpenFile, at offset: UInt64, _ bytes: borrowing RawSpan
@@ -112,7 +116,6 @@ package final class SystemDisk: Disk {
     }
 
     package func sync(_ file: OpenFile) throws(DiskError) {
-        Self.backlog.store(0, ordering: .relaxed)
         // An interrupted call has not failed: nothing that was to be written is lost.
         while fdatasync(file.descriptor) != 0 {
             guard errno == EINTR else { throw DiskError(.sync, path: file.path, errno: errno) }
@@ -121,10 +124,7 @@ package final class SystemDisk: Disk {
 
     package func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {
         _ = platform_start_writeback(file.descriptor, offset, size)
-        Self.backlog.add(size, ordering: .relaxed)
     }
-
-    package var backlog: UInt64 { Self.backlog.load(ordering: .relaxed) }
 
     package func freeBytes(at path: String) -> UInt64? {
         var status = statvfs()

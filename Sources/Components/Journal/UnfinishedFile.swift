@@ -12,6 +12,9 @@ final class UnfinishedFile {
     private var formerSize: UInt64?
     private var writebackFrom: UInt64 = 0
 
+    /// False if `append` must not wait for the disk.
+    var isPaced = true
+
     var path: String { file.path }
 
     init(_ path: String, disk: any Disk) throws(JournalError) {
@@ -53,9 +56,12 @@ final class UnfinishedFile {
     func append(_ bytes: [UInt8]) throws(JournalError) {
         try write(bytes, at: size)
         size += UInt64(bytes.count)
-        if size - writebackFrom >= Limits.snapshotWritebackSize {
-            disk.startWriteback(file, offset: writebackFrom, size: size - writebackFrom)
-            writebackFrom = size
+        let (offset, count) = (writebackFrom, size - writebackFrom)
+        guard count >= Limits.snapshotWritebackSize else { return }
+        writebackFrom = size
+        guard isPaced else { return disk.startWriteback(file, offset: offset, size: count) }
+        do throws(DiskError) { try disk.writeBack(file, offset: offset, size: count) } catch {
+            throw .disk(error)
         }
     }
 
@@ -65,11 +71,6 @@ final class UnfinishedFile {
         do throws(DiskError) { try unsafe disk.write(file, at: offset, bytes.span.bytes) } catch {
             throw .disk(error)
         }
-    }
-
-    /// Keeps syncs of the log from waiting for much of this file.
-    func limitBacklog() throws(JournalError) {
-        do throws(DiskError) { try disk.limitBacklog(of: file) } catch { throw .disk(error) }
     }
 
     /// Syncs what was written. From now on it is never cut off here.

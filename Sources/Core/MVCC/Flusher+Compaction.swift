@@ -2,6 +2,20 @@ import Backend
 import CPlatform
 import Synchronization
 
+/// Counts the pages on which some records lie. Ten thousand may lie on 400 pages or on 10,000.
+struct PageCount {
+    private(set) var count = 0
+    private var last: UInt?
+
+    /// Counts the block of the key at this address of the map, as one page and one more for each 32 KiB of
+    /// its record. The keys have to come in order.
+    mutating func add(at address: UInt, size: Int) {
+        let page = address >> 12
+        if page != last { count += 1 + size >> 15 }
+        last = page
+    }
+}
+
 /// The progress of one compaction.
 struct CompactionScan {
     let compaction: Compaction
@@ -12,7 +26,7 @@ struct CompactionScan {
     /// The records that were found and that no flush has deleted yet.
     private(set) var doomed: [RevisionKey] = []
     /// The pages of the database that they lie on.
-    var pages = PageBudget()
+    var pages = PageCount()
     /// On the monotonic clock.
     let began: Int64
 
@@ -24,8 +38,11 @@ struct CompactionScan {
 
     /// True when the compaction has found every record that it deletes.
     var isAtEnd: Bool { due.isEmpty && run.isEmpty }
+
     /// True when the compaction goes on only after a flush.
-    var isFull: Bool { isAtEnd || pages.isSpent || doomed.count >= Limits.compactionDoomedMax }
+    func isFull(pagesMax: Int) -> Bool {
+        isAtEnd || pages.count >= pagesMax || doomed.count >= Limits.compactionDoomedMax
+    }
 
     /// The next records in the order of revisions, at most `limit`. They stay the next until `doom`.
     mutating func next(_ limit: Int) -> ArraySlice<SupersededRecords.Item> {
@@ -59,7 +76,7 @@ struct CompactionScan {
     /// Has to be called when a flush has deleted what was found.
     mutating func flushed() {
         doomed.removeAll(keepingCapacity: true)
-        pages = pages.next
+        pages = PageCount()
     }
 
     /// Deletes what was found; the last time it also notes that the compaction is finished.
@@ -81,9 +98,8 @@ extension Flusher {
         guard let compaction = compactions.first, mayDelete(compaction) else { return }
         let began = platform_monotonic_ns()
         if scan == nil { scan = begin(compaction) }
-        guard var scan, !scan.isFull else { return }
+        guard var scan, !scan.isFull(pagesMax: compactionPagesMax) else { return }
         let items = scan.next(compactionBatch)
-        scan.pages.allow(keyspace.unflushedRecords.load(ordering: .relaxed))
         let (keys, count) = try look(at: items, within: &scan.pages)
         prune(keys, through: compaction.revision, &report)
         scan.doom(count)
@@ -112,6 +128,7 @@ extension Flusher {
     /// The deletions have become durable.
     mutating func deleted(_ deletions: CompactionScan, _ report: inout FlushReport) {
         report.deleted = deletions.doomed.count
+        report.compactedPages = deletions.pages.count
         scan?.flushed()
         guard deletions.isAtEnd else { return }
         scan = nil
@@ -135,8 +152,8 @@ extension Flusher {
     }
 
     /// Reads the keys of the records, and notes the records for the hashes before they are deleted.
-    /// It stops when `pages` is spent; `count` says how many of the items it has read.
-    private func look(at items: ArraySlice<SupersededRecords.Item>, within pages: inout PageBudget)
+    /// It stops at `compactionPagesMax`; `count` says how many of the items it has read.
+    private func look(at items: ArraySlice<SupersededRecords.Item>, within pages: inout PageCount)
         throws(BackendError) -> (keys: [[UInt8]], count: Int)
     {
         let transaction = try keyspace.environment.read(.vital)
@@ -145,7 +162,7 @@ extension Flusher {
         keys.reserveCapacity(items.count)
         var deleted: [DeletedRecord] = []
         var count = 0
-        for item in items where !pages.isSpent {
+        for item in items where pages.count < compactionPagesMax {
             if count % Limits.yieldRecords == 0 { platform_thread_yield() }
             count += 1
             let key = item.key
@@ -154,7 +171,7 @@ extension Flusher {
             guard let record = unsafe found, unsafe RevisionKey(record.key)?.revision == key.revision,
                 let head = unsafe RecordHead(record.value)
             else { continue }
-            pages.spend(at: unsafe UInt(bitPattern: record.key.baseAddress), size: unsafe record.value.count)
+            pages.add(at: unsafe UInt(bitPattern: record.key.baseAddress), size: unsafe record.value.count)
             // One pruning removes all superseded revisions of a key.
             if unsafe keys.last?.elementsEqual(head.key) != true { unsafe keys.append(Array(head.key)) }
             unsafe deleted.append(DeletedRecord(key, record.value))

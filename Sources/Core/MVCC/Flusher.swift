@@ -13,6 +13,8 @@ package struct FlushReport: Sendable, Equatable {
     package var position: UInt64? = nil
     /// Records of compactions it deleted.
     package var deleted = 0
+    /// The pages on which they lay.
+    package var compactedPages = 0
     /// Whether a compaction can go on only after a flush has deleted what it found.
     package var isFlushDue = false
     /// Whether a compaction has more to do, so that another flush should follow soon.
@@ -43,6 +45,9 @@ package struct Flusher: ~Copyable {
     private var position: UInt64? = nil
     var compactions: [Compaction] = []
     var scan: CompactionScan? = nil
+    /// The pages from which the next transaction may delete records. Each is written again, and a sync of the
+    /// log waits meanwhile. A member asks the pacer of its disk for this number.
+    package var compactionPagesMax = 32
 
     /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
     /// records that a slice may find.
@@ -103,7 +108,7 @@ package struct Flusher: ~Copyable {
         // This holds also while the compaction has to wait, or a thread that waits for more writes might wait
         // for ever.
         report.hasMore = !compactions.isEmpty
-        report.isFlushDue = scan.map { $0.isFull && mayDelete($0.compaction) } ?? false
+        report.isFlushDue = scan.map { $0.isFull(pagesMax: compactionPagesMax) && mayDelete($0.compaction) } ?? false
     }
 
     /// True while compactions wait for the end of a dump, see `Keyspace.beginDump`.
@@ -129,7 +134,7 @@ package struct Flusher: ~Copyable {
                 pending.rolePlaces = [:]
                 pending.compactions = []
                 pending.through = nil
-                keyspace.isCompactionEnqueued.store(false, ordering: .relaxed)
+                (pending.leaseBytes, pending.hasSettings, pending.entryCount) = (0, false, 0)
             }
             return pending
         }
@@ -180,7 +185,7 @@ package struct Flusher: ~Copyable {
         let durable = Revision(main: through, sub: .max)
         let dropped = keyspace.lock.write { keyspace.tail.drop(through: durable) }
         withExtendedLifetime(dropped) {}
-        keyspace.add(unflushedBytes: -report.bytes, records: -report.records)
+        keyspace.add(unflushedBytes: -report.bytes - work.leaseBytes, records: -report.records)
         keyspace.room.announce()
     }
 
@@ -228,6 +233,7 @@ package struct Flusher: ~Copyable {
     private func giveBack(_ work: PendingFlush) {
         keyspace.pending.withLock { pending in
             pending.changes = work.changes + pending.changes
+            pending.leaseBytes += work.leaseBytes
             pending.rolePlaces = [:]
             pending.compactions = work.compactions + pending.compactions
             pending.through = pending.through ?? work.through

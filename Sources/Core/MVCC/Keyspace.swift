@@ -33,8 +33,6 @@ package final class Keyspace: @unchecked Sendable {
     private let compacted = Atomic<Int64>(-1)
     let unflushed = Atomic(0)
     let unflushedRecords = Atomic(0)
-    /// True from the moment a compaction is enqueued until a flush takes it.
-    let isCompactionEnqueued = Atomic(false)
     let dumps = Mutex(Dumps())
     let watchFloors = Mutex(WatchFloors())
     let audience = WatchAudience()

@@ -1,17 +1,16 @@
 /// Bounds of the module, and what happens at them.
 enum Limits {
-    /// Unflushed bytes from which a flush is due.
+    /// Unflushed bytes beside which the fixed cost of a transaction is a twentieth.
+    static let flushWorthwhileBytes = 1 << 20
+    /// Unflushed bytes from which a flush is due at once.
     static let flushDueBytes = 8 << 20
     /// Unflushed bytes from which `Keyspace.isOverfull`: the apply thread waits.
     static let unflushedBytesMax = 64 << 20
     /// Records of a compaction that are put in order at a time, so that neighbours in the database are
     /// deleted together: some 20 ms of the flush thread, 4 MiB.
     static let compactionRunMax = 1 << 18
-    /// Found records from which a compaction waits for a flush: those of one --backend-batch-interval at the
-    /// pace of etcd, 1000 in 10 ms.
+    /// Found records from which a compaction waits for a flush: those of 100 ms at the pace of etcd.
     static let compactionDoomedMax = 10_000
-    /// Pages with found records from which a compaction waits for a flush (`PageBudget`): 128 KiB.
-    static let compactionPagesMax = 32
     /// Keys the index prunes under one hold of the write lock: some 100 us.
     static let pruneKeysMax = 128
     /// Records after which the flush thread lets others run: some 100 us.

@@ -49,6 +49,11 @@ struct PendingFlush {
     var changes: [BucketChange] = []
     /// Where the change of each role is in `changes`.
     var rolePlaces: [[UInt8]: Int] = [:]
+    /// The bytes of the changes of leases, which count as unflushed.
+    var leaseBytes = 0
+    var hasSettings = false
+    /// The entries of the log that were enqueued.
+    var entryCount = 0
     /// Every record up to this revision belongs to the transaction; nil when nothing was enqueued.
     var through: Int64? = nil
     var position: UInt64 = 0
@@ -75,6 +80,11 @@ struct PendingFlush {
     /// The record of a role may be large and change with each of many entries, so only its last is written.
     mutating func add(_ added: [BucketChange]) {
         for change in added {
+            if change.bucket == .lease {
+                leaseBytes += change.value.map { change.key.count + $0.count } ?? 0
+            } else {
+                hasSettings = true
+            }
             if change.bucket == .authRoles {
                 if let place = rolePlaces[change.key] {
                     changes[place] = change
@@ -117,11 +127,14 @@ extension Keyspace {
     ) {
         let through = currentRevision
         pending.withLock { pending in
-            if !changes.isEmpty { pending.add(changes) }
-            if !pending.staged.isEmpty {
-                pending.takeStaged()
-                isCompactionEnqueued.store(true, ordering: .relaxed)
+            if !changes.isEmpty {
+                let before = pending.leaseBytes
+                pending.add(changes)
+                add(unflushedBytes: pending.leaseBytes - before, records: 0)
             }
+            if !pending.staged.isEmpty { pending.takeStaged() }
+            // The position before the first batch is not known, so that one may count for more.
+            pending.entryCount += Int(clamping: position - min(position, pending.position))
             pending.through = through
             pending.position = position
             pending.term = term
@@ -154,12 +167,18 @@ extension Keyspace {
     /// Bytes of records not in the database yet; the quota counts them with `Environment.sizeInUse`.
     package var unflushedBytes: Int { unflushed.load(ordering: .relaxed) }
 
-    /// Whether a flush should begin before its time, because 8 MiB or that many records wait, or a
-    /// compaction, for whose end somebody may wait.
-    package func isFlushDue(records: Int = 10_000) -> Bool {
-        unflushed.load(ordering: .relaxed) >= Limits.flushDueBytes
-            || unflushedRecords.load(ordering: .relaxed) >= records
-            || isCompactionEnqueued.load(ordering: .relaxed)
+    /// Changes of keys that are not in the database yet.
+    package var unflushedRecordCount: Int { unflushedRecords.load(ordering: .relaxed) }
+
+    /// What the next flush has to do, for the `FlushPolicy`; nil if nothing was enqueued.
+    package var unflushedWork: UnflushedWork? {
+        pending.withLock { pending in
+            let isAwaited = !pending.compactions.isEmpty || pending.replacement != nil
+            guard pending.through != nil || pending.replacement != nil else { return nil }
+            return UnflushedWork(
+                bytes: unflushedBytes, changes: unflushedRecordCount + pending.changes.count,
+                entries: pending.entryCount, hasSettings: pending.hasSettings, isAwaited: isAwaited)
+        }
     }
 
     /// Whether more than 64 MiB are not flushed: the apply thread takes no more entries, see `awaitRoom`.

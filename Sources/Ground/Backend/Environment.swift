@@ -1,4 +1,5 @@
 import CLMDB
+import CPlatform
 import Glibc
 import Invariants
 import Synchronization
@@ -29,7 +30,8 @@ package final class Environment: Sendable {
     private let isWriting = Atomic(false)
     private let fileBytes = Atomic(0)
     private let usedBytes = Atomic(0)
-    private let commitsUntilRecount = Atomic(0)
+    /// When a long free list is counted again, in nanoseconds of the monotonic clock.
+    private let recountDue = Atomic<Int64>(0)
     private let mappedBytes = Atomic(0)
 
     /// Opens or creates the database at `path`, whose directory must exist.
@@ -155,7 +157,7 @@ package final class Environment: Sendable {
     package var capacity: Int { mappedBytes.load(ordering: .relaxed) / 4 * 3 }
 
     /// Bytes of the pages that hold data: all pages but the free ones. As of the last commits (at most
-    /// 16 ago when the free list is long).
+    /// a second before the last when the free list is long).
     package var sizeInUse: Int { usedBytes.load(ordering: .relaxed) }
 
     func beginWriting() {
@@ -166,7 +168,7 @@ package final class Environment: Sendable {
     func endWriting() { isWriting.store(false, ordering: .releasing) }
 
     /// Refreshes the sizes after a commit. Counting the free list reads one page per record of it, so a
-    /// long list is counted at each sixteenth commit only.
+    /// long list is counted once a second at most.
     func measure(_ generation: Generation) {
         guard let reader = try? ReadTransaction(generation, .vital) else { return }
         var information = unsafe MDB_envinfo()
@@ -182,12 +184,9 @@ package final class Environment: Sendable {
         if unsafe mdb_env_get_fd(environment, &descriptor) == 0, unsafe fstat(descriptor, &status) == 0 {
             fileBytes.store(Int(status.st_size), ordering: .relaxed)
         }
-        let wait = commitsUntilRecount.load(ordering: .relaxed)
-        if statistics.ms_entries > 256, wait > 0 {
-            commitsUntilRecount.store(wait - 1, ordering: .relaxed)
-            return
-        }
-        commitsUntilRecount.store(15, ordering: .relaxed)
+        let now = platform_monotonic_ns()
+        if statistics.ms_entries > 256, now < recountDue.load(ordering: .relaxed) { return }
+        recountDue.store(now + 1_000_000_000, ordering: .relaxed)
         usedBytes.store((pages - freePages(reader)) * pageSize, ordering: .relaxed)
     }
 
@@ -247,7 +246,7 @@ package final class Environment: Sendable {
         swap { current.withLock { $0 = new } }
         MapFaults.follow(new)
         old.retire()
-        commitsUntilRecount.store(0, ordering: .relaxed)
+        recountDue.store(0, ordering: .relaxed)
         measure(new)
     }
 

@@ -72,7 +72,7 @@ package protocol Engine: AnyObject, Sendable {
     /// Otherwise empty.
     var progress: [MemberID: LogIndex] { get }
 
-    /// Sizes of the database file as of the last flush. The quota is compared with `inUse`.
+    /// Sizes of the database, with what waits for the flush. The quota is compared with `inUse`.
     var backendSize: BackendSize { get }
 }
 

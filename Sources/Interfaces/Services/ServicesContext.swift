@@ -31,10 +31,6 @@ package struct ServicesLimits: Sendable {
     /// The number of clients' entries that one event loop has proposed at a time. Further ones wait their
     /// turn.
     package var proposalsMax = 4096
-    /// While so many bytes wait for the database, one event loop proposes large entries at
-    /// `pacedBytesPerSecond` or less.
-    package var pacedFromBytes = 16 << 20
-    package var pacedBytesPerSecond = 64 << 20
 
     package init() {}
 
@@ -74,6 +70,9 @@ package struct ServicesContext: Sendable {
     package var clock: @Sendable () -> MonotonicTime
     /// Told of each call that ends and how long it took.
     package var observeHandling: (@Sendable (Method, Duration) -> Void)?
+    /// Told the size of each large entry that this event loop proposes, or 0. Returns how long the next one
+    /// has to wait for the disk.
+    package var entryPause: @Sendable (_ proposedBytes: Int) -> Duration = { _ in .zero }
     package var log: CallLog?
     /// Told of each call when its answer is sent; nil: there are no traces.
     package var trace: (@Sendable (EndedCallReport) -> Void)?

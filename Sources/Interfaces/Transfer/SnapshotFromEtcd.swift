@@ -73,7 +73,6 @@ package struct SnapshotFromEtcd: ~Copyable {
                 guard try unsafe writer.append(bucket: bucket.name, key: key.span.bytes, value: value) else {
                     return
                 }
-                try writer.limitBacklog()
             } catch {
                 throw .journal(error)
             }

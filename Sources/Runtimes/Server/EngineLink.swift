@@ -1,5 +1,6 @@
 import Backend
 import Journal
+import MVCC
 import MemberCore
 import Net
 import Peers
@@ -172,21 +173,29 @@ extension MembershipProposal {
     }
 }
 
-/// Sizes of the database file as of the last flush.
+/// Sizes of the database file as of the last flush, plus the pages that the next one needs at least.
 final class BackendSizes: Sendable {
+    private static let pageSize = 4096
+
+    private let keyspace: Keyspace
     private let total = Atomic<Int64>(0)
     private let inUse = Atomic<Int64>(0)
     private let capacity = Atomic<Int64>(.max)
 
+    init(_ keyspace: Keyspace) { self.keyspace = keyspace }
+
     var current: BackendSize {
-        BackendSize(
-            total: total.load(ordering: .relaxed), inUse: inUse.load(ordering: .relaxed),
+        // In this order no record counts twice, because a flush lowers the second number first.
+        let flushed = inUse.load(ordering: .acquiring)
+        let used = flushed + Int64(keyspace.unflushedBytes / Self.pageSize * Self.pageSize)
+        return BackendSize(
+            total: max(total.load(ordering: .relaxed), used), inUse: used,
             capacity: capacity.load(ordering: .relaxed))
     }
 
     func publish(_ size: BackendSize) {
         total.store(size.total, ordering: .relaxed)
-        inUse.store(size.inUse, ordering: .relaxed)
+        inUse.store(size.inUse, ordering: .releasing)
         capacity.store(size.capacity, ordering: .relaxed)
     }
 }

@@ -86,7 +86,6 @@ struct LoopSetup: Sendable {
         let loopCount = links.switchboard.loops.count
         limits.inflightBytesMax = configuration.inflightBytes(in: .own) / loopCount
         limits.proposalsMax /= loopCount
-        limits.pacedBytesPerSecond /= loopCount
         var context = ServicesContext(
             member: store.membership.localID, clusterID: store.membership.clusterID,
             limits: limits, engine: links.engine, keyspace: store.keyspace, lessor: store.lessor,
@@ -97,6 +96,14 @@ struct LoopSetup: Sendable {
             context.observeHandling = { timed[$0.rawValue]?.observe($1) }
         }
         if let healing { context.isHealing = { healing.isUnderWay } }
+        context.entryPause = { [keyspace = store.keyspace] bytes in
+            let lag = keyspace.unflushedBytes
+            // Most entries need no lock.
+            guard lag >= DiskPacer.laggingBytes else { return .zero }
+            return SharedPacer.system.withTime {
+                $0.pause(afterProposing: bytes, loop: index, of: loopCount, unflushedBytes: lag, at: $1)
+            }
+        }
         context.log = log
         context.refusal = { [status = links.status] in
             status.hasLostDirectory ? .directoryLost : status.hasDiverged ? .diverged : nil

@@ -150,7 +150,6 @@ extension ServerConfiguration {
                     ("quota-size-bytes", String(storage.quotaBackendBytes)),
                     ("quota-maximum-size-bytes", String(8 << 30))))
         }
-        if storage.batchInterval <= .zero { storage.batchInterval = Storage.defaultBatchInterval }
         if storage.batchLimit <= 0 { storage.batchLimit = Storage.defaultBatchLimit }
         if compaction.batchLimit <= 0 { compaction.batchLimit = Compaction.defaultBatchLimit }
         if compaction.sleepInterval <= .zero { compaction.sleepInterval = Compaction.defaultSleepInterval }

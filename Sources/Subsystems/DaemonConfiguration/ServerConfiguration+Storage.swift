@@ -5,7 +5,7 @@ extension ServerConfiguration {
         package var quotaBytes: Int? { quotaBackendBytes < 0 ? nil : quotaBackendBytes }
         /// The flag's value after 0 became 2 GiB; negative = no quota.
         package var quotaBackendBytes = 0
-        /// `--backend-batch-interval`: longest time between two commits; resolved from 0 to 100 ms.
+        /// `--backend-batch-interval`: longest time between two commits; 0 leaves it to the member.
         package var batchInterval = Duration.zero
         /// `--backend-batch-limit`: most buffered operations before a commit; resolved from 0 to 10000.
         package var batchLimit = 0
@@ -19,7 +19,6 @@ extension ServerConfiguration {
         package var bootstrapDefragThresholdMegabytes: UInt = 0
 
         package static let defaultQuotaBytes = 2 << 30
-        package static let defaultBatchInterval = Duration.milliseconds(100)
         package static let defaultBatchLimit = 10_000
     }
 

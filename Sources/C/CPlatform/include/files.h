@@ -12,6 +12,9 @@ int platform_allocate(int descriptor, uint64_t size);
 /// a file system that has no such writes, EALREADY when nothing had to change.
 int platform_bypass_cache(int descriptor, bool bypass);
 
+/// The smallest write that the device of a file does without reading first, in bytes; 0 if that is unknown.
+unsigned platform_smallest_write(int descriptor);
+
 /// Begins writing the dirty pages of a range to the disk and does not wait (sync_file_range).
 int platform_start_writeback(int descriptor, uint64_t offset, uint64_t size);
 
@@ -24,12 +27,13 @@ int platform_lock_exclusively(int descriptor);
 void platform_unlock(int descriptor);
 
 /// close(2), but a large file that has no name any more is given to a thread that frees it a MiB at a time.
-/// To free 64 MB at once takes 10 ms, and on a disk mounted with `discard` every sync waits 50 ms for it. The
-/// thread frees 100 MB a second, and more while more than a GB waits.
+/// To free 64 MB at once takes 10 ms, and on a disk mounted with `discard` every sync waits 50 ms for it.
+/// After each step `pause` is given the steps that are left of all files, and returns the microseconds to wait.
 ///
 /// `path` is the name that the file has or had; empty if it never had one. The file stays whole for anyone
 /// else who has opened it, but `descriptor` must have no duplicate.
-void platform_close_file(int descriptor, const char *path);
+void platform_close_file(int descriptor, const char *path, long (*pause)(long));
 
-/// open(2) with O_CLOEXEC. The descriptor, or the negated errno.
+/// open(2) with O_CLOEXEC. The descriptor, or the negated errno. With O_RDONLY alone the owner of a file
+/// leaves its time of access as it is, so that reading writes nothing.
 int platform_open(const char *path, int flags, unsigned permissions);

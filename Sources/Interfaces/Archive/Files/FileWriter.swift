@@ -78,9 +78,7 @@ package final class FileWriter {
         guard records.count >= Limits.blockSize else { return false }
         let start = size
         try endBlock()
-        // Otherwise a sync of the log would have to wait for much of this file.
-        handle.disk.startWriteback(handle.file, offset: start, size: size - start)
-        try handle.disk.limitBacklog(of: handle.file)
+        try handle.disk.writeBack(handle.file, offset: start, size: size - start)
         return true
     }
 

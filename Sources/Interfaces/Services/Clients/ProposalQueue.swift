@@ -9,8 +9,7 @@ import Net
 /// `MemoryBudget`: first its connections are not read, then their entries are refused.
 ///
 /// The load of an entry is its size, or more if it has many changes. Entries with more than a little are
-/// limited by the sum of their loads, and are slowed down while the database lags behind: otherwise its
-/// transactions grow until every sync of the log, and then the apply thread, waits for them.
+/// limited by the sum of their loads, and are slowed down while the database lags behind.
 final class ProposalQueue {
     /// A slice keeps the elements that were taken from it, so the bytes are in an object that gives them up.
     private final class Queued {
@@ -37,10 +36,6 @@ final class ProposalQueue {
     /// The entries that are proposed and not answered.
     private var count = 0
     private var load = 0
-    /// No large entry is proposed before this time, unless the database has caught up.
-    private var pausedUntil: MonotonicTime?
-    /// The pauses of a busy loop end late. It makes up for so much of that.
-    private static let lateness: Duration = .milliseconds(20)
 
     init(_ context: ServicesContext, memory: MemoryBudget) {
         self.context = context
@@ -50,15 +45,12 @@ final class ProposalQueue {
         loadMax = memory.bytes / 16
     }
 
-    private var isDatabaseBehind: Bool { context.keyspace.unflushedBytes >= context.limits.pacedFromBytes }
-
-    private func hasRoom() -> Bool {
-        if pausedUntil != nil, !isDatabaseBehind { pausedUntil = nil }
-        return count < countMax && load < loadMax && pausedUntil.map { context.clock() >= $0 } ?? true
-    }
+    private func hasRoom() -> Bool { count < countMax && load < loadMax && context.entryPause(0) == .zero }
 
     /// When `proposeDue` has to be called again although no entry has ended.
-    var nextDue: MonotonicTime? { queue.isEmpty || count >= countMax || load >= loadMax ? nil : pausedUntil }
+    var nextDue: MonotonicTime? {
+        queue.isEmpty || count >= countMax || load >= loadMax ? nil : context.clock() + context.entryPause(0)
+    }
 
     /// Proposes the entry now or in its turn. Returns false if it is refused; otherwise `ended` has to
     /// follow.
@@ -82,13 +74,7 @@ final class ProposalQueue {
     private func propose(_ id: UInt64, _ data: [UInt8], isBrief: Bool, of call: GRPCCall) {
         count += 1
         load += call.entryLoad
-        if data.count > Self.uncountedLoadMax, isDatabaseBehind {
-            // The rate falls to a sixteenth as the lag grows, and so finds that of the disk.
-            let lag = Double(context.keyspace.unflushedBytes + 1) / Double(context.limits.pacedFromBytes + 1)
-            let pause = Double(data.count) / Double(context.limits.pacedBytesPerSecond) * min(lag * lag, 16)
-            let now = context.clock()
-            pausedUntil = max(pausedUntil ?? now, now + (.zero - Self.lateness)) + .seconds(pause)
-        }
+        if data.count > Self.uncountedLoadMax { _ = context.entryPause(data.count) }
         engine.propose(id, data, isBrief: isBrief)
     }
 

@@ -19,19 +19,20 @@ struct ArchiveBaseThread {
     private static let patienceAtStart = Duration.seconds(10)
     private static let pauseAfterFailure = Duration.seconds(10)
     private static let pollInterval = Duration.milliseconds(250)
-    /// The shares of one core, and the priority, are those of the snapshot thread.
-    private static let urgentShare = 0.5
+    /// The priority is that of the snapshot thread.
     private static let niceness: Int32 = 5
 
     private let link: ArchiveLink
     private let keyspace: Keyspace
     private let folder: String
+    private let switchboard: Switchboard
     private var nextTry = MonotonicTime.now()
 
-    init(_ link: ArchiveLink, keyspace: Keyspace, folder: String) {
+    init(_ link: ArchiveLink, keyspace: Keyspace, folder: String, switchboard: Switchboard) {
         self.link = link
         self.keyspace = keyspace
         self.folder = folder
+        self.switchboard = switchboard
     }
 
     private var isStopping: Bool { link.isStopping.load(ordering: .acquiring) }
@@ -63,8 +64,11 @@ struct ArchiveBaseThread {
     private mutating func write(_ kept: ArchiveBase?, atLeast index: LogIndex, isUrgent: Bool) {
         do throws(TransferError) {
             let view = if let kept { kept } else { try ArchiveBase(of: keyspace.environment, at: .now()) }
-            // The database lags behind what is applied.
-            guard view.index >= index else { return }
+            guard view.index >= index else {
+                // A full mailbox causes a flush as well.
+                switchboard.flush.push(.forArchive)
+                return
+            }
             let file = try write(view, isUrgent: isUrgent)
             link.order.withLock { $0 = .written(file) }
             link.archiveBell.ring()
@@ -78,15 +82,14 @@ struct ArchiveBaseThread {
     private func write(_ view: ArchiveBase, isUrgent: Bool) throws(TransferError) -> FileHandle {
         keyspace.beginDump()
         defer { keyspace.endDump() }
-        var throttle = Throttle(share: Self.urgentShare)
+        var work = PacedWork(.archiveBase)
         return try view.write(near: folder + "/tmp-archive") { size throws(TransferError) in
             // As much stays free as the file has taken, for the log and the database.
             guard SystemDisk().freeBytes(at: folder) ?? .max >= size else {
                 throw .system(call: "write a base in", path: folder, errno: ENOSPC)
             }
-            throttle.share =
-                isUrgent || keyspace.isWaitingForDumps ? Self.urgentShare : SnapshotWorker.processorShare
-            let end = MonotonicTime.now() + throttle.pause()
+            let pause = work.pause(isUrgent || keyspace.isWaitingForDumps ? .pressing : .routine)
+            let end = MonotonicTime.now() + pause
             while !isStopping, MonotonicTime.now() < end {
                 link.baseBell.wait(timeout: end - MonotonicTime.now())
             }

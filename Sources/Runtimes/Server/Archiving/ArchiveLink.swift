@@ -46,7 +46,7 @@ final class ArchiveLink: Sendable {
     static func start(
         _ configuration: ServerConfiguration, directory: DataDirectory, store: MemberStore,
         state: StoredState,
-        telemetry: MemberTelemetry, threads: MemberThreads
+        telemetry: MemberTelemetry, threads: MemberThreads, switchboard: Switchboard
     ) throws -> ArchiveLink? {
         let flags = configuration.archive
         if flags.directory.isEmpty { return nil }
@@ -63,7 +63,8 @@ final class ArchiveLink: Sendable {
         let link = try ArchiveLink(store.keyspace, start: start, path: flags.directory, telemetry: telemetry)
         let view = OwnershipTransfer(try ArchiveBase(of: store.keyspace.environment, at: start.time))
         try threads.start("archive-base") {
-            var thread = ArchiveBaseThread(link, keyspace: store.keyspace, folder: directory.snapshots)
+            var thread = ArchiveBaseThread(
+                link, keyspace: store.keyspace, folder: directory.snapshots, switchboard: switchboard)
             thread.run(beginningWith: view)
         }
         let term = configuration.cluster.forceNewCluster ? nil : state.consistentTerm

@@ -64,7 +64,9 @@ final class Member: Sendable {
             booted.keyspace, booted.state, localID: booted.metadata.memberID,
             clusterID: booted.metadata.clusterID, minimumTTL: minimumTTL, tokens: tokens)
         links = try MemberLinks(
-            store: store, loopCount: loopCount, batchLimit: configuration.storage.batchLimit,
+            store: store, loopCount: loopCount,
+            flushing: FlushPolicy(
+                interval: configuration.storage.batchInterval, limit: configuration.storage.batchLimit),
             requestTimeout: configuration.requestTimeout)
         progress = HealingProgress(
             isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
@@ -74,7 +76,7 @@ final class Member: Sendable {
             membership: store.membership, links: links, telemetry: telemetry)
         archive = try ArchiveLink.start(
             configuration, directory: directory, store: store, state: booted.state, telemetry: telemetry,
-            threads: threads)
+            threads: threads, switchboard: links.switchboard)
     }
 
     private var localID: MemberID { store.membership.localID }
@@ -234,16 +236,14 @@ final class Member: Sendable {
         _ settings: MemberSettings, state: StoredState, environment: Environment, fail: FailureEnd
     ) throws -> SharedWorker<ApplyDriver> {
         let demand = links.switchboard.flushDemand
-        let pace = FlushPace(
-            interval: configuration.storage.batchInterval,
-            compactionPause: configuration.compaction.sleepInterval)
+        let pause = configuration.compaction.sleepInterval
         let flusher = OwnershipTransfer(
             Flusher(store.keyspace, compactionBatch: configuration.compaction.batchLimit))
         try threads.start("flush") { [environment, links, telemetry] in
             FlushThread(
                 flusher: flusher.take(), environment: environment, switchboard: links.switchboard,
                 demand: demand,
-                sizes: links.sizes, pace: pace, fatal: telemetry.fatal, metrics: telemetry.metrics
+                sizes: links.sizes, slicePause: pause, fatal: telemetry.fatal, metrics: telemetry.metrics
             ).run()
         }
         let free = Int64(environment.sizeOnDisk) - Int64(environment.sizeInUse)

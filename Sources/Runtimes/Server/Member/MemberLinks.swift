@@ -1,3 +1,4 @@
+import MVCC
 import MemberCore
 import Raft
 import Store
@@ -7,15 +8,16 @@ struct MemberLinks: Sendable {
     let switchboard: Switchboard
     let guests: GuestTurns
     let status = MemberStatus()
-    let sizes = BackendSizes()
+    let sizes: BackendSizes
     let engine: EngineLink
     /// The source of request ids. An id names the thread that gets the answer.
     let boot: RequestIDs.Boot
 
-    init(store: MemberStore, loopCount: Int, batchLimit: Int, requestTimeout: Duration) throws {
+    init(store: MemberStore, loopCount: Int, flushing: FlushPolicy, requestTimeout: Duration) throws {
         switchboard = try Switchboard(
             loopCount: loopCount, passwordThreads: Processors.passwordThreads, keyspace: store.keyspace,
-            batchLimit: batchLimit)
+            flushing: flushing)
+        sizes = BackendSizes(store.keyspace)
         boot = RequestIDs.Boot(member: store.membership.localID, microseconds: WallTime.microseconds())
         guests = GuestTurns(switchboard: switchboard, keyspace: store.keyspace, boot: boot)
         engine = EngineLink(

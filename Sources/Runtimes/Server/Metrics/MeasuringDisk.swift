@@ -4,7 +4,7 @@ import Net
 import Synchronization
 import Telemetry
 
-/// Measures the writes and syncs of a file system for the metrics.
+/// Measures the writes and syncs of a file system for the metrics, and those of the log for the pacer.
 ///
 /// The module Journal does not know of it. Only the segments of the log that are in use are measured; those
 /// prepared in advance have other names. Writes to the log bypass the page cache. So their time belongs to
@@ -15,6 +15,7 @@ final class MeasuringDisk: Disk {
     private let syncs: Histogram
     /// The nanoseconds of writes to the log since its last sync.
     private let unsynced = Atomic<Int64>(0)
+    private let unsyncedBytes = Atomic(0)
     /// Files whose name ends with this are measured.
     private let suffix: [UInt8]
     private let now: @Sendable () -> MonotonicTime
@@ -61,6 +62,7 @@ final class MeasuringDisk: Disk {
         let nanoseconds = now().nanoseconds - began.nanoseconds
         writes.observe(nanoseconds: UInt64(nanoseconds))
         unsynced.add(nanoseconds, ordering: .relaxed)
+        unsyncedBytes.add(bytes.byteCount, ordering: .relaxed)
     }
 
     func sync(_ file: OpenFile) throws(DiskError) {
@@ -69,6 +71,10 @@ final class MeasuringDisk: Disk {
         guard isMeasured(file) else { return }
         let nanoseconds = now().nanoseconds - began.nanoseconds + unsynced.exchange(0, ordering: .relaxed)
         syncs.observe(nanoseconds: UInt64(nanoseconds))
+        if writes != nil {
+            let bytes = unsyncedBytes.exchange(0, ordering: .relaxed)
+            pacer.withTime { $0.logSynced(bytes: bytes, in: .nanoseconds(nanoseconds), at: $1) }
+        }
         guard let logger, nanoseconds > Self.warningTime.saturatedNanoseconds else { return }
         logger.warning(
             "slow fdatasync",
@@ -104,7 +110,9 @@ final class MeasuringDisk: Disk {
         disk.startWriteback(file, offset: offset, size: size)
     }
 
-    var backlog: UInt64 { disk.backlog }
+    var pacer: SharedPacer { disk.pacer }
+
+    func writeUnit(of file: OpenFile) -> Int { disk.writeUnit(of: file) }
 
     func freeBytes(at path: String) -> UInt64? { disk.freeBytes(at: path) }
 

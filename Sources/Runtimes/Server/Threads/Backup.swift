@@ -37,7 +37,7 @@ final class Backup: Sendable {
         self.metrics = metrics
         copy = try SnapshotCopy(
             wakeReader: { switchboard.tell(waiterOf: id, .copied(id)) },
-            close: { unsafe platform_close_file($0, "") })
+            close: { SystemDisk().close(OpenFile(descriptor: $0, path: "")) })
         try thread.withLock { thread throws(NetError) in thread = try Thread(name: "backup") { self.run() } }
     }
 

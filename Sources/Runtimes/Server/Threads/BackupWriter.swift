@@ -12,6 +12,9 @@ import Services
 final class BackupWriter {
     /// For each blob the writer may wait this much longer: a client that takes 50 MB/s needs no file.
     private static let patiencePerBlob: Duration = .seconds(Double(SnapshotCopy.blobBytes) / 50e6)
+    /// So much of the file is left to the page cache, and is mostly gone before it is written. The rest is
+    /// paced, because the kernel would write it all at once while the log waits.
+    private static let cachedBytesMax = 16 << 20
 
     private let copy: SnapshotCopy
     private let directory: String
@@ -83,5 +86,8 @@ final class BackupWriter {
         try unsafe disk.write(file, at: UInt64(offset), blob.span.bytes)
         overflow = (file, offset + blob.count)
         copy.fileGrew(to: offset + blob.count)
+        guard offset >= Self.cachedBytesMax else { return }
+        try disk.writeBack(file, offset: UInt64(offset), size: UInt64(blob.count))
+        Thread.pause(for: disk.pacer.withTime { $0.pause(of: .backup, .awaited, at: $1) })
     }
 }

@@ -2,42 +2,37 @@ import MVCC
 import Net
 import Synchronization
 
-/// Wakes the flush thread for the apply thread, without a system call per batch.
+/// Wakes the flush thread when a flush has become more urgent than it knows, and not for every batch.
 final class FlushDemand: Sendable {
-    private let keyspace: Keyspace
+    let keyspace: Keyspace
     private let bell: Doorbell
-    /// --backend-batch-limit.
-    private let batchLimit: Int
-    /// True while the flush thread sleeps until something is applied.
-    private let isIdle = Atomic(false)
+    private let policy: FlushPolicy
+    /// The raw value of the urgency that the flush thread has seen last; 0 if nothing waited.
+    private let seen = Atomic(0)
 
-    init(keyspace: Keyspace, bell: Doorbell, batchLimit: Int) {
+    init(keyspace: Keyspace, bell: Doorbell, policy: FlushPolicy) {
         self.keyspace = keyspace
         self.bell = bell
-        self.batchLimit = batchLimit
+        self.policy = policy
     }
-
-    /// Whether a flush is due now: --backend-batch-limit records or 8 MiB are waiting.
-    var isUrgent: Bool { keyspace.isFlushDue(records: batchLimit) }
-
-    /// The newest revision that was asked to be compacted.
-    var compactedRevision: Int64 { keyspace.compactedRevision }
 
     /// Has to be called after a batch was applied and enqueued for the flush.
     func applied() {
-        let isAsleep =
-            isIdle.load(ordering: .relaxed) && isIdle.exchange(false, ordering: .acquiringAndReleasing)
-        if isAsleep || isUrgent { bell.ring() }
+        guard let work = keyspace.unflushedWork else { return }
+        if policy.urgency(of: work).rawValue > seen.load(ordering: .sequentiallyConsistent) { bell.ring() }
     }
 
     /// Waits while the flush thread is too far behind, after `applied`. Only the apply thread may.
     func awaitRoom() { keyspace.awaitRoom() }
 
-    /// Has to be called by the flush thread before it looks for work a last time: from then on `applied`
-    /// wakes it.
-    func beginIdle() { isIdle.store(true, ordering: .sequentiallyConsistent) }
-
-    /// Has to be called by the flush thread when it is awake again. True when something was applied since
-    /// `beginIdle`.
-    func endIdle() -> Bool { !isIdle.exchange(false, ordering: .acquiringAndReleasing) }
+    /// How long the oldest change may wait; nil if there is none. Only the flush thread may ask, and it is
+    /// woken when the answer changes.
+    func delay() -> Duration? {
+        // This comes first, so that a batch which the next line misses rings.
+        seen.store(0, ordering: .sequentiallyConsistent)
+        guard let work = keyspace.unflushedWork else { return nil }
+        let urgency = policy.urgency(of: work)
+        seen.store(urgency.rawValue, ordering: .sequentiallyConsistent)
+        return policy.delay(at: urgency)
+    }
 }

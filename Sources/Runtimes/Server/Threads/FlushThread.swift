@@ -1,5 +1,6 @@
 import Backend
 import Glibc
+import Journal
 import Logging
 import MVCC
 import MemberCore
@@ -7,9 +8,10 @@ import Net
 import Services
 import Telemetry
 
-/// The thread that moves applied state from memory into the database: one synced transaction per
-/// --backend-batch-interval (or per --backend-batch-limit records), and while there is something to compact,
-/// a slice of that per --compaction-sleep-interval; what the slices find is deleted by those transactions.
+/// The thread that moves applied state from memory into the database, in one synced transaction whenever the
+/// `FlushPolicy` or another thread asks for it. While there is something to compact, it does a slice of that
+/// per --compaction-sleep-interval, or less often if the `DiskPacer` says so; what the slices find is deleted
+/// by those transactions.
 ///
 /// No request waits for it, because the log already has what it writes. The apply thread waits only when 64
 /// MiB are not flushed.
@@ -19,16 +21,19 @@ struct FlushThread: ~Copyable {
     private let switchboard: Switchboard
     private let demand: FlushDemand
     private let sizes: BackendSizes
-    private let pace: FlushPace
+    /// --compaction-sleep-interval: the time from the beginning of a whole slice to that of the next.
+    private let slicePause: Duration
     private let fatal: FatalError
     private let metrics: ServerMetrics
     private var waitingSnapshots = 0
-    private var waitingCopies: [UInt64] = []
+    private var waitingMaintenance: [MaintenanceInput] = []
     private var waitingDefragmentations: [UInt64] = []
     private var isStopping = false
     private var isCompacting = false
     /// When the next slice of a compaction may begin.
     private var sliceDue = MonotonicTime.now()
+    /// When the thread has first seen a change that is not flushed.
+    private var waitingSince: MonotonicTime?
     private var readersCheckDue = MonotonicTime.now()
     /// True while the disk is full; the log has said so once.
     private var isOutOfSpace = false
@@ -41,14 +46,14 @@ struct FlushThread: ~Copyable {
 
     init(
         flusher: consuming Flusher, environment: Environment, switchboard: Switchboard, demand: FlushDemand,
-        sizes: BackendSizes, pace: FlushPace, fatal: FatalError, metrics: ServerMetrics
+        sizes: BackendSizes, slicePause: Duration, fatal: FatalError, metrics: ServerMetrics
     ) {
         self.flusher = flusher
         self.environment = environment
         self.switchboard = switchboard
         self.demand = demand
         self.sizes = sizes
-        self.pace = pace
+        self.slicePause = slicePause
         self.fatal = fatal
         self.metrics = metrics
     }
@@ -58,79 +63,79 @@ struct FlushThread: ~Copyable {
         var batch: [FlushInput] = []
         flush()
         while !isStopping {
-            if isCompacting { compactForAWhile() } else { rest() }
+            let due = [flushDue(), isCompacting ? sliceDue : nil].compactMap(\.self).min()
+            switchboard.flushBell.wait(timeout: due.map { $0 - MonotonicTime.now() })
             switchboard.flush.drain(into: &batch)
             for input in batch { take(input) }
+            if !batch.isEmpty || flushDue().map({ $0 <= MonotonicTime.now() }) == true {
+                flush()
+            } else if isCompacting, MonotonicTime.now() >= sliceDue {
+                compact()
+            }
             batch.removeAll(keepingCapacity: true)
-            flush()
         }
     }
 
-    /// Sleeps until something is applied or requested. After the first batch it waits one interval for more;
-    /// a request, or enough unflushed records, end the wait.
-    private mutating func rest() {
-        switchboard.flushBell.wait()
-        if demand.endIdle(), !demand.isUrgent { switchboard.flushBell.wait(timeout: pace.interval) }
+    /// Nil while nothing waits. The bell rings when the answer changes.
+    private mutating func flushDue() -> MonotonicTime? {
+        guard let delay = demand.delay() else { return nil }
+        let since = waitingSince ?? MonotonicTime.now()
+        waitingSince = since
+        return since + delay
     }
 
-    /// Compacts in slices until the next flush is due, a request arrives or the compaction is finished.
-    private mutating func compactForAWhile() {
-        let due = MonotonicTime.now() + pace.interval
-        var isFlushDue = false
-        repeat {
-            if switchboard.flushBell.wait(timeout: sliceDue - MonotonicTime.now()) || demand.isUrgent {
-                return
-            }
-            do throws(MVCCError) {
-                let began = MonotonicTime.now()
-                let report = try flusher.compact()
-                measure(report)
-                isCompacting = report.hasMore
-                isFlushDue = report.isFlushDue
-                sliceDue = began + pace.compactionPause * (report.sliceShare ?? 1)
-            } catch {
-                end("compacted", error)
-            }
-        } while isCompacting && !isFlushDue && MonotonicTime.now() < due
+    /// Does one slice of the compaction, and a flush if the next slice needs one.
+    private mutating func compact() {
+        limitCompaction()
+        do throws(MVCCError) {
+            let began = MonotonicTime.now()
+            let report = try flusher.compact()
+            measure(report)
+            isCompacting = report.hasMore
+            sliceDue = began + slicePause * (report.sliceShare ?? 1)
+            // The compaction has gone if the database was replaced, whose sizes have to be published then.
+            if report.isFlushDue || !isCompacting { flush() }
+        } catch {
+            end("compacted", error)
+        }
+    }
+
+    private mutating func limitCompaction() {
+        let records = demand.keyspace.unflushedRecordCount
+        flusher.compactionPagesMax = SharedPacer.system.with { $0.compactionPages(beside: records) }
     }
 
     private mutating func take(_ input: FlushInput) {
         switch input {
         case .forSnapshot: waitingSnapshots += 1
-        case .forCopy(let id): waitingCopies.append(id)
+        case .forMaintenance(let id, let operation): waitingMaintenance.append(.flushed(id: id, operation))
+        case .forArchive: break
         case .defragment(let id): waitingDefragmentations.append(id)
         case .stop: isStopping = true
         }
     }
 
-    /// Writes applied changes into the database, then does the work that waited for this. Afterwards the next
-    /// applied batch wakes this thread, but not during a compaction, whose pauses must not be cut short.
+    /// Writes applied changes into the database, then does the work that waited for this.
     private mutating func flush() {
-        let wasCompacting = isCompacting
-        if !wasCompacting { demand.beginIdle() }
-        write()
-        if isCompacting {
-            _ = demand.endIdle()
-        } else if wasCompacting {
-            // Changes applied in the meantime have not woken this thread.
-            flush()
-        }
-    }
-
-    private mutating func write() {
         let now = MonotonicTime.now()
         if now >= readersCheckDue {
             readersCheckDue = now + Self.checkInterval
             environment.clearDeadReaders()
         }
+        limitCompaction()
         let report = writeWhenThereIsSpace()
+        waitingSince = nil
+        let pause = SharedPacer.system.withTime {
+            $0.flushed(records: report.records, compactedPages: report.compactedPages, at: $1)
+        }
+        sliceDue = max(sliceDue, MonotonicTime.now() + pause)
         isCompacting = report.hasMore
         measure(report)
         publishSizes()
         for _ in 0..<waitingSnapshots { switchboard.deliver(.flushed, to: switchboard.snapshot) }
         waitingSnapshots = 0
-        for id in waitingCopies { switchboard.deliver(.flushed(id: id), to: switchboard.maintenance) }
-        waitingCopies.removeAll()
+        for answer in waitingMaintenance { switchboard.deliver(answer, to: switchboard.maintenance) }
+        waitingMaintenance.removeAll()
         defragment()
     }
 
@@ -192,6 +197,8 @@ struct FlushThread: ~Copyable {
                 logger.error("failed to defragment", metadata: ["error": "\(describe(error))"])
                 switchboard.tell(waiterOf: id, .performed(id, .failed(describe(error))))
             }
+            // The flush before the copy may have taken a compaction.
+            isCompacting = true
         }
         waitingDefragmentations.removeAll()
     }
@@ -214,7 +221,7 @@ struct FlushThread: ~Copyable {
             compaction.total.observe(milliseconds(time))
             compaction.last.set(Int(WallTime.microseconds() / 1_000_000))
             let ended: Logger.Metadata = [
-                "compact-revision": .stringConvertible(demand.compactedRevision),
+                "compact-revision": .stringConvertible(demand.keyspace.compactedRevision),
                 "took": .stringConvertible(Duration.nanoseconds(time)),
             ]
             logger.info(
@@ -228,12 +235,4 @@ struct FlushThread: ~Copyable {
                 total: Int64(environment.sizeOnDisk), inUse: Int64(environment.sizeInUse),
                 capacity: Int64(environment.capacity)))
     }
-}
-
-/// Times of the flush thread, from the configuration.
-struct FlushPace: Sendable {
-    /// --backend-batch-interval.
-    var interval: Duration
-    /// --compaction-sleep-interval: the time from the beginning of a whole slice to that of the next.
-    var compactionPause: Duration
 }

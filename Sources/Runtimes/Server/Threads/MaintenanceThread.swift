@@ -39,13 +39,14 @@ struct MaintenanceThread {
                 switch input {
                 case .perform(let id, .defragment):
                     switchboard.deliver(.defragment(id: id), to: switchboard.flush)
-                case .perform(let id, .snapshot):
-                    // The flush comes first, so that the copy contains every acknowledged write.
-                    switchboard.deliver(.forCopy(id: id), to: switchboard.flush)
-                case .flushed(let id) where waitingBackups.count >= Self.waitingBackupsMax:
+                case .perform(let id, let operation) where operation == .snapshot || operation == .hash:
+                    // These read only the database, which must have every acknowledged write.
+                    switchboard.deliver(.forMaintenance(id: id, operation), to: switchboard.flush)
+                case .flushed(let id, .snapshot) where waitingBackups.count >= Self.waitingBackupsMax:
                     switchboard.tell(waiterOf: id, .performed(id, .failed("etcdserver: too many requests")))
-                case .flushed(let id): waitingBackups.append(id)
-                case .perform(let id, let operation): perform(operation, for: id)
+                case .flushed(let id, .snapshot): waitingBackups.append(id)
+                case .perform(let id, let operation), .flushed(let id, let operation):
+                    perform(operation, for: id)
                 case .stop: isStopping = true
                 }
             }

@@ -1,6 +1,7 @@
 import Backend
 import CPlatform
 import DaemonConfiguration
+import Journal
 import Logging
 import MemberCore
 import Net
@@ -11,8 +12,6 @@ import Telemetry
 
 /// The thread of the `Scrubber`: every --scrub-interval it reads database, snapshots and log, slowly.
 final class ScrubThread: Sendable {
-    /// Bytes of records in a second, which takes about 2 % of a core for snapshots, and less for the rest.
-    private static let rate = 4 << 20
     /// Bytes after which it pauses.
     private static let portion = 256 << 10
     private static let niceness: Int32 = 10
@@ -52,7 +51,7 @@ final class ScrubThread: Sendable {
             guard unpaid >= Self.portion else { return true }
             defer { unpaid = 0 }
             metrics.readBytes.add(unpaid)
-            return rest(.seconds(Double(unpaid) / Double(Self.rate)))
+            return rest(SharedPacer.system.withTime { $0.pause(afterScrubbing: unpaid, at: $1) })
         }
         scrubber.durable = { [links] in links.status.appliedIndex }
         while interval > .zero, rest(interval) {

@@ -6,7 +6,7 @@ import Net
 import Telemetry
 
 /// The thread of the `SnapshotWorker`. It writes `.snap` files: the whole state as of one commit of the
-/// database, most of it shared with the one before; at most a tenth of one core's time, one at a time.
+/// database, most of it shared with the one before; one at a time, with the pauses of the `DiskPacer`.
 struct SnapshotThread {
     private var worker: SnapshotWorker
     private let keyspace: Keyspace
@@ -16,10 +16,6 @@ struct SnapshotThread {
     /// The time for which the thread has paused while writing the present file.
     private var rested = Duration.zero
 
-    /// The share of one processor core while another member waits for the file, because the cluster may need
-    /// that member for its majority, or while a compaction waits. Beside busy threads its low priority leaves
-    /// it less.
-    private static let urgentShare = 0.5
     /// The steps by which the priority of the thread is lower than that of the others.
     private static let niceness: Int32 = 5
     private static let inspectionInterval = Duration.seconds(5)
@@ -78,13 +74,10 @@ struct SnapshotThread {
     /// Returns nil when the member stops before the file is complete.
     private mutating func writeFile(_ cost: inout SnapshotCost) throws -> SnapshotSummary? {
         rested = .zero
-        var throttle = Throttle(share: SnapshotWorker.processorShare)
-        _ = throttle.pause()
+        var work = PacedWork(.snapshot)
         let (environment, directory, base) = (keyspace.environment, worker.directory, worker.base)
         let writer = try SnapshotWriter.dump(environment, into: directory, base: base, cost: &cost) {
-            let isUrgent = worker.isAwaited || keyspace.isWaitingForDumps
-            throttle.share = isUrgent ? Self.urgentShare : SnapshotWorker.processorShare
-            rest(throttle.pause())
+            rest(work.pause(worker.isAwaited ? .awaited : keyspace.isWaitingForDumps ? .pressing : .routine))
             return !worker.isStopping
         }
         guard let writer else { return nil }

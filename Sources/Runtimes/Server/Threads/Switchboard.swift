@@ -11,8 +11,10 @@ import Store
 enum FlushInput: Sendable {
     /// The snapshot thread needs everything applied so far in the database. Answered by `flushed`.
     case forSnapshot
-    /// The maintenance thread needs the same for a copy of the database. Answered by `flushed`.
-    case forCopy(id: UInt64)
+    /// The maintenance thread needs the same for a backup or a hash. Answered by `flushed`.
+    case forMaintenance(id: UInt64, MaintenanceOperation)
+    /// The archive needs the same for a base. It looks at the database until that has come.
+    case forArchive
     /// The database file has to be rewritten without its free pages. Answered by `performed`.
     case defragment(id: UInt64)
     case stop
@@ -22,7 +24,7 @@ enum FlushInput: Sendable {
 enum MaintenanceInput: Sendable {
     case perform(id: UInt64, MaintenanceOperation)
     /// Everything that was applied at the time of the request is in the database.
-    case flushed(id: UInt64)
+    case flushed(id: UInt64, MaintenanceOperation)
     case stop
 }
 
@@ -101,8 +103,7 @@ final class Switchboard: Sendable {
     let peersLoan = LoopLoan()
     let noticeAlarm: NoticeAlarm
 
-    /// `batchLimit` is --backend-batch-limit.
-    init(loopCount: Int, passwordThreads: Int, keyspace: Keyspace, batchLimit: Int) throws(NetError) {
+    init(loopCount: Int, passwordThreads: Int, keyspace: Keyspace, flushing: FlushPolicy) throws(NetError) {
         invariant(
             (1..<Self.peersLoop).contains(loopCount),
             "The number of event loops, \(loopCount), does not fit into the ids of requests.")
@@ -110,7 +111,7 @@ final class Switchboard: Sendable {
         applyBell = try Doorbell()
         journalBell = try Doorbell()
         flushBell = try Doorbell()
-        flushDemand = FlushDemand(keyspace: keyspace, bell: flushBell, batchLimit: batchLimit)
+        flushDemand = FlushDemand(keyspace: keyspace, bell: flushBell, policy: flushing)
         snapshotBell = try Doorbell()
         maintenanceBell = try Doorbell()
         housekeeperBell = try Doorbell()

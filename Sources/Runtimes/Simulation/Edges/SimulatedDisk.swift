@@ -45,6 +45,7 @@ package final class SimulatedDisk: Disk {
     }
 
     private let state: Mutex<State>
+    package let pacer = SharedPacer()
 
     package init(fault: Fault = .none) {
         var state = State()
@@ -182,8 +183,8 @@ package final class SimulatedDisk: Disk {
             // The pointer does not leave the closure.
             let address = unsafe bytes.withUnsafeBytes { UInt(bitPattern: $0.baseAddress) }
             invariant(
-                address % 4096 == 0 && offset % 4096 == 0 && bytes.byteCount % 4096 == 0,
-                "A write past the page cache does not begin and end at blocks of 4096 bytes.")
+                address % 512 == 0 && offset % 512 == 0 && bytes.byteCount % 512 == 0,
+                "A write past the page cache does not begin and end at sectors.")
         }
         let failure = stepFailure(.write, file.path)
         var count = bytes.byteCount
@@ -222,7 +223,7 @@ package final class SimulatedDisk: Disk {
         state.withLock { $0.backlog += size }
     }
 
-    package var backlog: UInt64 { state.withLock { $0.backlog } }
+    package func writeUnit(of file: OpenFile) -> Int { SimulatedFile.sectorSize }
 
     package func freeBytes(at path: String) -> UInt64? { state.withLock { $0.freeBytes } }
 

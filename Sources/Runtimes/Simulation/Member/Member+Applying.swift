@@ -1,3 +1,4 @@
+import Journal
 import MVCC
 import MemberCore
 import Raft
@@ -51,16 +52,27 @@ extension Member {
 
     func planFlush(_ running: Running) {
         if running.keyspace.isOverfull { flush(running) }
-        guard !running.isFlushPlanned else { return }
-        running.isFlushPlanned = true
-        let interval = cluster.scenario.flushInterval
-        plan(.flush(running.boot), in: chance.between(interval / 2, interval))
+        guard let work = running.keyspace.unflushedWork else { return }
+        // The counts are so small that a run meets every urgency.
+        var policy = FlushPolicy(interval: .microseconds(cluster.scenario.flushInterval), limit: 200)
+        (policy.longDelay, policy.worthwhileCount) = (policy.shortDelay * 3, 20)
+        planFlush(running, within: UInt64(policy.delay(at: policy.urgency(of: work)) / .microseconds(1)))
+    }
+
+    private func planFlush(_ running: Running, within delay: UInt64) {
+        guard delay < running.flushDelay ?? .max else { return }
+        running.flushDelay = delay
+        plan(.flush(running.boot), in: chance.between(delay / 2, delay + 1))
     }
 
     func flush(_ running: Running) {
-        running.isFlushPlanned = false
+        running.flushDelay = nil
+        let records = running.keyspace.unflushedRecordCount
+        running.flusher.compactionPagesMax = disk.pacer.with { $0.compactionPages(beside: records) }
         do {
-            if try running.flusher.flush().hasMore { planFlush(running) }
+            let report = try running.flusher.flush()
+            let rest = pause { $0.flushed(records: records, compactedPages: report.compactedPages, at: $1) }
+            if report.hasMore { planFlush(running, within: cluster.scenario.flushInterval + rest) }
         } catch {
             cluster.referee.fail("member \(place) cannot flush: \(error)")
         }

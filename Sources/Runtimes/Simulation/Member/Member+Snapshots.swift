@@ -37,7 +37,13 @@ extension Member {
                 running.draftCost = cost
                 if cost.isAppended { cluster.note("member \(place) appends a snapshot to the last one") }
                 running.isDrafting = true
-                plan(.snapshotDrafted(running.boot), in: chance.skewed(100, cluster.scenario.snapshotTime))
+                let time = chance.skewed(100, cluster.scenario.snapshotTime)
+                let rest = pause {
+                    $0.pause(
+                        of: .snapshot, worker.isAwaited ? .awaited : .routine,
+                        processorTime: .microseconds(time / 10), at: $1)
+                }
+                plan(.snapshotDrafted(running.boot), in: max(time, rest))
             } catch {
                 running.snapshotWorker.failed(error, into: &running.outbox)
             }

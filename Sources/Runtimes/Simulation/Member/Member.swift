@@ -108,10 +108,19 @@ final class Member {
     /// The real time of one tick of the member's clock.
     var tickInterval: UInt64 { UInt64(Int64(cluster.scenario.tick) * (1_000_000 - skew) / 1_000_000) }
 
-    /// How long the disk takes for a write of the log.
+    /// How long the disk takes for a write of the log. The pacer is told at once.
     func syncTime() -> UInt64 {
         let slow = cluster.now < slowUntil ? chance.between(20_000, 600_000) : 0
-        return slow + chance.skewed(20, cluster.scenario.syncTime)
+        let time = slow + chance.skewed(20, cluster.scenario.syncTime)
+        let now = Duration.microseconds(cluster.now.microseconds)
+        disk.pacer.with { $0.logSynced(bytes: 4096, in: .microseconds(time), at: now) }
+        return time
+    }
+
+    /// Asks the pacer of the disk for a pause, and returns its microseconds.
+    func pause(_ ask: (inout DiskPacer, _ now: Duration) -> Duration) -> UInt64 {
+        let pause = disk.pacer.with { ask(&$0, .microseconds(cluster.now.microseconds)) }
+        return UInt64(pause / .microseconds(1))
     }
 
     /// What the member has in memory, if `boot` is its present start. Events of earlier starts are ignored.

@@ -39,7 +39,8 @@ final class Running {
     var isApplyPlanned = false
     var appliesSinceCompared = 0
     var flusher: Flusher
-    var isFlushPlanned = false
+    /// The delay with which the next flush was planned.
+    var flushDelay: UInt64?
 
     var snapshotWorker: SnapshotWorker
     var snapshotting: [SnapshotInput] = []

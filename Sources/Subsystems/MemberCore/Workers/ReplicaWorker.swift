@@ -27,6 +27,8 @@ package struct ReplicaWorker: ~Copyable {
     private var effects = Replica.Effects()
     /// The write that the journal thread is working on. Nil while there is none, or none that needs a sync.
     private var writing: WriteSequence?
+    /// Whether the write that gathers in `effects` has waited for a whole tick.
+    private var isWriteOverdue = false
     private var stalls: StallWatch
     private var leadership: LeadershipLog
     /// The last entry sent to the apply thread.
@@ -74,6 +76,7 @@ package struct ReplicaWorker: ~Copyable {
     /// carries out the effects.
     package mutating func tick(late: Duration, at now: Instant) {
         let isHealing = replica.status.healing != nil
+        isWriteOverdue = !effects.node.write.isEmpty
         replica.handle(.tick, into: &effects)
         if isHealing { status.publish(replica.stalemate) }
         // A member that is alone has no progress to publish, and no other that could lead in its place.
@@ -127,7 +130,12 @@ package struct ReplicaWorker: ~Copyable {
     package var hasJournal: Bool { journaler == nil }
 
     /// Whether this worker owns the log and has something to write. It takes no other call until it has.
-    package var isWriteDue: Bool { journaler != nil && !effects.node.write.isEmpty }
+    package var isWriteDue: Bool { journaler != nil && hasWrite }
+
+    /// A commit index alone waits a tick for entries, with which it needs no request of its own to the disk.
+    private var hasWrite: Bool {
+        !effects.node.write.isEmpty && (effects.node.write.mustSync || isWriteOverdue || isStopping)
+    }
 
     /// Makes the write that is due, and returns when it is durable. `written` has to follow.
     package mutating func write() throws(MemberFailure) {
@@ -266,7 +274,7 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     private mutating func startWrite(into outbox: inout Outbox) {
-        guard writing == nil, !effects.node.write.isEmpty else { return }
+        guard writing == nil, hasWrite else { return }
         if let state = effects.node.write.hardState { leadership.saves(state) }
         if effects.node.write.mustSync { writing = effects.node.write.sequence }
         outbox.send(.journal(.write(effects.node.write)))

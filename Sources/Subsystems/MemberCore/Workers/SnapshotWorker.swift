@@ -15,7 +15,7 @@ import Replication
 /// `saved` or `failed`. The worker takes inputs meanwhile.
 package struct SnapshotWorker {
     /// The largest share of one processor core that snapshots may use while nothing waits for them.
-    package static let processorShare = 0.1
+    private static let processorShare = DiskPacer.Urgency.routine.rawValue
 
     package private(set) var directory: SnapshotDirectory
     private let snapshotsMax: Int
