@@ -167,7 +167,7 @@ let package = Package(
             "Simulation",
             [
                 "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "EtcdAPI", "Wire", "Telemetry", "Archive", logging, heap,
+                "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", logging, heap,
             ]),
         .executableTarget(
             name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),

@@ -16,7 +16,8 @@ extension HTTP2Session {
         if let host { host.wake(at: host.now + Self.tickInterval) }
     }
 
-    final func tick() {
+    /// Has to be called at the time that the session has asked its host for.
+    package final func tick() {
         guard let host else { return }
         let now = host.now
         var next: MonotonicTime?

@@ -127,7 +127,7 @@ import Net
     }
 
     /// Called when the connection has ended. Ends all open streams.
-    final func closed() {
+    package final func closed() {
         let ended = streams
         streams = []
         table.removeAll()

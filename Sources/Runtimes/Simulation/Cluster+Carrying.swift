@@ -2,7 +2,7 @@ import Raft
 import Replication
 import Store
 
-/// Carries what members and clients send each other.
+/// Carries what members send each other.
 extension Cluster {
     func send(_ message: Message, from member: Member) {
         guard let to = place(of: message.to) else { return }
@@ -35,31 +35,5 @@ extension Cluster {
         return true
     }
 
-    func deliver(_ request: Request) {
-        trace.event(now, 12, request.member, UInt64(request.call))
-        let member = members[request.member]
-        if let running = member.running, !member.isSuspect {
-            member.take(request, in: running)
-        } else if let client = request.client {
-            answer(client, request.call, .unsent, after: 200)
-        }
-    }
-
-    func answer(_ client: Int, _ call: Int, _ answer: Answer, after delay: UInt64) {
-        queue.add(.answer(client: client, call: call, answer), at: now + delay)
-    }
-
-    /// Forwards a keep-alive to the leader, if one can be reached.
-    func forward(lease: Int64, for waiter: Running.Waiter, to leader: MemberID?, from member: Member) {
-        guard let leader, let to = place(of: leader), to != member.place,
-            network.reaches(from: member.place, to: to)
-        else { return answer(waiter.client, waiter.call, .unknown, after: 5_000) }
-        let request = Request(
-            client: waiter.client, call: waiter.call, member: to, operation: .keepAlive(lease: lease))
-        queue.add(.request(request), at: now + chance.between(200, 5_000))
-    }
-
-    func connectionsBreak(to member: Member) {
-        for watcher in watchers.indices { watchers[watcher].connectionBroke(to: member) }
-    }
+    func connectionsBreak(to member: Member) { member.running?.loop.breakConnections() }
 }

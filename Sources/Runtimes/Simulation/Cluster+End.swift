@@ -33,6 +33,7 @@ extension Cluster {
                 "member \(member.place) is at \(applied.rawValue) of \(last?.rawValue ?? 0) after the calm")
             member.compare(running)
             running.replica.checkInvariants()
+            service.checkRest(of: member, running)
         }
         let leaders = current.filter { $0.running?.leads == true }
         referee.expect(leaders.count == 1, "\(leaders.count) members lead after the calm")
@@ -41,10 +42,12 @@ extension Cluster {
             referee.expect(
                 client.answeredInCalm > 0, "client \(client.number) gets no answer in the calm")
         }
-        for place in watchers.indices {
-            referee.expect(
-                watchers[place].isComplete(in: referee.model),
-                "watcher \(place) has not seen everything; it waits for \(watchers[place].checker.next)")
+        for call in carelessClients.compactMap(\.openCall) {
+            referee.fail("a careless client reads, and its call never ends: \(call.operation)")
+        }
+        for watcher in watchers {
+            guard let revision = watcher.awaitedRevision(in: referee.model) else { continue }
+            referee.fail("watcher \(watcher.number) has not seen everything; it waits for \(revision)")
         }
         referee.expect(
             referee.model.leases.isEmpty, "leases \(referee.model.leases) live on, though nobody renews")

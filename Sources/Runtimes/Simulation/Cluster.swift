@@ -1,7 +1,9 @@
+import HTTP
 import MVCC
 import MemberCore
 import Raft
 import Replication
+import Services
 import Store
 
 /// A whole cluster with its clients and its faults on one thread, from one seed.
@@ -11,6 +13,10 @@ import Store
 /// So a run depends only on the code and the seed.
 final class Cluster {
     let scenario: Scenario
+    let serving: ServingScenario
+    let http: HTTPConfiguration
+    /// The headers of a call, by its method.
+    let headers = LoopServices.paths.map { GRPCRequestHeaders(path: $0, authority: "member") }
     let directory: ScratchDirectory
     let referee: Referee
     var queue = EventQueue()
@@ -19,6 +25,9 @@ final class Cluster {
     var members: [Member] = []
     var clients: [Client] = []
     var watchers: [Watching] = []
+    var carelessClients: [CarelessClient] = []
+    /// The connections whose clients have not ended them yet.
+    var connections: [ClientConnection] = []
     var tormentor: Tormentor
     /// Where the scenario has one.
     var chase: LeaderChase?
@@ -29,6 +38,8 @@ final class Cluster {
     var steadiness = SteadinessChecker()
     var progress = ProgressChecker()
     var hungLeader = HungLeaderChecker()
+    var service: ServiceChecker { ServiceChecker(cluster: self) }
+    private var events = 0
     private(set) var phase = Phase.beginning
     /// Set when `DiskDamage` has destroyed every copy of an entry, and a member has said so. The run ends.
     var hasLostWrites = false
@@ -38,6 +49,10 @@ final class Cluster {
     init(_ scenario: Scenario, trace: Trace) throws {
         self.scenario = scenario
         self.trace = trace
+        serving = ServingScenario(scenario)
+        http = HTTPConfiguration(
+            limits: serving.http, routes: GRPCRoutes(LoopServices.paths),
+            metadataKeys: LoopServices.metadataKeys)
         directory = try ScratchDirectory()
         var chance = Chance(seed: scenario.seed ^ 0x5151_5151_5151_5151)
         referee = Referee(
@@ -90,6 +105,10 @@ final class Cluster {
         }
         for number in 0..<scenario.watchers {
             watchers.append(Watching(number: number, scenario: scenario, chance: chance.fork()))
+        }
+        for number in 0..<serving.carelessClients {
+            carelessClients.append(CarelessClient(number: number, scenario: scenario, chance: chance.fork()))
+            queue.add(.carelessClientActs(number), at: Moment(2_000_000))
         }
     }
 
@@ -156,8 +175,19 @@ final class Cluster {
 
     /// Runs to the end, or to the first violation.
     func run() -> RunReport {
-        var events = 0
-        while referee.violation == nil, let (at, event) = queue.next() {
+        advance { false }
+        administrator?.end()
+        if referee.violation == nil, !hasLostWrites { checkEnd() }
+        note("events by kind: \(trace.counts)")
+        for member in members { member.running?.loop.end() }
+        for connection in connections { connection.endClient() }
+        return RunReport(
+            seed: scenario.seed, events: events, simulated: now, trace: trace.hash, referee: referee)
+    }
+
+    /// Handles events until the condition holds or the run is over.
+    func advance(until holds: () -> Bool) {
+        while referee.violation == nil, !holds(), let (at, event) = queue.next() {
             if at > end || hasLostWrites { break }
             now = at
             referee.now = at
@@ -167,11 +197,6 @@ final class Cluster {
                 events += 1
             }
         }
-        administrator?.end()
-        if referee.violation == nil, !hasLostWrites { checkEnd() }
-        note("events by kind: \(trace.counts)")
-        return RunReport(
-            seed: scenario.seed, events: events, simulated: now, trace: trace.hash, referee: referee)
     }
 
     /// Handles one event. Returns false when the event no longer has a receiver.
@@ -202,6 +227,15 @@ final class Cluster {
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 4, boot.member, UInt64(running.keyspace.currentRevision))
             member.flush(running)
+        case .pass(let boot):
+            guard let (member, running) = living(boot) else { return false }
+            if let end = member.endOfHang(.expiry) {
+                queue.add(event, at: end)
+                return false
+            }
+            trace.event(now, 7, boot.member, 0)
+            running.loop.pass(running)
+        case .transfer(let connection): connection.transfer()
         default: return takeRare(event)
         }
         return true
@@ -221,14 +255,13 @@ final class Cluster {
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 6, boot.member, 0)
             member.keepHouse(running)
-        case .expire(let boot, let term, let leases):
+        case .expire(let boot, let term, let entry):
             guard let (member, running) = living(boot) else { return false }
-            trace.event(now, 13, boot.member, UInt64(leases.count))
-            member.expire(leases, in: term, running)
-        case .showWatchers(let boot):
-            guard let (member, running) = living(boot) else { return false }
-            trace.event(now, 7, boot.member, UInt64(running.keyspace.currentRevision))
-            member.showWatchers(running)
+            trace.event(now, 13, boot.member, entry.tag)
+            member.tell(.proposeWhileLeading(term, [entry]), in: running)
+        case .worked(let boot, let answer):
+            guard let (_, running) = living(boot) else { return false }
+            running.loop.tell(.answered(answer))
         case .archive(let boot):
             guard let (member, running) = living(boot) else { return false }
             member.writeArchive(running)
@@ -237,9 +270,8 @@ final class Cluster {
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 8, boot.member, hasArrived ? 1 : 0)
             member.snapshotSent(to: to, hasArrived: hasArrived, running)
-        case .request(let request): deliver(request)
-        case .answer(let client, let call, let answer):
-            return clients[client].hear(answer, call: call, in: self)
+        case .callEnds(let call): return call.finish()
+        case .carelessClientActs(let client): carelessClients[client].act(in: self)
         case .clientActs(let client): return clients[client].act(in: self)
         case .clientLooks(let client): return clients[client].look(in: self)
         case .watcherActs(let watcher): return watchers[watcher].act(in: self)

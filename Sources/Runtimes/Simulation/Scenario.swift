@@ -255,7 +255,7 @@ enum Torment: CaseIterable {
     case hangDisk
     /// No entry is applied for seconds.
     case hangApply
-    /// Nothing looks for expired leases for seconds.
+    /// The event loop, which looks for expired leases, does nothing for seconds.
     case hangExpiry
     /// The power fails, and the database is gone afterwards.
     case loseDatabase

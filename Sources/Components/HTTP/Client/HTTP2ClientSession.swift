@@ -5,7 +5,7 @@ import Net
 ///
 /// Calls beyond the server's SETTINGS_MAX_CONCURRENT_STREAMS wait until others have ended. After a GOAWAY no
 /// call begins; those the server has taken finish, then the connection closes.
-@safe final class HTTP2ClientSession: HTTP2Session {
+@safe package final class HTTP2ClientSession: HTTP2Session {
     /// What a server allows is not known before its SETTINGS; RFC 9113 section 6.5.2 recommends as many.
     private static let streamsAtFirst = 100
 
@@ -18,7 +18,7 @@ import Net
     /// The error text of calls that are not answered when the connection ends.
     private var lossText = "error reading from server: EOF"
 
-    init(limits: HTTPLimits, host: any SessionHost) {
+    package init(limits: HTTPLimits, host: any SessionHost) {
         super.init(
             limits: limits, host: host,
             settings: [
@@ -38,7 +38,7 @@ import Net
     var acceptsCalls: Bool { isListening && !hasGoneAway && nextStreamID < .max - 2 }
 
     /// Begins a call; false when this connection takes no more.
-    func begin(_ call: GRPCClientCall) -> Bool {
+    package func begin(_ call: GRPCClientCall) -> Bool {
         guard acceptsCalls, let host else { return false }
         call.began(self)
         list(call)

@@ -87,6 +87,8 @@ final class KeepAliveStream: GRPCHandler {
 
     func drained(_ call: GRPCCall) {}
 
+    var isWaiting: Bool { !waiting.isEmpty }
+
     /// Called at every tick.
     func tick() {
         if watchdog?.isLeaderless(

@@ -108,7 +108,10 @@ final class LeaseService {
             context.lessor.serves(loop: loop, at: context.leaseTime)
         }
         appliedAtTick = status.applied
-        for stream in keepAlives.values { stream.tick() }
+        // Streams with waiting requests go on in the order of their calls, which does not depend on hashes.
+        var waiting: [UInt64] = []
+        for (id, stream) in keepAlives { if stream.isWaiting { waiting.append(id) } else { stream.tick() } }
+        if !waiting.isEmpty { for id in waiting.sorted() { keepAlives[id]?.tick() } }
     }
 
     func endAll(_ status: GRPCStatus) {

@@ -98,25 +98,24 @@ struct ReadRounds {
 
     /// Takes out every read whose round is past its deadline.
     mutating func removeExpired(now: MonotonicTime) -> [PendingRead] {
-        var expired: [PendingRead] = []
-        for (token, round) in rounds where round.deadline <= now {
-            expired += round.reads
-            rounds[token] = nil
-        }
-        return expired
+        tokens { $0.deadline <= now }.flatMap { rounds.removeValue(forKey: $0)?.reads ?? [] }
     }
 
     /// The tokens of the rounds that must now be asked for again.
     mutating func retry(now: MonotonicTime) -> [UInt64] {
-        var tokens: [UInt64] = []
-        for (token, round) in rounds where round.retryAt <= now { tokens.append(token) }
+        let tokens = tokens { $0.retryAt <= now }
         for token in tokens { rounds[token]?.retryAt = now + retryInterval }
         return tokens
     }
 
+    /// The oldest round comes first, so that the order does not depend on hashes.
+    private func tokens(where isWanted: (Round) -> Bool) -> [UInt64] {
+        rounds.isEmpty ? [] : rounds.compactMap { isWanted($1) ? $0 : nil }.sorted()
+    }
+
     /// Takes out everything.
     mutating func removeAll() -> [PendingRead] {
-        let all = rounds.values.flatMap(\.reads) + gathered
+        let all = rounds.keys.sorted().flatMap { rounds[$0]?.reads ?? [] } + gathered
         rounds.removeAll()
         gathered.removeAll()
         return all

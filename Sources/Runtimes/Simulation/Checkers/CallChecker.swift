@@ -1,12 +1,6 @@
 import Raft
 import Store
 
-/// Identifies one call of one client.
-struct CallID: Hashable {
-    var client: Int
-    var number: Int
-}
-
 /// Checks that the answers to clients are linearizable (Herlihy and Wing 1990), by the order of the log.
 ///
 /// The log gives one order of all writes, and each answer names its revision, so no search is needed. A
@@ -64,7 +58,7 @@ struct CallChecker {
     ) -> String? {
         switch answer {
         case .unknown, .dropped, .unsent:
-            unknown += 1
+            if answer == .unknown { unknown += 1 }
             return nil
         case .refused(.compacted):
             let isCompacted = query.revision > 0 && query.revision < model.compacted
@@ -74,22 +68,39 @@ struct CallChecker {
             let isFuture = query.revision > begun.revision || query.isSerializable
             return isFuture ? nil : "is refused as of the future, at revision \(query.revision)"
         case .range(let revision, let found):
-            answered += 1
-            reads += 1
-            if revision > model.revision { return "names revision \(revision), which is not yet" }
-            if !query.isSerializable {
-                if revision < begun.revision {
-                    return "is stale: revision \(revision), and \(begun.revision) was answered before"
-                }
-                if query.revision > 0, query.revision < begun.compacted {
-                    return "reads at \(query.revision), compacted at \(begun.compacted) before"
-                }
-                horizon.revision = max(horizon.revision, revision)
+            if let verdict = verdict(onReadAt: revision, of: .range(query), begun, model) { return verdict }
+            if !query.isSerializable, query.revision > 0, query.revision < begun.compacted {
+                return "reads at \(query.revision), compacted at \(begun.compacted) before"
             }
             let expected = model.find(query, at: query.revision > 0 ? query.revision : revision)
             return found == expected ? nil : "finds \(found) at \(revision) instead of \(expected)"
         default:
             return "is answered \(answer)"
         }
+    }
+
+    /// Why this answer to a Txn that only reads cannot be right; nil when it can.
+    mutating func verdict(
+        on answer: Answer, to transaction: Operation.Txn, begunAt begun: Horizon, model: Model
+    ) -> String? {
+        if [.unknown, .dropped, .unsent].contains(answer) { return nil }
+        guard let revision = answer.revision else { return "is answered \(answer)" }
+        let expected = model.read(transaction, at: revision)
+        return verdict(onReadAt: revision, of: .transaction(transaction), begun, model)
+            ?? (answer == expected ? nil : "is answered \(answer) instead of \(expected)")
+    }
+
+    private mutating func verdict(
+        onReadAt revision: Int64, of operation: Operation, _ begun: Horizon, _ model: Model
+    ) -> String? {
+        answered += 1
+        reads += 1
+        if revision > model.revision { return "names revision \(revision), which is not yet" }
+        if operation.isSerializable { return nil }
+        if revision < begun.revision {
+            return "is stale: revision \(revision), and \(begun.revision) was answered before"
+        }
+        horizon.revision = max(horizon.revision, revision)
+        return nil
     }
 }

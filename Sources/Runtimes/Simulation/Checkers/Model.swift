@@ -57,18 +57,24 @@ struct Model {
     }
 
     func find(_ query: Operation.Query, at revision: Int64) -> Answer.Found {
-        var found = Answer.Found(pairs: [], count: 0, more: false)
-        for key in query.span.keys(of: histories.count) {
-            let state = state(of: key, at: revision)
-            if state.version == 0 { continue }
-            found.count += 1
-            if query.limit == 0 || found.pairs.count < query.limit {
-                found.pairs.append(Pair(key, state))
-            } else {
-                found.more = true
-            }
+        let all = query.span.keys(of: histories.count).compactMap { previous(of: $0, at: revision) }
+        var pairs = all.filter { !query.isCountOnly && $0.mod >= query.modMin }
+        if let (target, isDescending) = query.order {
+            // The sort is stable, so ties keep the order of the keys.
+            pairs.sort { isDescending ? $1.precedes($0, by: target) : $0.precedes($1, by: target) }
         }
-        return found
+        let more = query.limit > 0 && pairs.count > query.limit
+        if more { pairs.removeLast(pairs.count - query.limit) }
+        if query.isKeysOnly { for place in pairs.indices { pairs[place].value = [] } }
+        return Answer.Found(pairs: pairs, count: all.count, more: more)
+    }
+
+    /// The answer to a Txn that only reads.
+    func read(_ transaction: Operation.Txn, at revision: Int64) -> Answer {
+        let holds = transaction.compares.allSatisfy { self.holds($0, at: revision) }
+        let queries = (holds ? transaction.success : transaction.failure).compactMap(\.query)
+        return .transaction(
+            revision: revision, succeeded: holds, queries.map { .range(find($0, at: revision)) })
     }
 
     // Writing.
@@ -92,14 +98,14 @@ struct Model {
         case .grant(let lease, let ttl): return grant(lease, ttl)
         case .revoke(let lease): return revoke(lease)
         case .change(let change): return execute(change)
-        case .checkpoint, .attributes, .addRole: return .done
+        case .attributes, .addRole: return .done
         case .range, .keepAlive:
             fatalError(
                 "A read or a renewal was given to the model as an entry of the log, which neither is.")
         }
     }
 
-    private func previous(of key: Int, at revision: Int64) -> Pair? {
+    func previous(of key: Int, at revision: Int64) -> Pair? {
         let state = state(of: key, at: revision)
         return state.version == 0 ? nil : Pair(key, state)
     }
@@ -132,7 +138,7 @@ struct Model {
     }
 
     private mutating func execute(_ transaction: Operation.Txn) -> Answer {
-        let holds = transaction.compares.allSatisfy(holds)
+        let holds = transaction.compares.allSatisfy { self.holds($0, at: revision) }
         let steps = holds ? transaction.success : transaction.failure
         for case .put(let put) in steps where put.lease != 0 && ttls[put.lease] == nil {
             return .refused(.leaseNotFound)
@@ -156,7 +162,7 @@ struct Model {
         return .transaction(revision: revision, succeeded: holds, inner)
     }
 
-    private func holds(_ compare: Operation.Txn.Compare) -> Bool {
+    private func holds(_ compare: Operation.Txn.Compare, at revision: Int64) -> Bool {
         let state = state(of: compare.key, at: revision)
         let isLess: Bool
         let isEqual: Bool
@@ -246,6 +252,16 @@ struct Model {
 }
 
 extension Pair {
+    fileprivate func precedes(_ other: Pair, by target: Operation.Query.SortTarget) -> Bool {
+        switch target {
+        case .key: key < other.key
+        case .version: version < other.version
+        case .create: create < other.create
+        case .mod: mod < other.mod
+        case .value: value.lexicographicallyPrecedes(other.value)
+        }
+    }
+
     init(_ key: Int, _ state: Model.State) {
         self.init(
             key: key, create: state.create, mod: state.mod, version: state.version, value: state.value,

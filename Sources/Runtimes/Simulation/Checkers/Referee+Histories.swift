@@ -95,7 +95,7 @@ extension Referee {
         (self.origin, self.log, self.digests) = (origin, Array(log), Array(digests))
         model = state(origin, after: log)
         past.states.append((now, model.digest))
-        (hashes, written, lossAllowedAfter) = ([:], [], nil)
+        (hashes, lossAllowedAfter) = ([:], nil)
         calls.horizon = CallChecker.Horizon(index: min(calls.horizon.index, LogIndex(UInt64(log.count))))
     }
 

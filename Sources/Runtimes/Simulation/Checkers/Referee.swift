@@ -9,8 +9,8 @@ final class Referee {
     /// A request that was proposed, by the id in its entry.
     struct Proposal {
         var operation: Operation
-        /// The call of a client, whose answer must agree with the order in real time.
-        var call: CallID?
+        /// Nil unless it is for a client.
+        var call: EqualCalls?
         /// Position in the log and what the model answers; nil until committed.
         var decided: (index: LogIndex, answer: Answer)?
         /// True when the proposer was told that the request never enters the log.
@@ -24,8 +24,8 @@ final class Referee {
     var leases: LeaseChecker
     var calls = CallChecker()
     var proposals: [UInt64: Proposal] = [:]
-    /// The calls that have an entry in the log. Only those about leases may have several.
-    var written: Set<CallID> = []
+    /// The writes that clients have sent.
+    var writes: [EqualCalls.Request: EqualCalls] = [:]
     /// Committed entries from index 1 on.
     var log: [Entry] = []
     /// Digest of the state after each index, from index 0 on.
@@ -61,7 +61,7 @@ final class Referee {
 
     // The log.
 
-    func proposed(_ id: UInt64, _ operation: Operation, call: CallID?, isExpiry: Bool = false) {
+    func proposed(_ id: UInt64, _ operation: Operation, call: EqualCalls?, isExpiry: Bool = false) {
         expect(proposals[id] == nil, "request id \(id) is drawn twice")
         proposals[id] = Proposal(operation: operation, call: call, isExpiry: isExpiry)
     }
@@ -69,6 +69,7 @@ final class Referee {
     /// The proposer of `id` was told that the log will never have it.
     func dropped(_ id: UInt64) {
         proposals[id]?.isDropped = true
+        proposals[id]?.call?.unspent += 1
         if let decided = proposals[id]?.decided {
             fail("request \(id) is refused, but stands at index \(decided.index.rawValue)")
         }
@@ -109,9 +110,6 @@ final class Referee {
         }
         if let earlier = proposal.decided {
             return fail("request \(id) is at \(earlier.index.rawValue) and again at \(entry.index.rawValue)")
-        }
-        if let call = proposal.call, !proposal.operation.isAboutLease {
-            expect(written.insert(call).inserted, "call \(call) is again at \(entry.index.rawValue)")
         }
         expect(!proposal.isDropped, "request \(id) was refused, but stands at \(entry.index.rawValue)")
         if case .revoke(let lease) = proposal.operation, proposal.isExpiry, model.ttl(of: lease) != nil {
@@ -155,15 +153,6 @@ final class Referee {
             expect(hash == state.hash, "HashKV differs between members at index \(index.rawValue)")
         } else {
             hashes[index] = state.hash
-        }
-    }
-}
-
-extension Operation {
-    fileprivate var isAboutLease: Bool {
-        switch self {
-        case .grant, .revoke: true
-        default: false
         }
     }
 }

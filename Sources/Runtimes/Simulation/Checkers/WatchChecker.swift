@@ -1,6 +1,7 @@
 /// Checks that a watching client sees every change of its keys from its first revision on, once and in order.
 struct WatchChecker {
     let span: Operation.KeySpan
+    let wantsPrevious: Bool
     /// The next revision that the client must see, if that changes one of its keys.
     private(set) var next: Int64
     /// The place in the changes of the model from which on the client has seen nothing.
@@ -8,7 +9,8 @@ struct WatchChecker {
     private(set) var seen = 0
 
     /// `place`: of the first change at or after `first`, or earlier.
-    init(span: Operation.KeySpan, first: Int64) {
+    init(span: Operation.KeySpan, first: Int64, wantsPrevious: Bool = false) {
+        self.wantsPrevious = wantsPrevious
         self.span = span
         next = first
     }
@@ -17,6 +19,7 @@ struct WatchChecker {
     struct Seen {
         var isDeletion: Bool
         var pair: Pair
+        var previous: Pair?
     }
 
     /// The reason why these events are wrong; nil if they are right.
@@ -34,11 +37,21 @@ struct WatchChecker {
             if !isDeletion, event.pair != Pair(change.key, change.state) {
                 return "sees \(event.pair) instead of \(change.state)"
             }
+            let previous = wantsPrevious ? model.previous(of: change.key, at: change.revision - 1) : nil
+            if event.previous != previous, event.previous != nil || change.revision > model.compacted {
+                return "sees a wrong previous pair of key \(change.key) at \(change.revision)"
+            }
             seen += 1
             place += 1
             next = change.revision
         }
-        return nil
+        return advance(in: model)?.revision == next ? "sees only a part of revision \(next)" : nil
+    }
+
+    /// The reason why the client must not be told that it has seen everything up to `revision`, or nil.
+    mutating func verdict(onProgress revision: Int64, model: Model) -> String? {
+        guard let change = advance(in: model), change.revision <= revision else { return nil }
+        return "is told of progress to \(revision), and has not seen \(change.revision)"
     }
 
     /// The next change of its keys; nil when there is none yet.

@@ -1,20 +1,14 @@
 /// A client that makes one call after the other, and repeats calls as etcd's Go client does
 /// (`Workload.repetition`). When an answer does not come, the result of the call is unknown.
 struct Client {
-    private struct Call {
-        var number: Int
-        var operation: Operation
-        var began: Moment
-        var horizon: CallChecker.Horizon
-        /// The request for the call; nil for reads, and before a member has received it.
-        var request: UInt64?
-    }
-
     let number: Int
     private let scenario: Scenario
     private var workload: Workload
     private var chance: Chance
-    private var call: Call?
+    /// What the present call asks for, and when its first attempt began.
+    private var call: (operation: Operation, began: Moment)?
+    private var attempt: Call?
+    private var connection: ClientConnection?
     private var calls = 0
     private var member = 0
     /// Calls that got an answer since the calm began.
@@ -31,25 +25,35 @@ struct Client {
         member = self.chance.below(scenario.voters)
     }
 
-    /// Begins the next call.
+    /// Begins the next call, or the next attempt of the present one.
     mutating func act(in cluster: Cluster) -> Bool {
-        guard call == nil, cluster.phase == .calm || !cluster.phase.isCalm else { return false }
+        guard attempt == nil, cluster.phase == .calm || !cluster.phase.isCalm else { return false }
+        let operation = call?.operation ?? beginCall(in: cluster)
+        if connection?.isOpen != true || connection?.member.place != member {
+            connection?.close()
+            connection = ClientConnection(to: cluster.members[member], from: "10.1.0.\(number)")
+        }
+        cluster.trace.event(cluster.now, 20, number, UInt64(calls))
+        attempt = Call(operation, by: "client \(number)", in: cluster)
+        attempt?.send(over: connection) { [unowned cluster, number] in
+            cluster.clients[number].hear($0, in: cluster)
+        }
+        return true
+    }
+
+    private mutating func beginCall(in cluster: Cluster) -> Operation {
         calls += 1
         let operation = workload.next(in: cluster)
         // Another member may have lost its leadership without knowing it, and still take the lease for alive.
         if chance.happens(workload.isOfEndedLease(operation) ? 500 : 50) { changeMember(in: cluster) }
-        call = Call(
-            number: calls, operation: operation, began: cluster.now,
-            horizon: cluster.referee.calls.horizon)
-        cluster.trace.event(cluster.now, 20, number, UInt64(calls))
-        cluster.note("client \(number) call \(calls) to \(member): \(operation)")
-        let request = Request(client: number, call: calls, member: member, operation: operation)
-        cluster.queue.add(.request(request), at: cluster.now + chance.between(50, 2_000))
-        return true
+        call = (operation, cluster.now)
+        return operation
     }
 
     mutating func restart(in cluster: Cluster) {
-        if call.take() != nil { cluster.queue.add(.clientActs(number), at: cluster.now) }
+        if attempt != nil { cluster.queue.add(.clientActs(number), at: cluster.now) }
+        attempt.take()?.cancel()
+        call = nil
         workload.forget()
     }
 
@@ -58,32 +62,18 @@ struct Client {
         member = chance.pick(usable)
     }
 
-    /// A member has made a request of the call.
-    mutating func proposed(_ request: UInt64, call number: Int) {
-        if call?.number == number { call?.request = request }
-    }
-
-    /// Takes an answer. Returns false when the call has ended already.
-    mutating func hear(_ answer: Answer, call number: Int, in cluster: Cluster) -> Bool {
-        guard let call, call.number == number else { return false }
-        cluster.trace.event(cluster.now, 21, self.number, UInt64(bitPattern: answer.revision ?? 0))
-        cluster.note("client \(self.number) call \(number) hears \(answer)")
+    private mutating func hear(_ answer: Answer, in cluster: Cluster) {
+        guard let call = call.take() else { return }
+        attempt = nil
         if cluster.now - call.began <= scenario.callTimeout,
             let operation = workload.repetition(of: call.operation, after: answer)
         {
             changeMember(in: cluster)
-            self.call?.operation = operation
-            self.call?.request = nil
-            let request = Request(client: self.number, call: number, member: member, operation: operation)
-            cluster.queue.add(.request(request), at: cluster.now + Client.backoff)
-            return true
+            self.call = (operation, call.began)
+            return cluster.queue.add(.clientActs(number), at: cluster.now + Client.backoff)
         }
-        self.call = nil
-        let verdict =
-            judge(answer, call, cluster.referee)
-            ?? cluster.progress.verdict(on: answer, to: call.operation, begunAt: call.began, in: cluster)
-        if let verdict {
-            cluster.referee.fail("client \(self.number) call \(number) \(call.operation) \(verdict)")
+        if let verdict = cluster.progress.verdict(on: answer, begunAt: call.began, in: cluster) {
+            cluster.referee.fail("client \(number) \(verdict), for \(call.operation)")
         }
         workload.finished(call.operation, answer)
         if [.unknown, .dropped, .unsent].contains(answer) || chance.happens(20) {
@@ -94,34 +84,14 @@ struct Client {
         // The calm only has to show that every client is answered. Faults are found before it.
         let rest = cluster.phase.isCalm ? max(400_000, scenario.thinkTime) : scenario.thinkTime
         let pause = answer == .dropped ? 50_000 : chance.skewed(100, rest)
-        cluster.queue.add(.clientActs(self.number), at: cluster.now + pause)
-        return true
-    }
-
-    private func judge(_ answer: Answer, _ call: Call, _ referee: Referee) -> String? {
-        switch call.operation {
-        case .range(let query):
-            return referee.calls.verdict(
-                on: answer, to: query, begunAt: call.horizon, model: referee.model)
-        case .keepAlive(let lease):
-            guard case .renewed(let ttl) = answer else { return nil }
-            // No id is used twice, and no client uses a lease before its grant was answered.
-            if ttl == 0 { return referee.model.ttl(of: lease) == nil ? nil : "is told that it is gone" }
-            referee.leases.given(lease, ttl: ttl, asked: call.began)
-            return referee.leases.verdict(onLifeOf: lease, asked: call.began)
-        default:
-            if case .granted(_, let ttl) = answer, case .grant(let lease, _) = call.operation {
-                referee.leases.given(lease, ttl: ttl, asked: call.began)
-            }
-            let proposal = call.request.flatMap { referee.proposals[$0] }
-            return referee.calls.verdict(on: answer, to: proposal, begunAt: call.horizon)
-        }
+        cluster.queue.add(.clientActs(number), at: cluster.now + pause)
     }
 
     /// Gives up a call that takes too long.
-    mutating func look(in cluster: Cluster) -> Bool {
+    func look(in cluster: Cluster) -> Bool {
         cluster.queue.add(.clientLooks(number), at: cluster.now + scenario.callTimeout / 6)
-        guard let call, cluster.now - call.began > scenario.callTimeout else { return false }
-        return hear(.unknown, call: call.number, in: cluster)
+        guard let attempt, cluster.now - attempt.began > scenario.callTimeout else { return false }
+        attempt.timeOut()
+        return true
     }
 }

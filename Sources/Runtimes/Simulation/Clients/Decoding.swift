@@ -1,4 +1,5 @@
-import Raft
+import HTTP
+import Services
 import Store
 
 /// Decodes protobuf for the clients of a run. It shares no code with what has encoded it.
@@ -10,19 +11,36 @@ struct MessageReader {
         case bytes(ArraySlice<UInt8>)
     }
 
-    private var rest: ArraySlice<UInt8>
+    private let bytes: ArraySlice<UInt8>
+    private var position: Int
 
-    init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
+    init(_ bytes: ArraySlice<UInt8>) { (self.bytes, position) = (bytes, bytes.startIndex) }
+
+    /// The number in a field of a message; 0 if it has none.
+    static func number(_ field: Int, in bytes: ArraySlice<UInt8>) -> Int64 {
+        if case .number(let number) = value(field, in: bytes) { Int64(bitPattern: number) } else { 0 }
+    }
+
+    static func bytes(_ field: Int, in bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+        if case .bytes(let content) = value(field, in: bytes) { content } else { nil }
+    }
+
+    private static func value(_ wanted: Int, in bytes: ArraySlice<UInt8>) -> Value? {
+        var reader = MessageReader(bytes)
+        while let (field, value) = reader.next() { if field == wanted { return value } }
+        return nil
+    }
 
     mutating func next() -> (field: Int, value: Value)? {
-        guard !rest.isEmpty else { return nil }
+        guard position < bytes.endIndex else { return nil }
         let tag = varint()
         switch tag & 7 {
         case 0: return (Int(tag >> 3), .number(varint()))
         case 2:
             let size = Int(varint())
-            defer { rest = rest.dropFirst(size) }
-            return (Int(tag >> 3), .bytes(rest.prefix(size)))
+            guard size <= bytes.endIndex - position else { fatalError("An answer ends within a field.") }
+            position += size
+            return (Int(tag >> 3), .bytes(bytes[position - size..<position]))
         default:
             fatalError(
                 "An answer has a field of the wire type \(tag & 7), which no answer of the server has.")
@@ -33,7 +51,9 @@ struct MessageReader {
         var value: UInt64 = 0
         var shift: UInt64 = 0
         while true {
-            guard let byte = rest.popFirst() else { fatalError("An answer ends within a number.") }
+            guard position < bytes.endIndex else { fatalError("An answer ends within a number.") }
+            let byte = bytes[position]
+            position += 1
             value |= UInt64(byte & 0x7f) << shift
             if byte < 0x80 { return value }
             shift += 7
@@ -77,35 +97,54 @@ extension Answer.Found {
 }
 
 extension Answer {
-    /// The answer that a client gets for its write.
-    init(_ outcome: Outcome) {
-        switch outcome {
-        case .put(let revision, let previous):
-            self = .put(revision: revision, previous: previous.map { Pair($0[...]) })
-        case .deleteRange(let revision, let deleted, let previous):
-            self = .deleted(revision: revision, count: Int(deleted), previous: previous.map { Pair($0[...]) })
-        case .txn(let revision, let response): self = Answer(transaction: response, revision: revision)
-        case .deferred(let answer):
-            do { self = Answer(try answer.whole()) } catch {
-                fatalError("An answer cannot be read: \(error).")
-            }
-        case .compaction(let revision, _): self = .compacted(revision: revision)
-        case .leaseGrant(let revision, _, let ttl): self = .granted(revision: revision, ttl: ttl)
-        case .leaseRevoke(let revision): self = .revoked(revision: revision)
-        case .members(_, let all):
-            self = .changed(
-                voters: all.filter { !$0.isLearner }.map(\.id), learners: all.filter(\.isLearner).map(\.id))
-        case .failure(let error): self = .refused(error)
-        case .leaseCheckpoint, .clusterVersion, .memberAttributes, .downgradeInfo, .alarm, .auth, .range:
-            self = .done
+    /// Nil if no call may end in this way.
+    init?(to operation: Operation, _ messages: [[UInt8]], _ status: GRPCStatus) {
+        guard status == .ok else {
+            self.init(failure: status)
+            return
+        }
+        var bytes = (messages.first ?? [])[...]
+        if case .range(let query) = operation, query.isStreamed {
+            // Each RangeStreamResponse has {1 range_response}, and all of those together are the answer.
+            bytes = messages.flatMap { MessageReader.bytes(1, in: $0[...]) ?? [] }[...]
+        } else if messages.count != 1 {
+            return nil
+        }
+        // Every response has {1 header {3 revision}}, and those about leases {3 TTL}.
+        let revision = MessageReader.number(3, in: MessageReader.bytes(1, in: bytes) ?? [])
+        switch operation {
+        case .put: self = .put(revision: revision, previous: MessageReader.bytes(2, in: bytes).map(Pair.init))
+        case .delete:
+            let (count, previous) = Inner.deletion(bytes)
+            self = .deleted(revision: revision, count: count, previous: previous)
+        case .transaction: self.init(transaction: bytes, revision: revision)
+        case .range: self = .range(revision: revision, Found(bytes))
+        case .compact: self = .compacted(revision: revision)
+        case .grant: self = .granted(revision: revision, ttl: MessageReader.number(3, in: bytes))
+        case .revoke: self = .revoked(revision: revision)
+        case .keepAlive: self = .renewed(ttl: MessageReader.number(3, in: bytes))
+        default: return nil
         }
     }
 
-    /// A TxnResponse from field 2 on {2 succeeded, 3 responses*}.
-    private init(transaction bytes: [UInt8], revision: Int64) {
+    private init?(failure status: GRPCStatus) {
+        let refusals: [StoreError] = [.compacted, .futureRevision, .leaseNotFound, .leaseExists]
+        switch status.message {
+        case "raft proposal dropped", "etcdserver: too many requests": self = .dropped
+        case "etcdserver: rpc not supported for learner": self = .unsent
+        case _ where status.code == .unavailable || status == .deadlineExceeded || status.isReset:
+            self = .unknown
+        default:
+            guard let error = refusals.first(where: { GRPCStatus($0) == status }) else { return nil }
+            self = .refused(error)
+        }
+    }
+
+    /// A TxnResponse {2 succeeded, 3 responses*}.
+    private init(transaction bytes: ArraySlice<UInt8>, revision: Int64) {
         var succeeded = false
         var inner: [Inner] = []
-        var reader = MessageReader(bytes[...])
+        var reader = MessageReader(bytes)
         while let (field, value) = reader.next() {
             switch (field, value) {
             case (2, .number(let number)): succeeded = number != 0
@@ -126,21 +165,15 @@ extension Answer.Inner {
             guard case .bytes(let content) = value else { continue }
             switch field {
             case 1: self = .range(Answer.Found(content))
-            case 2: self = Answer.Inner.put(content)
-            default: self = Answer.Inner.deletion(content)
+            case 2: self = .put(previous: MessageReader.bytes(2, in: content).map(Pair.init))
+            default:
+                let (count, previous) = Self.deletion(content)
+                self = .deleted(count: count, previous: previous)
             }
         }
     }
 
-    private static func put(_ bytes: ArraySlice<UInt8>) -> Answer.Inner {
-        var reader = MessageReader(bytes)
-        while let (field, value) = reader.next() {
-            if field == 2, case .bytes(let pair) = value { return .put(previous: Pair(pair)) }
-        }
-        return .put(previous: nil)
-    }
-
-    private static func deletion(_ bytes: ArraySlice<UInt8>) -> Answer.Inner {
+    fileprivate static func deletion(_ bytes: ArraySlice<UInt8>) -> (count: Int, previous: [Pair]) {
         var (count, previous) = (0, [Pair]())
         var reader = MessageReader(bytes)
         while let (field, value) = reader.next() {
@@ -150,6 +183,42 @@ extension Answer.Inner {
             default: break
             }
         }
-        return .deleted(count: count, previous: previous)
+        return (count, previous)
+    }
+}
+
+extension GRPCStatus {
+    /// Whether the member has reset the stream, as it does when it gives up an answer that has begun.
+    var isReset: Bool { message.hasPrefix("stream terminated by RST_STREAM") }
+}
+
+/// A WatchResponse {1 header, 2 watch_id, 4 canceled, 5 compact_revision, 7 fragment, 11 events*}.
+struct WatchAnswer {
+    var revision: Int64 = 0
+    var watchID: Int64 = 0
+    var isCancelled = false
+    var compactRevision: Int64 = 0
+    var isFragment = false
+    var events: [WatchChecker.Seen] = []
+
+    init(_ bytes: ArraySlice<UInt8>) {
+        var reader = MessageReader(bytes)
+        while let (field, value) = reader.next() {
+            switch (field, value) {
+            case (1, .bytes(let header)): revision = MessageReader.number(3, in: header)
+            case (2, .number(let number)): watchID = Int64(bitPattern: number)
+            case (4, .number(let number)): isCancelled = number != 0
+            case (5, .number(let number)): compactRevision = Int64(bitPattern: number)
+            case (7, .number(let number)): isFragment = number != 0
+            case (11, .bytes(let event)):
+                // {1 type, 2 kv, 3 prev_kv}.
+                events.append(
+                    WatchChecker.Seen(
+                        isDeletion: MessageReader.number(1, in: event) == 1,
+                        pair: Pair(MessageReader.bytes(2, in: event) ?? []),
+                        previous: MessageReader.bytes(3, in: event).map(Pair.init)))
+            default: break
+            }
+        }
     }
 }

@@ -3,54 +3,69 @@ import Raft
 import Store
 import Wire
 
-/// Encodes the InternalRaftRequest that a member proposes for an operation.
+/// Encodes the request for an operation.
 extension Operation {
-    /// The entry's data; only for operations that go through the log as normal entries.
+    /// The data of the entry that a member proposes without a client.
     func entry(id: UInt64) -> [UInt8] {
-        let (kind, request) = encoded
+        guard let entryKind else { fatalError("\(self) does not become a normal entry of the log.") }
+        let request = request
         var data: [UInt8] = []
         // The span does not outlive `request`.
-        unsafe data.appendInternalRaftRequest(kind, request.span.bytes, id: id)
+        unsafe data.appendInternalRaftRequest(entryKind, request.span.bytes, id: id)
         return data
     }
 
-    private var encoded: (InternalRaftRequest.Kind, [UInt8]) {
+    /// Nil unless it goes through the log as a normal entry.
+    var entryKind: InternalRaftRequest.Kind? {
+        switch self {
+        case .put: .put
+        case .delete: .deleteRange
+        case .transaction(let transaction): transaction.isReadOnly ? nil : .txn
+        case .compact: .compaction
+        case .grant: .leaseGrant
+        case .revoke: .leaseRevoke
+        case .attributes: .clusterMemberAttrSet
+        case .addRole: .authRoleAdd
+        case .range, .keepAlive, .change: nil
+        }
+    }
+
+    var method: Method {
+        switch self {
+        case .put: .put
+        case .delete: .deleteRange
+        case .transaction: .txn
+        case .range(let query): query.isStreamed ? .rangeStream : .range
+        case .compact: .compact
+        case .grant: .leaseGrant
+        case .revoke: .leaseRevoke
+        case .keepAlive: .leaseKeepAlive
+        case .change, .attributes, .addRole: fatalError("\(self) is no call of a client.")
+        }
+    }
+
+    var request: [UInt8] {
         var bytes: [UInt8] = []
         switch self {
-        case .put(let put): return (.put, put.encoded)
-        case .delete(let span, let wantsPrevious):
-            return (.deleteRange, span.deletion(wantsPrevious: wantsPrevious))
-        case .transaction(let transaction): return (.txn, transaction.encoded)
-        case .compact(let revision):
-            bytes.appendField(1, revision)
-            return (.compaction, bytes)
+        case .put(let put): return put.encoded
+        case .delete(let span, let wantsPrevious): return span.deletion(wantsPrevious: wantsPrevious)
+        case .transaction(let transaction): return transaction.encoded
+        case .range(let query): return query.encoded
+        case .compact(let revision): bytes.appendField(1, revision)
         case .grant(let lease, let ttl):
             bytes.appendField(1, ttl)
             bytes.appendField(2, lease)
-            return (.leaseGrant, bytes)
-        case .revoke(let lease):
-            bytes.appendField(1, lease)
-            return (.leaseRevoke, bytes)
-        case .checkpoint(let lease, let remaining):
-            var item: [UInt8] = []
-            item.appendField(1, lease)
-            item.appendField(2, remaining)
-            bytes.appendField(1, always: item)
-            return (.leaseCheckpoint, bytes)
+        case .revoke(let lease), .keepAlive(let lease): bytes.appendField(1, lease)
         case .attributes(let member, let name):
             var inner: [UInt8] = []
             inner.appendField(1, always: Array(name.utf8))
             bytes.appendField(1, member.rawValue)
             bytes.appendField(2, always: inner)
             bytes.appendField(Announcement.markNumber, true)
-            return (.clusterMemberAttrSet, bytes)
-        case .addRole(let name):
-            bytes.appendField(1, always: name)
-            return (.authRoleAdd, bytes)
-        case .range, .keepAlive, .change:
-            fatalError(
-                "An operation was encoded as a normal entry of the log, which it does not become.")
+        case .addRole(let name): bytes.appendField(1, always: name)
+        case .change: fatalError("A change of the membership has no request in a run.")
         }
+        return bytes
     }
 }
 
@@ -66,7 +81,7 @@ extension Operation.Put {
 }
 
 extension Operation.KeySpan {
-    fileprivate func append(to bytes: inout [UInt8]) {
+    func append(to bytes: inout [UInt8]) {
         bytes.appendField(1, always: Key.bytes(first))
         if let end { bytes.appendField(2, always: Key.bytes(end)) }
     }
@@ -85,6 +100,14 @@ extension Operation.Query {
         span.append(to: &bytes)
         bytes.appendField(3, UInt64(limit))
         bytes.appendField(4, revision)
+        if let order {
+            bytes.appendField(5, UInt64(order.isDescending ? 2 : 1))
+            bytes.appendField(6, UInt64(order.target.rawValue))
+        }
+        bytes.appendField(7, isSerializable)
+        bytes.appendField(8, isKeysOnly)
+        bytes.appendField(9, isCountOnly)
+        bytes.appendField(10, modMin)
         return bytes
     }
 }

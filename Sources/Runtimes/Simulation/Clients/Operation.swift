@@ -12,11 +12,19 @@ enum Operation {
     case revoke(lease: Int64)
     case keepAlive(lease: Int64)
     case change(MembershipChange)
-    /// Requests that a member makes about itself, and the leader about leases.
-    case checkpoint(lease: Int64, remaining: Int64)
+    /// The request that a member makes about itself.
     case attributes(MemberID, name: String)
     /// Requests of the operator. Their answers are not checked; the members must only go on.
     case addRole(name: [UInt8])
+
+    /// Whether a member answers it from its own state, without the others.
+    var isSerializable: Bool {
+        switch self {
+        case .range(let query): query.isSerializable
+        case .transaction(let transaction): transaction.isSerializable
+        default: false
+        }
+    }
 
     struct Put {
         var key: Int
@@ -35,11 +43,20 @@ enum Operation {
     }
 
     struct Query {
+        enum SortTarget: Int, CaseIterable { case key, version, create, mod, value }
+
         var span: KeySpan
         /// 0: the newest.
         var revision: Int64 = 0
         var limit = 0
         var isSerializable = false
+        var order: (target: SortTarget, isDescending: Bool)?
+        var isKeysOnly = false
+        var isCountOnly = false
+        /// Pairs that were last changed before this revision are counted, but not listed.
+        var modMin: Int64 = 0
+        /// Whether it is sent as a RangeStream.
+        var isStreamed = false
     }
 
     struct Txn {
@@ -59,11 +76,16 @@ enum Operation {
             case range(Query)
             case put(Put)
             case delete(KeySpan, wantsPrevious: Bool)
+
+            var query: Query? { if case .range(let query) = self { query } else { nil } }
         }
 
         var compares: [Compare]
         var success: [Step]
         var failure: [Step]
+
+        var isReadOnly: Bool { (success + failure).allSatisfy { $0.query != nil } }
+        var isSerializable: Bool { (success + failure).allSatisfy { $0.query?.isSerializable == true } }
     }
 }
 
@@ -85,7 +107,7 @@ enum Answer: Equatable {
     case unknown
     /// The call was not executed, and never will be.
     case dropped
-    /// The member takes no connection, so that the call was not sent.
+    /// The member takes no connection, or is a learner, so that the call was not begun.
     case unsent
 
     /// An operation's part of a transaction's answer.
@@ -121,17 +143,6 @@ struct Pair: Equatable {
     var version: Int64
     var value: [UInt8]
     var lease: Int64
-}
-
-/// A request on its way to a member.
-struct Request {
-    /// The client that waits; nil for a request of the member itself.
-    var client: Int?
-    /// The client's number of this call.
-    var call: Int
-    /// Place of the member it is sent to.
-    var member: Int
-    var operation: Operation
 }
 
 /// Keys are numbered; this is their form on the wire.

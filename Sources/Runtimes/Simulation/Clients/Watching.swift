@@ -1,94 +1,108 @@
-import MVCC
+import EtcdAPI
+import HTTP
+import Wire
 
-/// A client that watches a range during the whole run. When it connects to another member, it goes on behind
-/// the last revision it has seen.
-struct Watching {
+/// A client that watches one or two ranges on one stream during the whole run, and now and then does not
+/// read. When it connects to another member, it goes on behind the last revision it has seen.
+final class Watching: GRPCResponseHandler {
     let number: Int
-    private let scenario: Scenario
     private var chance: Chance
-    private(set) var checker: WatchChecker
-    /// The start of the member to which the client is connected, and its watcher there.
-    private var connection: (boot: BootID, watcher: WatcherID)?
-    private(set) var connections = 0
+    /// The id of a watcher is its place here, plus one.
+    private var checkers: [WatchChecker] = []
+    private var connection: ClientConnection?
+    private var stream: GRPCClientCall?
+    /// The events of a response of which more fragments follow.
+    private var fragments: [WatchChecker.Seen] = []
 
     init(number: Int, scenario: Scenario, chance: Chance) {
         self.number = number
-        self.scenario = scenario
         self.chance = chance
-        let first = self.chance.below(scenario.keys)
-        let isWide = self.chance.happens(600)
-        let span =
-            isWide ? Operation.KeySpan(first: 0, end: scenario.keys) : Operation.KeySpan(first: first)
-        checker = WatchChecker(span: span, first: 1)
+        for _ in 0..<self.chance.pick([1, 1, 2]) {
+            var span = Operation.KeySpan(first: self.chance.below(scenario.keys))
+            if self.chance.happens(500) { span = Operation.KeySpan(first: 0, end: scenario.keys) }
+            checkers.append(WatchChecker(span: span, first: 1, wantsPrevious: self.chance.happens(300)))
+        }
     }
 
     /// Connects the client if it is not connected. Now and then it disconnects and goes to another member.
-    mutating func act(in cluster: Cluster) -> Bool {
+    func act(in cluster: Cluster) -> Bool {
         cluster.queue.add(.watcherActs(number), at: cluster.now + chance.between(20_000, 800_000))
-        if let connection {
-            guard let running = cluster.members[connection.boot.member].lives(connection.boot) else {
-                self.connection = nil
-                return true
-            }
-            let isCalm = cluster.phase.isCalm
-            let isRetired = cluster.members[connection.boot.member].isRetired
-            guard isRetired || (!isCalm && chance.happens(100)) else { return false }
-            disconnect(from: running)
+        if stream != nil, cluster.phase.isCalm { return false }
+        if stream == nil || chance.happens(100) { connect(in: cluster) }
+        if cluster.phase.isCalm { return true }
+        if chance.happens(cluster.scenario.blockedWatchPermille) {
+            connection?.stall(for: chance.skewed(1_000, chance.pick([100_000, 3_000_000])))
         }
-        connect(in: cluster)
+        // A WatchRequest {3 progress_request}.
+        if chance.happens(200) { send(3, []) }
         return true
     }
 
-    private mutating func connect(in cluster: Cluster) {
+    private func connect(in cluster: Cluster) {
         let usable = cluster.members.filter { !$0.isRetired && !$0.isSuspect && $0.running != nil }
         guard !usable.isEmpty else { return }
-        let member = chance.pick(usable)
-        guard let running = member.running else { return }
-        let span = checker.span
-        let range = KeyRange(key: Key.bytes(span.first), rangeEnd: span.end.map(Key.bytes) ?? [])
-        let options = WatchOptions(range: range, startRevision: checker.next)
-        let watcher = running.hub.create(options).watcher
-        running.screen.clients[watcher] = number
-        connection = (running.boot, watcher)
-        connections += 1
+        connection?.close()
+        connection = ClientConnection(
+            to: chance.pick(usable), from: "10.3.0.\(number)", window: chance.pick([256, 1 << 20, 1 << 20]))
+        (stream, fragments) = (connection?.call(.watch, self), [])
+        for place in checkers.indices { create(place, in: cluster) }
+    }
+
+    /// Sends a WatchRequest {1 create_request {3 start_revision, 6 prev_kv, 7 watch_id, 8 fragment}}.
+    private func create(_ place: Int, in cluster: Cluster) {
+        let checker = checkers[place]
         cluster.trace.event(cluster.now, 30, number, UInt64(bitPattern: checker.next))
-        cluster.note("watcher \(number) at member \(member.place) from \(checker.next)")
-        member.showLater(running)
+        cluster.note(
+            "watcher \(number).\(place) at member \(connection?.member.place ?? 0) from \(checker.next)")
+        var request: [UInt8] = []
+        checker.span.append(to: &request)
+        request.appendField(3, checker.next)
+        request.appendField(6, checker.wantsPrevious)
+        request.appendField(7, Int64(place + 1))
+        request.appendField(8, chance.happens(300))
+        send(1, request)
     }
 
-    /// The connections of a member broke. If the member is alive, it removes the watcher.
-    mutating func connectionBroke(to member: Member) {
-        guard let connection, connection.boot.member == member.place else { return }
-        if let running = member.lives(connection.boot) { disconnect(from: running) }
-        self.connection = nil
+    private func send(_ field: Int, _ request: [UInt8]) {
+        var message: [UInt8] = []
+        message.appendField(field, always: request)
+        stream?.send(message)
     }
 
-    private mutating func disconnect(from running: Running) {
-        guard let watcher = connection?.watcher else { return }
-        running.hub.cancel(watcher)
-        running.screen.clients[watcher] = nil
-        connection = nil
-    }
-
-    /// Takes events; false when there is no room for them.
-    mutating func see(_ events: [WatchChecker.Seen], in cluster: Cluster) -> Bool {
-        let isCalm = cluster.phase.isCalm
-        if !isCalm, chance.happens(scenario.blockedWatchPermille) { return false }
-        if let verdict = checker.verdict(on: events, model: cluster.referee.model) {
-            cluster.referee.fail("watcher \(number) \(verdict)")
-        }
-        checker.endDelivery()
-        cluster.trace.event(cluster.now, 31, number, UInt64(bitPattern: checker.next))
-        return true
-    }
-
-    mutating func end(compactRevision: Int64, in cluster: Cluster) {
-        connection = nil
-        cluster.note("watcher \(number) is cancelled, compacted at \(compactRevision)")
-        if let verdict = checker.compacted(at: compactRevision, model: cluster.referee.model) {
+    func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) {
+        guard call === stream, let cluster = connection?.cluster else { return }
+        if let verdict = verdict(on: WatchAnswer(bytes.copied()[...]), in: cluster) {
             cluster.referee.fail("watcher \(number) \(verdict)")
         }
     }
 
-    mutating func isComplete(in model: Model) -> Bool { checker.isComplete(in: model) }
+    private func verdict(on answer: WatchAnswer, in cluster: Cluster) -> String? {
+        let (place, model) = (Int(answer.watchID) - 1, cluster.referee.model)
+        cluster.trace.event(
+            cluster.now, 31, number, UInt64(bitPattern: answer.revision ^ answer.watchID << 32))
+        if answer.watchID == -1, !answer.isCancelled {
+            return checkers.indices.compactMap {
+                checkers[$0].verdict(onProgress: answer.revision, model: model)
+            }.first
+        }
+        guard checkers.indices.contains(place) else { return "gets \(answer)" }
+        if answer.isCancelled {
+            cluster.note("watcher \(number).\(place) is cancelled, compacted at \(answer.compactRevision)")
+            defer { create(place, in: cluster) }
+            return checkers[place].compacted(at: answer.compactRevision, model: model)
+        }
+        fragments += answer.events
+        if answer.isFragment || fragments.isEmpty { return nil }
+        defer { checkers[place].endDelivery() }
+        return checkers[place].verdict(on: exchange(&fragments, with: []), model: model)
+    }
+
+    func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
+        if call === stream { stream = nil }
+    }
+
+    /// The revision from which on one of its watchers has not seen the changes; nil if there is none.
+    func awaitedRevision(in model: Model) -> Int64? {
+        checkers.indices.first { !checkers[$0].isComplete(in: model) }.map { checkers[$0].next }
+    }
 }

@@ -51,6 +51,29 @@ struct Workload {
         }
     }
 
+    /// A call of a `CarelessClient`: its request, its answer or its revision is large, or it compacts.
+    mutating func large(in cluster: Cluster) -> Operation {
+        revision = cluster.referee.calls.horizon.revision
+        let isSerializable = chance.happens(500)
+        var wide = query(isSerializable: isSerializable)
+        wide.span = Operation.KeySpan(first: 0, end: scenario.keys)
+        var steps: [Operation.Txn.Step] = [.range(wide)]
+        switch chance.below(16) {
+        case 0..<4: return .range(wide)
+        case 4..<7:
+            (wide.order, wide.modMin, wide.isStreamed) = (nil, 0, true)
+            return .range(wide)
+        case 7: return .delete(span(), wantsPrevious: true)
+        case 8: return .compact(revision: revision)
+        case 9..<12: steps += (0..<chance.below(4)).map { _ in .range(query(isSerializable: isSerializable)) }
+        case 12, 13: steps += self.steps() + [.range(wide)]
+        default: steps += (chance.below(scenario.keys)..<scenario.keys).map { .put(put(key: $0)) }
+        }
+        let compares = chance.happens(300) ? [compare()] : []
+        return .transaction(
+            .init(compares: compares, success: steps.shuffled(using: &chance), failure: [.range(wide)]))
+    }
+
     /// Whether it asks to keep a lease alive that this client knows to have ended.
     func isOfEndedLease(_ operation: Operation) -> Bool {
         if case .keepAlive(let lease) = operation { ended.contains(lease) } else { false }
@@ -105,6 +128,11 @@ struct Workload {
     private mutating func query(isSerializable: Bool = false) -> Operation.Query {
         var query = Operation.Query(span: span(), isSerializable: isSerializable)
         if chance.happens(200) { query.limit = 1 + chance.below(3) }
+        if chance.happens(200) {
+            query.order = (chance.pick(Operation.Query.SortTarget.allCases), chance.happens(500))
+        }
+        if chance.happens(100) { query.modMin = max(0, revision - Int64(chance.below(20))) }
+        (query.isKeysOnly, query.isCountOnly) = (chance.happens(100), chance.happens(50))
         return query
     }
 
@@ -117,7 +145,8 @@ struct Workload {
     private mutating func grant() -> Operation {
         leaseCount += 1
         let lease = Int64(client + 1) * 1_000_000 + leaseCount
-        return .grant(lease: lease, ttl: Int64(1 + chance.below(Int(scenario.ttlMax))))
+        return .grant(
+            lease: lease, ttl: max(scenario.minimumTTL, Int64(1 + chance.below(Int(scenario.ttlMax)))))
     }
 
     private mutating func keepAlive() -> Operation {

@@ -9,13 +9,14 @@ extension Event {
         switch self {
         case .tick(let boot), .turn(let boot), .written(let boot), .apply(let boot), .flush(let boot),
             .snapshot(let boot), .snapshotDrafted(let boot), .snapshotSent(let boot, _, _),
-            .housekeeping(let boot), .expire(let boot, _, _), .showWatchers(let boot), .leave(let boot),
+            .housekeeping(let boot), .expire(let boot, _, _), .pass(let boot), .leave(let boot),
             .stop(let boot, _), .archive(let boot):
             boot.member
         case .message(let message): cluster.member(message.to)?.place
         case .snapshotArrives(let stream): cluster.member(stream.message.to)?.place
-        case .request(let request): request.member
-        case .answer, .clientActs, .clientLooks, .watcherActs, .torment, .chase, .operatorActs, .crash,
+        case .worked(let boot, _): boot.member
+        case .transfer, .carelessClientActs: nil
+        case .callEnds, .clientActs, .clientLooks, .watcherActs, .torment, .chase, .operatorActs, .crash,
             .start, .damage, .leaderHangs, .leaderHung, .phase, .administratorActs:
             nil
         }

@@ -1,4 +1,6 @@
 import Raft
+import Replication
+import Services
 
 /// Identifies one start of one member. Events of an earlier start are ignored by a later one.
 struct BootID: Equatable {
@@ -32,16 +34,20 @@ enum Event {
     case snapshotDrafted(BootID)
     /// The member makes its own requests.
     case housekeeping(BootID)
-    /// Expired leases, found while the member led `term`, reach the replica.
-    case expire(BootID, Term, [Int64])
+    /// The revocation of a lease that expired while the member led `term` reaches the replica.
+    case expire(BootID, Term, ProposedEntry)
     /// The member writes to its archive.
     case archive(BootID)
-    /// Watchers get new events.
-    case showWatchers(BootID)
-    /// A client's request reaches a member.
-    case request(Request)
-    /// An answer reaches a client.
-    case answer(client: Int, call: Int, Answer)
+    /// The event loop of the member runs a pass.
+    case pass(BootID)
+    /// Another thread of the member has an answer for the event loop.
+    case worked(BootID, EngineAnswer)
+    /// A client reads from its connection and writes to it.
+    case transfer(ClientConnection)
+    /// A client looks at how its call has ended.
+    case callEnds(Call)
+    /// A careless client begins calls or gives them up.
+    case carelessClientActs(Int)
     /// The client begins its next call.
     case clientActs(Int)
     /// The client checks whether its call takes too long.

@@ -93,12 +93,6 @@ extension Member {
 
     private func begin(_ running: Running) {
         let boot = running.boot
-        running.screen.show = { [unowned cluster] client, _, events in
-            cluster.watchers[client].see(events, in: cluster)
-        }
-        running.screen.end = { [unowned cluster] client, revision in
-            cluster.watchers[client].end(compactRevision: revision, in: cluster)
-        }
         compare(running)
         chooseProgram(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))

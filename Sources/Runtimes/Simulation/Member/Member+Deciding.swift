@@ -24,7 +24,7 @@ extension Member {
     /// A tick passes. All ticks that pass during a write of the replica worker count as one.
     func tick(_ running: Running) {
         plan(.tick(running.boot), in: tickInterval)
-        searchExpiredLeases(running)
+        running.loop.tick()
         if isHealing { endHealingIfWhole(running) }
         guard self.running != nil else { return }
         running.tickDue = running.tickDue ?? now
@@ -42,18 +42,19 @@ extension Member {
         }
     }
 
-    /// Proposes an entry of a client. Half of them are alone in the pass of their event loop, and try the
-    /// short path.
-    func submit(_ entry: ProposedEntry, _ running: Running) {
+    /// Proposes the entries of a pass of the event loop. Half of those that suit the short path try it.
+    func submit(_ entries: [ProposedEntry], areBrief: Bool, _ running: Running) {
         var isTaken = false
-        if running.ownWriteBegan == nil, ShortPath.suits([entry], running.keyspace), chance.happens(500) {
+        if running.ownWriteBegan == nil, areBrief, ShortPath.suits(entries, running.keyspace),
+            chance.happens(500)
+        {
             let isMailWaiting = !running.inbox.isEmpty || !running.applying.isEmpty
             drive(running) { () throws(MemberFailure) in
                 isTaken = try running.replicaWorker.beginShortPath(
-                    [entry], isMailWaiting: isMailWaiting, at: now, into: &running.outbox)
+                    entries, isMailWaiting: isMailWaiting, at: now, into: &running.outbox)
             }
         }
-        if !isTaken { tell(.proposals([entry]), running) }
+        if !isTaken { tell(.proposals(entries), running) }
     }
 
     /// Makes one call of the replica worker, delivers its letters, and begins the write that is due.
@@ -96,7 +97,8 @@ extension Member {
             let decided = running.replicaWorker.shortPath.decided
             decided.forEach(witness)
             apply(decided, running)
-            take(running.applyWorker.endTurn(applied: now, answering: 0, into: &running.outbox), running)
+            let batch = running.applyWorker.endTurn(applied: now, answering: 0, into: &running.outbox)
+            running.loop.tell(.applied(batch))
         }
         running.replicaWorker.endShortPath(isApplied: isFree, into: &running.outbox)
         deliver(running)

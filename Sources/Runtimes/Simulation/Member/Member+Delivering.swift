@@ -1,6 +1,7 @@
 import MemberCore
 import Raft
 import Replication
+import Services
 import Store
 
 /// Delivers the letters of the workers, as the daemon's switchboard does, and shows them to the referee.
@@ -34,13 +35,16 @@ extension Member {
         case .membershipChanged:
             // There is some time to tell the others that the entries are committed.
             if running.membership.isRemoved(id) { plan(.leave(running.boot), in: 1_000_000) }
-        case .answers(let batch, _): take(batch, running)
+        case .answers(let batch, loop: 0): running.loop.tell(.applied(batch))
+        case .answers(let batch, _):
+            if batch.replies.contains(where: { $0.id == running.publishing }) { running.isPublished = true }
         case .refused(let refusal):
             cluster.referee.dropped(refusal.tag)
             if refusal.tag == running.publishing { running.publishing = nil }
-            answer(refusal.tag, .dropped, in: running)
-        case .readsDropped(let tokens): for token in tokens { answer(token, .unknown, in: running) }
-        case .leaderChanged, .restored: break
+            running.loop.tell(.answered(.dropped([refusal.tag], .dropped)))
+        case .readsDropped(let tokens): running.loop.tell(.answered(.readsDropped(tokens)))
+        case .leaderChanged: running.loop.tell(.answered(.leaderChanged))
+        case .restored: disturb(until: cluster.now)
         }
     }
 

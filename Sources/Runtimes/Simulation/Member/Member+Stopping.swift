@@ -26,10 +26,7 @@ extension Member {
             try? write(running)
         }
         disk = death == .powerless ? disk.afterCrash(seed: chance.next()) : disk.afterExit()
-        for (_, waiter) in running.waiters.sorted(by: { $0.key < $1.key }) {
-            cluster.answer(waiter.client, waiter.call, .unknown, after: chance.between(100, 2_000))
-        }
-        cluster.connectionsBreak(to: self)
+        running.loop.end()
     }
 
     /// The daemon ends itself, because it is unknown what is on its disk. Any other failure is a bug: no disk

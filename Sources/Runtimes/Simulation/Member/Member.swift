@@ -1,5 +1,6 @@
 import Journal
 import MemberCore
+import Net
 import Raft
 import Replication
 import Store
@@ -47,9 +48,15 @@ final class Member {
     /// The time until which the disk is slow.
     var slowUntil = Moment.start
     /// The time until which a kind of work neither ends nor fails.
-    var hangs: [Impediment: Moment] = [:]
+    var hangs: [Impediment: Moment] = [:] {
+        didSet { disturb(until: hangs[.expiry] ?? .start) }
+    }
     /// The time until which the process is paused, as by SIGSTOP. Its events wait meanwhile.
-    var pausedUntil = Moment.start
+    var pausedUntil = Moment.start {
+        didSet { disturb(until: pausedUntil) }
+    }
+    /// The last time at which its event loop stands still, or a snapshot has replaced its state.
+    private(set) var disturbedUntil = Moment.start
     /// The number of the machine in the peer URLs. A member that replaces another one has the same number.
     let address: Int
     /// By how much the clock runs faster than real time, in millionths.
@@ -84,7 +91,7 @@ final class Member {
 
     /// Microseconds on the member's clock.
     func clock(at moment: Moment) -> UInt64 {
-        let drift = Int64(moment.microseconds) / 1_000_000 * skew
+        let drift = Int64(moment.microseconds) * skew / 1_000_000
         return Member.clockOrigin + clockOffset + UInt64(Int64(moment.microseconds) + drift)
     }
 
@@ -102,8 +109,10 @@ final class Member {
     /// The time at which this kind of work goes on, or nil if it does not hang.
     func endOfHang(_ work: Impediment) -> Moment? { hangs[work].flatMap { cluster.now < $0 ? $0 : nil } }
 
-    /// The lessor's time.
-    var leaseTime: Duration { .microseconds(Int64(clock(at: cluster.now))) }
+    func disturb(until moment: Moment) { disturbedUntil = max(disturbedUntil, moment) }
+
+    /// The time that the services are told.
+    var loopTime: MonotonicTime { MonotonicTime(nanoseconds: now.nanoseconds) }
 
     /// The real time of one tick of the member's clock.
     var tickInterval: UInt64 { UInt64(Int64(cluster.scenario.tick) * (1_000_000 - skew) / 1_000_000) }

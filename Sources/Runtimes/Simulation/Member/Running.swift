@@ -23,8 +23,6 @@ final class Running {
     var ownWriteBegan: Instant?
     /// When the tick was due that the next turn begins with.
     var tickDue: Instant?
-    /// The time since the last search for expired leases.
-    var sinceSearch = Duration.zero
     /// The time of the last turn that was planned for the commit notices that the worker holds.
     var noticesPlanned: Instant?
     var leads = false
@@ -52,28 +50,10 @@ final class Running {
 
     // Clients, and requests of its own.
     let reader: KeyspaceReader
-    let hub: WatchHub
-    let screen = WatchScreen()
+    let loop: SimulatedLoop
     var ids: RequestIDs
-    var isShowPlanned = false
-    var leaderLease: LeaderLease
-    /// The callers that wait, by the id of their request or read.
-    var waiters: [UInt64: Waiter] = [:]
     var isPublished = false
     var publishing: UInt64?
-
-    /// A caller that waits for an answer.
-    struct Waiter {
-        var client: Int
-        var call: Int
-        /// Of a read.
-        var query: Operation.Query?
-        /// Of a renewal.
-        var lease: Int64?
-        /// The time at which the quorum was asked, and the term that the member led then.
-        var asked = Duration.zero
-        var term: Term?
-    }
 
     /// Puts the workers of `member` together from what its start has found.
     init(_ member: Member, _ booted: consuming Boot, _ settings: MemberSettings) throws {
@@ -84,7 +64,7 @@ final class Running {
             minimumTTL: scenario.minimumTTL, tokens: .none)
         boot = BootID(member: member.place, number: member.boots)
         let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
-        ids = source.ids(loop: 0)
+        ids = source.ids(loop: RequestIDs.loopsMax - 1)
         applyWorker = ApplyWorker(
             settings, machine: StateMachine(store, booted.state, boot: source), status: status,
             snapshots: member.snapshots)
@@ -101,8 +81,7 @@ final class Running {
             at: member.now)
         flusher = Flusher(store.keyspace)
         reader = store.keyspace.makeReader()
-        hub = WatchHub(reader: store.keyspace.makeReader(), number: 0)
-        leaderLease = LeaderLease(tick: settings.heartbeatInterval)
+        loop = SimulatedLoop(member, boot, store, SimulatedEngine(status), ids: source)
     }
 
     var replica: Replica { replicaWorker.replica }

@@ -1,0 +1,49 @@
+/// A client that begins many large calls at once while there are faults. Then it reads their answers, or
+/// trickles, stalls, cancels or vanishes. It has no timeout, so the member has to end every call.
+struct CarelessClient {
+    private enum Habit: CaseIterable { case reads, trickles, stalls, cancels, vanishes }
+
+    let number: Int
+    private var workload: Workload
+    private var chance: Chance
+    private var habit = Habit.reads
+    private var connection: ClientConnection?
+    private var calls: [Call] = []
+
+    init(number: Int, scenario: Scenario, chance: Chance) {
+        self.number = number
+        self.chance = chance
+        workload = Workload(client: scenario.clients + number, scenario: scenario, chance: self.chance.fork())
+    }
+
+    var openCall: Call? { calls.first { !$0.isOver } }
+
+    /// Gives the last calls up if that is its habit, and begins new ones when they are over.
+    mutating func act(in cluster: Cluster) {
+        if habit == .cancels { for call in calls where chance.happens(500) { call.cancel() } }
+        if habit == .vanishes { connection?.close() }
+        if cluster.phase.isCalm { return }
+        let pause = chance.skewed(10_000, cluster.scenario.wildTime / 5)
+        cluster.queue.add(.carelessClientActs(number), at: cluster.now + pause)
+        guard openCall == nil else { return }
+        connection?.close()
+        connection = ClientConnection(
+            to: chance.pick(cluster.members), from: "10.2.0.\(number)",
+            window: chance.pick([64, 256, 1 << 20]))
+        guard let connection else { return }
+        habit = chance.pick(Habit.allCases)
+        cluster.note("careless client \(number) \(habit)")
+        switch habit {
+        case .reads: break
+        case .trickles: connection.trickle = chance.pick([100, 400])
+        case .stalls, .cancels: connection.stall(for: chance.between(100_000, 4_000_000))
+        case .vanishes: connection.stall(for: 2 * pause)
+        }
+        calls = (0...chance.below(12)).map { [number] place in
+            let call = Call(
+                workload.large(in: cluster), by: "careless client \(number) call \(place)", in: cluster)
+            call.send(over: connection) { _ in }
+            return call
+        }
+    }
+}
