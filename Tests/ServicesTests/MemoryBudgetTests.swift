@@ -18,8 +18,6 @@ import Testing
     init() throws {
         member = try TestMember {
             ($0.inflightBytesMax, $0.proposalsMax) = (Self.budget, 16)
-            // Nothing is ever flushed here.
-            $0.pacedFromBytes = 1 << 40
         }
         careless = TestConnection(to: member, from: "10.0.0.1:1")
         modest = TestConnection(to: member, from: "10.0.0.2:1")
@@ -145,16 +143,17 @@ import Testing
     }
 
     @Test func `slows large writes down while the database lags behind, and no small ones`() throws {
-        let member = try TestMember { ($0.pacedFromBytes, $0.pacedBytesPerSecond) = (0, 16 * 210_000) }
+        member.diskRoom.value.withLock { $0 = 1 }
         let connections = ["10.0.0.1:1", "10.0.0.2:1"].map { TestConnection(to: member, from: $0) }
         connections[0].put(bytes: 10_000, times: 50)
         member.serve(connections, passes: 20)
         connections[1].put(bytes: 10, times: 50)
-        member.serve(connections, passes: 3)
+        member.serve(connections, passes: 20)
         #expect(connections.map(\.answered) == [1, 50])
+        member.diskRoom.value.withLock { $0 = 200_000 }
         member.advance(.seconds(1))
-        member.serve(connections, passes: 3)
-        #expect((19...24).contains(connections[0].answered))
+        member.serve(connections, passes: 20)
+        #expect(connections[0].answered == 21)
     }
 
     @Test func `refuses only the heaviest client when holding it back is not enough`() throws {

@@ -99,7 +99,8 @@ package struct DiskPacer: Sendable {
     package mutating func pause(
         of work: Work, _ urgency: Urgency, processorTime: Duration = .zero, at now: Duration
     ) -> Duration {
-        pause(of: work, cost: 0, lasting: processorTime / urgency.rawValue, at: now)
+        if urgency == .awaited { workDue[work] = now - processorTime }
+        return pause(of: work, cost: 0, lasting: processorTime / urgency.rawValue, at: now)
     }
 
     /// The scrubber reads 4 MiB a second at most, which takes up to 2 % of a core.
@@ -156,7 +157,6 @@ package struct DiskPacer: Sendable {
         -> Duration
     {
         unpaid += cost
-        window.hasWork = true
         advance(to: now)
         window.hasWork = true
         let due = max((workDue[work] ?? now) + time, now - Self.creditMax)

@@ -108,7 +108,8 @@ package struct Flusher: ~Copyable {
         // This holds also while the compaction has to wait, or a thread that waits for more writes might wait
         // for ever.
         report.hasMore = !compactions.isEmpty
-        report.isFlushDue = scan.map { $0.isFull(pagesMax: compactionPagesMax) && mayDelete($0.compaction) } ?? false
+        report.isFlushDue =
+            scan.map { $0.isFull(pagesMax: compactionPagesMax) && mayDelete($0.compaction) } ?? false
     }
 
     /// True while compactions wait for the end of a dump, see `Keyspace.beginDump`.

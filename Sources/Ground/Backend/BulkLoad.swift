@@ -1,3 +1,5 @@
+import CLMDB
+import CPlatform
 import Glibc
 import Invariants
 
@@ -96,6 +98,11 @@ package struct BulkLoad: ~Copyable {
     private mutating func commit() throws(BackendError) {
         pendingBytes = 0
         if let transaction = transaction.take() { try transaction.commit() }
+        // The disk works meanwhile, so that neither the final sync nor one of the log waits for all of it.
+        var descriptor: mdb_filehandle_t = -1
+        if let environment, unsafe mdb_env_get_fd(environment.generation.environment, &descriptor) == 0 {
+            _ = platform_start_writeback(descriptor, 0, 0)
+        }
     }
 
     /// Makes the file durable and closes it.

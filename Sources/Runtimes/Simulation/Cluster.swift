@@ -226,7 +226,7 @@ final class Cluster {
         case .flush(let boot):
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 4, boot.member, UInt64(running.keyspace.currentRevision))
-            member.flush(running)
+            if let next = running.nextFlush, next.due <= now { member.flush(running) }
         case .pass(let boot):
             guard let (member, running) = living(boot) else { return false }
             if let end = member.endOfHang(.expiry) {

@@ -43,6 +43,8 @@ final class TestMember: SessionHost {
     private let workTime = Mutex<Duration>.Box(.zero)
     /// The stages of the calls that have ended.
     private let ended = Mutex<[[CallStage]]>.Box([])
+    /// The bytes of large entries after which further ones have to wait.
+    let diskRoom = Mutex<Int>.Box(.max)
     /// Work with passwords waits while true.
     var holdsPasswords = false
 
@@ -77,6 +79,12 @@ final class TestMember: SessionHost {
                     return time
                 }
             })
+        context.entryPause = { [diskRoom] bytes in
+            diskRoom.value.withLock { room in
+                room -= bytes
+                return room > 0 ? .zero : .seconds(1)
+            }
+        }
         context.trace = { [ended] report in ended.value.withLock { $0.append(report.stages) } }
         services = LoopServices(context: context, index: 0, reader: keyspace.makeReader())
         try bootstrap(role)

@@ -28,7 +28,7 @@ void platform_unlock(int descriptor);
 
 /// close(2), but a large file that has no name any more is given to a thread that frees it a MiB at a time.
 /// To free 64 MB at once takes 10 ms, and on a disk mounted with `discard` every sync waits 50 ms for it.
-/// After each step `pause` is given the steps that are left of all files, and returns the microseconds to wait.
+/// After each step `pause` is given the steps left of all files, and returns the microseconds to wait.
 ///
 /// `path` is the name that the file has or had; empty if it never had one. The file stays whole for anyone
 /// else who has opened it, but `descriptor` must have no duplicate.

@@ -84,11 +84,12 @@ struct SnapshotThread {
         return try writer.finish()
     }
 
-    /// Pauses, but ends at once when `stop` arrives.
+    /// Pauses, but ends at once when `stop` arrives or a member begins to wait.
     private mutating func rest(_ pause: Duration) {
-        let end = MonotonicTime.now() + pause
-        rested += pause
-        while !worker.isStopping, MonotonicTime.now() < end {
+        let (began, wasAwaited) = (MonotonicTime.now(), worker.isAwaited)
+        let end = began + pause
+        defer { rested += MonotonicTime.now() - began }
+        while !worker.isStopping, worker.isAwaited == wasAwaited, MonotonicTime.now() < end {
             if switchboard.snapshotBell.wait(timeout: end - MonotonicTime.now()) { takeInputs() }
         }
     }

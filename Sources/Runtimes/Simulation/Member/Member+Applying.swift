@@ -60,13 +60,14 @@ extension Member {
     }
 
     private func planFlush(_ running: Running, within delay: UInt64) {
-        guard delay < running.flushDelay ?? .max else { return }
-        running.flushDelay = delay
-        plan(.flush(running.boot), in: chance.between(delay / 2, delay + 1))
+        guard delay < running.nextFlush?.delay ?? .max else { return }
+        let wait = chance.between(delay / 2, delay + 1)
+        running.nextFlush = (cluster.now + wait, delay)
+        plan(.flush(running.boot), in: wait)
     }
 
     func flush(_ running: Running) {
-        running.flushDelay = nil
+        running.nextFlush = nil
         let records = running.keyspace.unflushedRecordCount
         running.flusher.compactionPagesMax = disk.pacer.with { $0.compactionPages(beside: records) }
         do {

@@ -37,8 +37,8 @@ final class Running {
     var isApplyPlanned = false
     var appliesSinceCompared = 0
     var flusher: Flusher
-    /// The delay with which the next flush was planned.
-    var flushDelay: UInt64?
+    /// The next flush, and the delay with which it was planned. Flushes that it has overtaken are left out.
+    var nextFlush: (due: Moment, delay: UInt64)?
 
     var snapshotWorker: SnapshotWorker
     var snapshotting: [SnapshotInput] = []
