@@ -142,7 +142,7 @@ def test_a_compaction_snapshots_and_a_backup_on_slow_disks_cost_no_leader():
         with throttled(cluster, 500), Writers([leader], timeout=10) as writers:
             writers.wait_for_more(200)
             request = message("CompactionRequest")(revision=before.header.revision, physical=True)
-            client.kv("Compact", request, timeout=300)
+            client.kv("Compact", request, response="CompactionResponse", timeout=300)
             blobs = leader.client().channel.unary_stream("/etcdserverpb.Maintenance/Snapshot")(b"", timeout=300)
             for each in cluster.members:
                 each.logged("saved snapshot", 300)
