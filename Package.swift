@@ -80,6 +80,7 @@ let package = Package(
         module("Backend", ["FileOwner", "CLMDB", "CPlatform"]),
         module("Bolt", ["CPlatform"]),
         module("HPACK", []),
+        module("Scheduling", [deque]),
         module("GoFlags", ["Wire"]),
         module("Net", ["CPlatform", heap]),
         module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform"]),
@@ -88,16 +89,16 @@ let package = Package(
 
         // Core.
         module("Raft", []),
-        module("MVCC", ["Backend", "Wire", "CPlatform", deque, heap]),
+        module("MVCC", ["Backend", "Wire", "CPlatform", "Scheduling", deque]),
 
         // Components.
         module("Replication", ["Raft"]),
         module("Journal", ["FileOwner", "Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
-        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", deque]),
+        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
 
-        module("Gateway", ["HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
+        module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
 
         module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
 
@@ -109,7 +110,7 @@ let package = Package(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", deque, protobuf, logging,
+                "Telemetry", "Scheduling", deque, protobuf, logging,
             ]),
         module(
             "Peers",
@@ -240,6 +241,7 @@ let package = Package(
             name: "TestSupport", dependencies: ["Net", "Raft", logging], path: "Tests/TestSupport",
             swiftSettings: common),
         tests("WireTests", ["Wire"]),
+        tests("SchedulingTests", ["Scheduling"]),
         tests("GoFlagsTests", ["GoFlags"]),
         tests("EtcdAPITests", ["EtcdAPI", protobuf]),
         tests("BackendTests", ["Backend", "CLMDB"]),
@@ -300,7 +302,8 @@ let package = Package(
 // A module lies in the folder of its floor (docs/architecture.md).
 let floors = [
     "C": "CLMDB CZlib COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
-    "Ground": "EtcdAPI Wire Backend Net HPACK TLS Telemetry Bolt Terminal GoFlags FileOwner Invariants",
+    "Ground": "EtcdAPI Wire Backend Net HPACK TLS Telemetry Bolt Terminal GoFlags FileOwner Invariants"
+        + " Scheduling",
     "Core": "Raft MVCC",
     "Components": "Replication Journal Store HTTP",
     "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",

@@ -1,5 +1,6 @@
 import Net
 import Raft
+import Scheduling
 import Services
 import Store
 import Synchronization
@@ -33,7 +34,7 @@ final class DirectEngine: Engine {
     func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) { refuse() }
     func perform(_ id: UInt64, _ operation: MaintenanceOperation) { refuse() }
     func askLeader(_ id: UInt64, _ request: LeaderQuery) { refuse() }
-    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) { refuse() }
+    func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) { refuse() }
     func transferLeadership(to target: MemberID) { refuse() }
 
     private func refuse() -> Never { preconditionFailure("no workload asks for it") }

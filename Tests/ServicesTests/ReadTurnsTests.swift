@@ -3,6 +3,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import MVCC
+import Scheduling
 import Store
 import SwiftProtobuf
 import Synchronization
@@ -13,22 +14,6 @@ import Testing
 
 /// How an event loop shares its time between long reads and other calls.
 @Suite struct ReadTurnsTests {
-    private final class Endless: ReadTask {
-        let connection: UInt64
-        let account: ClientAccount? = nil
-        private(set) var portions = 0
-
-        init(connection: UInt64) { self.connection = connection }
-
-        func advance(_ work: inout Int) -> Bool {
-            work += ReadWork.portion
-            portions += 1
-            return true
-        }
-
-        func end(_ status: GRPCStatus) {}
-    }
-
     private func filled(window: UInt32 = 0x7000_0000) throws -> TestMember {
         let member = try TestMember(window: window)
         var write = member.keyspace.beginWrite()
@@ -46,14 +31,6 @@ import Testing
         }
     }
 
-    @Test func `a connection with many reads gets as much as one with a single read`() {
-        let turns = ReadTurns()
-        let (many, single) = ((0..<100).map { _ in Endless(connection: 1) }, Endless(connection: 2))
-        for task in many + [single] { turns.add(task) }
-        for _ in 0..<100 { turns.run() }
-        #expect(single.portions == 200 && many.allSatisfy { $0.portions == 2 })
-    }
-
     @Test func `a small Get is answered in its pass beside lists and pages, and no pass works long`() throws {
         let member = try filled()
         let requests =
@@ -61,14 +38,14 @@ import Testing
             + Array(repeating: list { $0.limit = 500 }, count: 20)
             + [list { ($0.sortTarget, $0.sortOrder, $0.limit) = (.value, .descend, 10) }]
         let streams = try requests.map { try member.post(.range, $0) }
-        let turns = member.services.kv.turns
+        let turns = member.scheduler
         var passes = 0
         while streams.contains(where: { member.status($0) == nil }), passes < 1000 {
             let get = try member.post(.range, list { ($0.key, $0.rangeEnd) = (data("k10001"), data("")) })
-            let before = turns.totalWork
+            let before = turns.totalCost / Cost.key
             member.pass()
             try member.check(get)
-            #expect(turns.totalWork - before < 2 * ReadTurns.passWork)
+            #expect(turns.totalCost / Cost.key - before < 2 * turns.limits.passCost / Cost.key)
             passes += 1
         }
         #expect(passes > 10)
@@ -82,22 +59,22 @@ import Testing
         let member = try filled()
         let stream = try member.post(method, list())
         member.pass()
-        let turns = member.services.kv.turns
-        let before = turns.totalWork
+        let turns = member.scheduler
+        let before = turns.totalCost / Cost.key
         #expect(!turns.isEmpty)
         member.reset(stream)
-        #expect(turns.isEmpty && turns.totalWork - before < 10)
+        #expect(turns.isEmpty && turns.totalCost / Cost.key - before < 10)
     }
 
     @Test func `an answer is prepared as the window of its client opens`() throws {
         let member = try filled(window: 1000)
         let stream = try member.post(.range, list())
         member.run()
-        let turns = member.services.kv.turns
-        let before = turns.totalWork
+        let turns = member.scheduler
+        let before = turns.totalCost / Cost.key
         #expect(turns.isEmpty && member.keyspace.environment.openReads == 0)
         member.allow(stream, 1 << 20)
-        #expect(turns.totalWork - before > 4000)
+        #expect(turns.totalCost / Cost.key - before > 4000)
         #expect(try member.responses(stream, RangeResponse.self).first?.kvs.count == 6000)
     }
 
@@ -109,7 +86,7 @@ import Testing
         try member.put("name/0", "late")
         let request = LeaderRequest.with { $0.name = data("name") }
         let leader: LeaderResponse = try member.call(.leader, request)
-        #expect(text(leader.kv.key) == "name/10000" && member.services.kv.turns.totalWork > 6000)
+        #expect(text(leader.kv.key) == "name/10000" && member.scheduler.totalCost / Cost.key > 6000)
         let observer = try member.post(.observe, request)
         member.run()
         try member.delete("name/10000")
@@ -138,7 +115,7 @@ import Testing
         try member.check(streams[0])
         #expect(member.status(streams[2])?.text == "etcdserver: duplicate key given in txn request")
         #expect(try member.get("k7").count == 1 && member.get("k-7").count == 0)
-        #expect(member.services.isDrained && member.services.clients?.memory.usedBytes == 0)
+        #expect(member.services.isDrained && member.services.clients?.scheduler.held.bytes == 0)
     }
 
     @Test func `a lock is taken whose name has more keys than the apply step reads`() throws {

@@ -1,4 +1,5 @@
 import Net
+import Scheduling
 
 /// One call of a client: the request, and the methods that answer it.
 ///
@@ -37,14 +38,11 @@ package final class GRPCCall: HTTP2Stream {
     package var mayTakeEffect = false
     /// The account of its connection. It stays when the call has ended.
     package let account: ClientAccount?
-    /// The size of its entry while that is counted by the `MemoryBudget`; otherwise 0.
-    package internal(set) var entrySize = 0
-    /// What the application counts for the entry while it is proposed.
-    package var entryLoad = 0
-    /// The application sets it while the entry waits for its turn.
-    package var isEntryQueued = false
-    /// What the `MemoryBudget` counts for its answer besides the queued bytes (`reserveAnswer`).
-    var reservedAnswerBytes = 0
+    /// What its request holds until the log or another member has answered, even if the call ends before.
+    package var requestMemory: Reservation?
+    package var placeInLog: Reservation?
+    /// What its answer holds besides the queued bytes (`reserveAnswer`).
+    var answerMemory: Reservation?
     /// Nil unless messages wait for the handler.
     var backlog: InputBacklog?
     /// True while its messages wait because the connection had too much unread when the call began.
@@ -205,6 +203,7 @@ package final class GRPCCall: HTTP2Stream {
         let unread = queuedBytes - allowance
         guard unread > 0 else { return false }
         if unread >= HTTPLimits.unreadAnswerBytesMax { return true }
+        if account?.share.hasRoom(forAnswer: 0) == false { return true }
         return session.map { $0.unsentBytes >= $0.limits.unsentBytesMax } ?? false
     }
 
@@ -215,6 +214,7 @@ package final class GRPCCall: HTTP2Stream {
         handler = nil
         isOpen = false
         dropBacklog()
+        if outbound.sourceCount == 0 { answerMemory = nil }
         if let session { return session.finish(self, status) }
         self.status = status
         tellInner()
@@ -225,6 +225,7 @@ package final class GRPCCall: HTTP2Stream {
 
     private func tellInner() {
         if outbound.byteCount >= HTTPLimits.innerLowWaterBytes { isAboveLowWater = true }
+        inner?.unread?.resize(to: outbound.heldBytes)
         inner?.reader?.spoke(self)
     }
 
@@ -261,7 +262,7 @@ package final class GRPCCall: HTTP2Stream {
         self.handler = nil
         isOpen = false
         dropBacklog()
-        reserveAnswer(bytes: 0)
+        answerMemory = nil
         handler?.cancelled(self)
         if !isLocalClosed { session?.tellSent(self) }
         session = nil

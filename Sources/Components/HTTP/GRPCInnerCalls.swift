@@ -1,4 +1,5 @@
 import Net
+import Scheduling
 
 /// Reads the answers of a call that came from within the process.
 package protocol GRPCReplyReader: AnyObject {
@@ -40,12 +41,22 @@ final class GRPCInnerOrigin {
     /// Until the call is let go.
     var reader: (any GRPCReplyReader)?
     let account: ClientAccount?
+    /// The same, unless that is the account of a connection, which counts the bytes and closes it.
+    let ownAccount: ClientAccount?
+    /// The memory of the queued answers.
+    var unread: Reservation?
 
-    init(peer: SocketAddress, commonName: [UInt8]?, reader: any GRPCReplyReader, account: ClientAccount?) {
-        self.account = account
+    init(
+        peer: SocketAddress, commonName: [UInt8]?, reader: any GRPCReplyReader,
+        account shared: ClientAccount?,
+        _ ledger: ClientLedger?
+    ) {
+        ownAccount = shared == nil ? ledger?.open(remote: peer.description, commonName: nil) : nil
+        account = shared ?? ownAccount
         self.peer = peer
         self.commonName = commonName
         self.reader = reader
+        if let account { unread = Reservation(0, of: .answers, for: account.share) }
     }
 }
 
@@ -66,17 +77,18 @@ package final class GRPCInnerCalls {
     }
 
     /// Opens a call. `route` is a place of `GRPCRoutes`; of `metadata` only the configured keys are kept.
-    /// The call may have ended when it is returned. `reader` is held until `letGo`.
+    /// The call may have ended when it is returned. `reader` is held until `letGo`. `account` is that of
+    /// a connection that carries many such calls at once.
     package func open(
         route: Int, metadata: [(key: String, value: [UInt8])], peer: SocketAddress,
-        commonName: [UInt8]? = nil, reader: any GRPCReplyReader
+        commonName: [UInt8]? = nil, account: ClientAccount? = nil, reader: any GRPCReplyReader
     ) -> GRPCCall {
         var block = MetadataBlock(keys: configuration.metadataKeys)
         for (key, value) in metadata { block.append(key, value) }
         if count == .max { (number, count) = (HTTP2ServerSession.drawNumber(), 0) }
         count += 1
-        let account = application.clients?.open(remote: peer.description, commonName: nil)
-        let origin = GRPCInnerOrigin(peer: peer, commonName: commonName, reader: reader, account: account)
+        let origin = GRPCInnerOrigin(
+            peer: peer, commonName: commonName, reader: reader, account: account, application.clients)
         let call = GRPCCall(origin, id: number << 32 | UInt64(count), route: route, metadata: block)
         application.opened(call)
         return call
@@ -93,7 +105,7 @@ package final class GRPCInnerCalls {
 extension GRPCCall {
     /// Sends one message.
     package func deliver(_ message: borrowing RawSpan) {
-        account?.usage.receivedBytes += message.byteCount
+        inner?.ownAccount?.usage.receivedBytes += message.byteCount
         offer(message)
     }
 
@@ -107,7 +119,8 @@ extension GRPCCall {
     package func popReply() -> GRPCReply? {
         let before = outbound.byteCount
         guard let reply = outbound.popFirst() else { return nil }
-        account?.usage.sentBytes += before - outbound.byteCount
+        inner?.ownAccount?.usage.sentBytes += before - outbound.byteCount
+        inner?.unread?.resize(to: outbound.heldBytes)
         if isAboveLowWater, outbound.byteCount < HTTPLimits.innerLowWaterBytes {
             isAboveLowWater = false
             if isOpen { drained() }
@@ -126,7 +139,8 @@ extension GRPCCall {
         forgetReader()
         outbound.removeAll()
         abort(GRPCStatus(.cancelled, "context canceled"))
-        reserveAnswer(bytes: 0)
-        account?.close()
+        answerMemory = nil
+        inner?.unread = nil
+        inner?.ownAccount?.close()
     }
 }

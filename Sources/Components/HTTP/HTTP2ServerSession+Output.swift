@@ -15,6 +15,7 @@ extension HTTP2ServerSession {
     /// Has to be called when a message was queued. Begins the response if that has not happened.
     func queued(_ call: GRPCCall, bytes: Int) {
         count(call, bytes: bytes)
+        countUnsent(beyond: Self.uncountedBytesMax)
         if call.hasBegun { resume(call) } else { call.begin() }
     }
 

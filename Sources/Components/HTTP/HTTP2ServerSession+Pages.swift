@@ -53,6 +53,8 @@ final class HTTP2Page: WebCarrier {
         self.application = application
     }
 
+    var account: ClientAccount? { session?.account }
+
     // The request.
 
     /// A body follows the headers.
@@ -78,7 +80,7 @@ final class HTTP2Page: WebCarrier {
         if let size = request.header("content-length").flatMap({ Int($0) }), size >= held {
             return (held, min(size, sizeMax))
         }
-        return (held, held > MemoryBudget.smallBytesMax ? sizeMax : held)
+        return (held, held > account?.ledger.unreservedBytesMax ?? sizeMax ? sizeMax : held)
     }
 
     func refuseBody() {
@@ -130,6 +132,7 @@ final class HTTP2Page: WebCarrier {
         if request.method != "HEAD", !response.body.isEmpty {
             call.outbound.append(unframed: response.body)
             session.count(call, bytes: response.body.count)
+            session.countUnsent()
         }
         session.complete(call)
     }

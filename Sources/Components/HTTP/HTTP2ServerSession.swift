@@ -1,5 +1,6 @@
 import HPACK
 import Net
+import Scheduling
 import Synchronization
 
 /// The server side of one HTTP/2 connection. It turns requests into calls and writes their answers.
@@ -20,6 +21,8 @@ import Synchronization
     /// Nil if the application does not count by client.
     let account: ClientAccount?
     var memory = SessionMemory()
+    /// The memory of `unsentBytes`.
+    private var unsent: Reservation?
     /// When the client last took `timedBytesMin` bytes at once, which answers to pings do not reach.
     private(set) var lastProgress: MonotonicTime
     /// True if calls wait until the client has read (`GRPCCall.awaitsRoom`).
@@ -69,6 +72,7 @@ import Synchronization
             ])
         input.prefaceLeft = Self.prefaceBytes.count
         account?.session = self
+        if let account { unsent = Reservation(0, of: .answers, for: account.share) }
     }
 
     /// Accepts no new calls, and closes the connection after the open ones have finished. The first GOAWAY
@@ -123,7 +127,8 @@ import Synchronization
         guard let account else { return }
         account.usage.receivedBytes += count
         if count >= Self.timedBytesMin, let host { account.charge(until: host.readClock()) }
-        if account.queuedEntries > 0 || memory.waitingCount > 0 { pauseOrResume() }
+        countUnsent(beyond: Self.uncountedBytesMax)
+        pauseOrResume()
     }
 
     override func didProduce(_ count: Int) {
@@ -133,6 +138,11 @@ import Synchronization
         account.usage.sentBytes += count
         if count >= Self.timedBytesMin, let host { account.charge(until: host.readClock()) }
         countUnsent()
+    }
+
+    /// Tells the scheduler what is unread now, if that has changed by more than `slack`.
+    @inline(__always) func countUnsent(beyond slack: Int = 0) {
+        if abs(unsentBytes - (unsent?.amount ?? 0)) > slack { unsent?.resize(to: unsentBytes) }
     }
 
     private func wakeCallsAwaitingRoom() {
@@ -151,7 +161,7 @@ import Synchronization
     override func messageEnded(_ stream: HTTP2Stream) { releaseMemory(of: stream) }
 
     override func connectionEnded() {
-        countUnsent()
+        unsent = nil
         account?.close()
     }
 
@@ -254,6 +264,7 @@ import Synchronization
 
     override func ended(_ stream: HTTP2Stream, _ code: HTTP2ErrorCode?) {
         call(stream).ended(code == nil ? .connectionLost : .cancelledByClient)
+        if !stream.isLocalClosed { countUnsent() }
     }
 
     override func receivedBody(_ stream: HTTP2Stream, _ chunk: UnsafeRawBufferPointer) {

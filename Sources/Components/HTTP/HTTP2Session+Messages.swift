@@ -20,7 +20,7 @@ extension HTTP2Session {
                 unsafe deliver(UnsafeRawBufferPointer(rebasing: chunk[range]), isCompressed, to: stream)
             case .gathered(let message, let isCompressed):
                 unsafe message.withUnsafeBytes { unsafe deliver($0, isCompressed, to: stream) }
-                if stream.claim != .none { messageEnded(stream) }
+                if stream.claim != nil { messageEnded(stream) }
             case .refused(let status): return stream.abort(status)
             }
         }

@@ -207,7 +207,7 @@ import Net
     final func dropInput(_ stream: HTTP2Stream) {
         partialBytes -= stream.assembler.heldBytes
         stream.assembler.removeAll()
-        if stream.claim != .none { messageEnded(stream) }
+        if stream.claim != nil { messageEnded(stream) }
     }
 
     /// Drops the output that the stream has queued.

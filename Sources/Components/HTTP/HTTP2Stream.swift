@@ -40,8 +40,8 @@ package class HTTP2Stream {
     /// While true, no WINDOW_UPDATE is sent, because the application still has enough input to process.
     final var isInputPaused = false
     /// While true, none is sent either, because its message waits for memory.
-    final var holdsInput = false
-    final var claim = MemoryClaim.none
+    final var holdsInput: Bool { claim?.state == .waiting }
+    final var claim: RequestClaim?
     final var outbound = OutboundMessages()
     final var assembler: MessageAssembler
     /// The time at which the other side last accepted bytes of a message source.

@@ -24,8 +24,8 @@ final class HTTPConnection: ByteMachine, SessionHost {
     private var speaking = Speaking.sniffing([])
     private var wakeUp = WakeUp()
     /// Made when plain HTTP first brings much input.
-    private var claim: BodyClaim?
-    /// The session and the claim each may stop the reading. It goes on when neither does.
+    private var backpressure: BodyBackpressure?
+    /// The session and the backpressure each may stop the reading. It goes on when neither does.
     private var isPausedBySession = false
     /// The reason of the end if the session has none.
     private var endReason = EndReason.connectionLost
@@ -47,22 +47,24 @@ final class HTTPConnection: ByteMachine, SessionHost {
             unsafe session.receive(bytes)
             let isMuch = bytes.count > Self.uncountedBytesMax
             update(session.unfinishedBody, isMuch: isMuch)
-            if isMuch { claim?.account.charge(until: .now()) }
+            if isMuch { backpressure?.account.charge(until: .now()) }
         case .closed: break
         }
     }
 
     private func update(_ bodies: UnfinishedBodies, isMuch: Bool) {
-        if claim == nil, isMuch || bodies.heldBytes > MemoryBudget.smallBytesMax, let clients = server.clients
+        if backpressure == nil, let clients = server.clients,
+            isMuch || bodies.heldBytes > clients.unreservedBytesMax
         {
-            claim = BodyClaim(clients.open(remote: peerDescription, commonName: peerCommonName), of: self)
+            backpressure = BodyBackpressure(
+                clients.open(remote: peerDescription, commonName: peerCommonName), of: self)
         }
-        claim?.update(bodies, sizeMax: server.configuration.limits.webBodyBytesMax)
+        backpressure?.update(bodies, sizeMax: server.configuration.limits.webBodyBytesMax)
     }
 
     func pauseBody() { connection.pauseReading() }
 
-    /// Reads on after its `BodyClaim` has waited. That time does not count against the client.
+    /// Reads on after its `BodyBackpressure` has waited. That time does not count against the client.
     func resumeBody() {
         if case .http1(let session) = speaking { session.restartReadTime() }
         if !isPausedBySession { connection.resumeReading() }
@@ -146,7 +148,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
         wakeUp.cancel(on: connection.loop)
         let ended = speaking
         speaking = .closed
-        claim.take()?.close()
+        backpressure.take()?.close()
         server.forget(self)
         switch ended {
         case .http2(let session):
@@ -190,7 +192,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
 
     func resumeReading() {
         isPausedBySession = false
-        if claim?.waitingSize == nil { connection.resumeReading() }
+        if backpressure?.isWaiting != true { connection.resumeReading() }
     }
 
     func wake(at time: MonotonicTime) {
@@ -209,7 +211,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
                 return connection.close()
             }
             session.tick()
-        case .http1(let session): if claim?.waitingSize == nil { session.tick() }
+        case .http1(let session): if backpressure?.isWaiting != true { session.tick() }
         case .closed: break
         }
     }

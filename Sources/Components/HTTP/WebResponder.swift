@@ -6,6 +6,8 @@ import Invariants
 package protocol WebCarrier: AnyObject {
     /// Receives the events of the client until the answer begins.
     var observer: (any WebClientObserver)? { get set }
+    /// The account of the connection, if that carries many requests at once.
+    var account: ClientAccount? { get }
     func respond(_ response: WebResponse)
     /// Begins an answer whose body comes from `source`. Closes `source` at once if the client has
     /// disconnected.
@@ -24,6 +26,7 @@ package protocol WebCarrier: AnyObject {
 }
 
 extension WebCarrier {
+    package var account: ClientAccount? { nil }
     package func upgrade(
         _ head: WebResponse, _ source: any WebStreamSource, _ receiver: any WebBodyReceiver
     ) -> Bool { false }
@@ -40,6 +43,8 @@ package final class WebResponder {
     package var headers: [WebHeader] = []
 
     package init(_ carrier: any WebCarrier) { self.carrier = carrier }
+
+    package var account: ClientAccount? { carrier?.account }
 
     /// Answers the request. Does nothing if the client has disconnected.
     package func respond(_ response: WebResponse) {

@@ -1,5 +1,6 @@
 import HTTP
 import Net
+import Scheduling
 
 /// An answer that is too large to be held: read from its source, turned into JSON and written field by field,
 /// as the client takes it.
@@ -11,6 +12,8 @@ final class LargeAnswer: WebStreamSource {
     private let source: any MessageSource
     private let loop: EventLoop
     private var writer: PiecewiseWriter
+    /// It takes the place of what the call has reserved, which ends before its answer.
+    private var memory: Reservation?
     private var stream: WebStream?
     private var watchdog: Timer?
     private var hasProgressed = false
@@ -18,10 +21,13 @@ final class LargeAnswer: WebStreamSource {
     var mayEndAnywhere: Bool { false }
     var isFinished: Bool { writer.isFinished }
 
-    init(_ source: any MessageSource, _ type: Schema.Message, _ loop: EventLoop) {
+    init(_ source: any MessageSource, _ type: Schema.Message, _ loop: EventLoop, of call: GRPCCall) {
         self.source = source
         self.loop = loop
         writer = PiecewiseWriter(type, size: source.size, isLine: false)
+        guard let share = call.account?.share else { return }
+        let held = source is HeldMessage ? source.size : share.scheduler.limits.readAnswerBytes
+        memory = Reservation(held + 2 * Self.readBytes, of: .answers, for: share)
     }
 
     func begin(_ responder: WebResponder) {
@@ -65,6 +71,7 @@ final class LargeAnswer: WebStreamSource {
 
     func closed() {
         source.released()
+        memory = nil
         if let watchdog = watchdog.take() { loop.cancel(watchdog) }
         stream = nil
     }

@@ -70,6 +70,14 @@ struct ResponseWriter {
         return Object(Schema.messages[place])
     }
 
+    /// Begins the text of a field whose base64 follows in pieces. Returns false unless the field has bytes.
+    mutating func beginBytes(field number: Int, in object: inout Object) -> Bool {
+        guard let type = object.type.field(number: number), case .bytes = type.kind else { return false }
+        if type.isRepeated { openElement(type, &object) } else { openMember(type, &object) }
+        json.raw(nil, "\"")
+        return true
+    }
+
     mutating func end(_ object: Object) {
         if object.list != 0 { json.endArray() }
         json.endObject()

@@ -1,5 +1,6 @@
 import HTTP
 import Net
+import Scheduling
 import Wire
 
 /// One request that is answered by lines, `{"result":{…}}` for each message; its body is a sequence of JSON
@@ -31,6 +32,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private(set) var isFinished = false
     /// The message that is being written, if it is large.
     private var large: LineWriter?
+    private var largeMemory: Reservation?
     private var isChunked = false
 
     /// Nil while another thread reads it.
@@ -92,7 +94,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
         guard reader.heldBytes > Gateway.loopBytesMax else {
             let batch = reader.read(isWhole: isWhole)
             values = reader
-            return take(batch, isWhole: isWhole)
+            return deliver(batch, isWhole: isWhole)
         }
         guard let call = openedCall() else { return }
         gateway.calls.offload(for: call, holding: reader.heldBytes, refused: refuse) { [reader] in
@@ -101,13 +103,13 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
             return (reader, batch)
         } then: { [self] reader, batch in
             values = reader
-            take(batch, isWhole: isWhole)
+            deliver(batch, isWhole: isWhole)
             if !batch.isLast || !later.isEmpty || isWhole != isBodyWhole { readValues() }
             pauseOrResume()
         }
     }
 
-    private func take(_ batch: ValueReader.Batch, isWhole: Bool) {
+    private func deliver(_ batch: ValueReader.Batch, isWhole: Bool) {
         for message in batch.messages where !isOver { deliver(message) }
         if isOver { return }
         if let failure = batch.failure { return refuse(GRPCStatus(.invalidArgument, failure.text)) }
@@ -131,7 +133,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
         if call != nil || isOver { return call }
         let call = gateway.calls.open(
             route: question.route.route, metadata: question.metadata, peer: question.peer,
-            commonName: question.commonName, reader: self)
+            commonName: question.commonName, account: responder?.account, reader: self)
         self.call = call
         if let timeout = question.timeout, call.outcome == nil {
             timer = gateway.loop.schedule(at: .now() + timeout) { call.expire() }
@@ -181,8 +183,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
             case .wrote:
                 guard large?.isFinished == true else { continue }
                 large = nil
-                // Only a watch sends parts. A RangeStream makes its own reservation.
-                if question.route.method.kind == .bidirectional { call.reserveAnswer(bytes: 0) }
+                largeMemory = nil
             case .measured: return stream?.requestFlush() ?? ()
             case .needsMore, nil:
                 guard refusal == nil, large?.missing != 0, let reply = call.popReply() else {
@@ -220,8 +221,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
             source.released()
         case .part(let part) where large == nil:
             let size = part.prefix(Self.prefixBytes).reduce(0) { $0 << 8 | Int($1) }
-            let isHeld = isChunked && size <= max(Self.oneChunkBytesMax, call.roomForAnswers)
-            if isHeld { call.reserveAnswer(bytes: size) }
+            let isHeld = isChunked && size <= max(Self.oneChunkBytesMax, call.share.scheduler.freeAnswerBytes)
             beginLarge(Array(part.dropFirst(Self.prefixBytes)), size: size, isHeld ? .oneChunk : .manyChunks)
         case .part(let part): large?.add(part)
         }
@@ -230,6 +230,8 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private func beginLarge(_ bytes: [UInt8], size: Int, _ chunks: LineWriter.Framing) {
         large = LineWriter(question.route.response, size: size, isChunked ? chunks : .plain)
         large?.add(bytes)
+        guard let share = call?.account?.share else { return }
+        largeMemory = Reservation(chunks == .oneChunk ? size : bytes.count, of: .answers, for: share)
     }
 
     func closed() { over() }
@@ -247,7 +249,8 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     }
 
     private func over() {
-        stream = nil
+        (stream, large) = (nil, nil)
+        largeMemory = nil
         if let timer = timer.take() { gateway.loop.cancel(timer) }
         call.take()?.letGo()
     }

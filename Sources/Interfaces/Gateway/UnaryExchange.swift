@@ -46,7 +46,7 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
         responder?.observe(self)
         let call = gateway.calls.open(
             route: question.route.route, metadata: question.metadata, peer: question.peer,
-            commonName: question.commonName, reader: self)
+            commonName: question.commonName, account: responder?.account, reader: self)
         if responder == nil { return nil }
         self.call = call
         if let timeout = question.timeout {
@@ -66,15 +66,15 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
 
     func spoke(_ call: GRPCCall) {
         guard let outcome = call.outcome else { return }
-        if outcome == .ok { answer(call.popReply()) } else { refuse(outcome) }
+        if outcome == .ok { answer(call.popReply(), of: call) } else { refuse(outcome) }
         over(call)
     }
 
-    private func answer(_ reply: GRPCReply?) {
+    private func answer(_ reply: GRPCReply?, of call: GRPCCall) {
         let type = question.route.response
         switch reply {
         case .bytes(let message) where message.count > Self.wholeBytesMax:
-            answer(.source(HeldMessage(message)))
+            answer(.source(HeldMessage(message)), of: call)
         case .bytes(let message):
             do throws(WireError) {
                 let json = try ResponseWriter.json(message, as: type)
@@ -83,7 +83,7 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
             } catch { refuse(.unreadableAnswer) }
         case .source(let source):
             guard let responder = responder.take() else { return source.released() }
-            LargeAnswer(source, type, gateway.loop).begin(responder)
+            LargeAnswer(source, type, gateway.loop, of: call).begin(responder)
         case .part, nil: refuse(.unreadableAnswer)
         }
     }

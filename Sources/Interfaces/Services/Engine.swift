@@ -1,6 +1,7 @@
 import Logging
 import Net
 import Raft
+import Scheduling
 import Store
 
 /// The requests of Services to the rest of the server. Server implements it, and the tests have a small
@@ -51,9 +52,9 @@ package protocol Engine: AnyObject, Sendable {
     /// timeout.
     func askLeader(_ id: UInt64, _ request: LeaderQuery)
 
-    /// Runs work with a password on a worker thread; `worked(id, result)` answers. Work of different `lanes`
+    /// Runs slow work on a thread of its pool; `worked(id, result)` answers. Work of different `lanes`
     /// takes turns (`FairQueue`).
-    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane)
+    func work(_ id: UInt64, _ work: SlowWork, in lane: Lane)
 
     /// Starts handing the leadership to another voter. `status.leader` shows when it has happened.
     func transferLeadership(to target: MemberID)
@@ -76,7 +77,7 @@ package protocol Engine: AnyObject, Sendable {
     var backendSize: BackendSize { get }
 }
 
-/// What the engine tells the services of an event loop (`LoopServices.take`). What is applied has methods of
+/// What the engine tells the services of an event loop (`LoopServices.handle`). What is applied has methods of
 /// its own.
 package enum EngineAnswer: Sendable {
     /// These proposals were refused.
@@ -90,7 +91,7 @@ package enum EngineAnswer: Sendable {
     /// To `Engine.askLeader`.
     case leaderAnswered(UInt64, LeaderAnswer)
     /// To `Engine.work`.
-    case worked(UInt64, PasswordResult)
+    case worked(UInt64, SlowResult)
     /// Before the answer to a request: another thread has worked so long for it.
     case spent(UInt64, Duration)
     /// Before the answer to a proposal: applying it was slow. The event loop adds the client to these fields

@@ -2,12 +2,13 @@ import EtcdAPI
 import HTTP
 import Net
 import Raft
+import Scheduling
 import Store
 
 /// Takes the answers and events that Server delivers on this loop. `Engine` says which answer belongs to
 /// which request.
 extension LoopServices {
-    package func take(_ answer: EngineAnswer) {
+    package func handle(_ answer: EngineAnswer) {
         switch answer {
         case .dropped(let ids, let reason): dropped(ids, reason)
         case .readsDropped(let tokens): readsDropped(tokens)
@@ -16,7 +17,7 @@ extension LoopServices {
         case .leaderAnswered(let id, let answer): leaderAnswered(id, answer)
         case .worked(let id, let result):
             auth.worked(id, result)
-            kv.longRequests.worked(id, result)
+            requests.jobs.finished(id)
         case .spent(let id, let time): call(waitingFor: id)?.account?.charge(time)
         case .appliedSlowly(let id, let fields):
             context.log?.reportSlow(applying: fields, for: call(waitingFor: id))
@@ -26,7 +27,8 @@ extension LoopServices {
     }
 
     private func call(waitingFor id: UInt64) -> GRPCCall? {
-        requests.waiters[id]?.call?.0 ?? auth.passwords[id]?.call.0 ?? kv.longRequests.call(waitingFor: id)
+        if let job = requests.runningJob, job.id == id { return job.call }
+        return requests.waiters[id]?.call?.0 ?? auth.passwords[id]?.call.0
     }
 
     /// Answers calls whose entries were applied, the last of them at this time.
@@ -38,7 +40,7 @@ extension LoopServices {
                 if case .deferred(let answer) = reply.outcome { answer.release() }
                 continue
             }
-            if let (call, _) = waiter.call { requests.queue.ended(call) }
+            waiter.call?.0.releaseEntry()
             responder.answering.ready.nanoseconds = reply.committed
             answer(waiter, reply.outcome)
         }
@@ -106,24 +108,20 @@ extension LoopServices {
         for read in requests.reads.removeAll() { requests.fail(read, .leaderChanged) }
     }
 
-    /// Sends new events to watchers, and asks for a read point for all linearizable reads of the pass.
+    /// Gives tasks their turns, sends new events, and asks for one read point for the reads of the pass.
     ///
-    /// True when watchers or long reads have more to read: another pass must follow without sleeping.
+    /// True when watchers or tasks have more to do: another pass must follow without sleeping.
     @discardableResult package func endOfPass() -> Bool {
+        if requests.scheduler.isLogPaused { requests.pace() }
+        responder.clients.endOfPass(clock: context.clock)
         if watches.watchers.haveWork {
             responder.refreshTerm()
             watches.advance()
             responder.clients.chargeWatches(until: context.clock())
         }
-        requests.queue.proposeDue { _ = requests.waiters.remove($0) }
-        if let due = requests.queue.nextDue { responder.clients.loop?.beginPass(by: due) }
-        if !kv.heldReads.isEmpty {
-            kv.heldReads.release(perform)
-            responder.answering = AnswerTimes()
-        }
-        responder.clients.memory.review()
         requests.launchReads()
-        return kv.endOfPass() || watches.watchers.haveWork || requests.reads.hasGathered
+        kv.endOfPass()
+        return requests.scheduler.isDue || watches.watchers.haveWork || requests.reads.hasGathered
     }
 
     /// Ends calls that have timed out, repeats read rounds, and does the periodic work. Called about every
@@ -137,11 +135,9 @@ extension LoopServices {
         }
         for read in requests.reads.removeExpired(now: now) { requests.fail(read, requests.timeoutStatus()) }
         requests.retryReads()
-        kv.heldReads.tick()
-        responder.clients.memory.tick()
+        responder.clients.tick()
         loops.tick()
         auth.tick()
-        kv.longRequests.tick()
         expiry?.tick()
         leases.tick(loop: index)
         watches.tick()
@@ -151,11 +147,15 @@ extension LoopServices {
     }
 
     /// Evaluates a read whose read point is reached, unless its call has ended.
-    private func perform(_ read: PendingRead) {
+    private func perform(_ read: PendingRead, isAdmitted: Bool = false) {
         if let (call, method) = read.call {
             guard call.isOpen else { return }
-            let listsPairs = method == .range || method == .txn || method == .rangeStream
-            if listsPairs, kv.heldReads.holds(read, of: call) { return }
+            let room = answerBytes(of: method)
+            if !isAdmitted, !call.admitsAnswer(bytes: room), let size = read.listingBytes {
+                return requests.awaitRoom(for: call, method, bytes: room, holding: size) { [self] in
+                    perform(read, isAdmitted: true)
+                }
+            }
             responder.answering.ready = max(call.passBegan, responder.lastCall.ended)
         }
         switch read {

@@ -3,6 +3,7 @@ import HTTP
 import MVCC
 import Net
 import Raft
+import Scheduling
 import Store
 import Wire
 
@@ -72,8 +73,9 @@ package final class LoopServices: GRPCApplication {
         requests = EngineRequests(context, responder, access, loop: index)
         kv = KVService(context, responder, requests, access, reader)
         watches = WatchService(
-            context, responder, requests, access, hub: WatchHub(reader: reader, number: index))
-        leases = LeaseService(context, responder, requests, access, kv.longRequests)
+            context, responder, requests, access,
+            hub: WatchHub(reader: reader, number: index, limits: context.limits.serving))
+        leases = LeaseService(context, responder, requests, access)
         expiry = index == 0 ? LeaseExpiry(context, responder, requests, leases) : nil
         cluster = ClusterService(context, responder, requests)
         maintenance = MaintenanceService(context, responder, requests)
@@ -82,7 +84,6 @@ package final class LoopServices: GRPCApplication {
         loops = LoopWatchdog(context.metrics.pulses, loop: index)
         health = HealthService(responder, loops)
         publishDue = requests.now + Self.publishInterval
-        kv.turns.clock = context.clock
         unary = UnaryHandlers(services: self)
     }
 
@@ -91,8 +92,8 @@ package final class LoopServices: GRPCApplication {
     package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader, loops: loops) }
     package var clients: ClientLedger? { responder.clients }
 
-    /// Sets how the event loop is made to run another pass, for reads that can go on after `endOfPass`.
-    package func onMoreWork(_ wake: @escaping () -> Void) { kv.turns.wake = wake }
+    /// Sets how the event loop is made to run another pass, for tasks that can go on after `endOfPass`.
+    package func onMoreWork(_ wake: @escaping () -> Void) { requests.scheduler.wake = wake }
 
     // Calls.
 
@@ -161,7 +162,7 @@ package final class LoopServices: GRPCApplication {
         _ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan, _ schema: RequestSchema
     ) {
         let request = bytes.copied()
-        kv.longRequests.add(for: call, method, holding: request.count) {
+        requests.offload(for: call, method, holding: request.count) {
             Form(request, schema)
         } then: { [unowned self] form in
             switch form {
@@ -177,7 +178,7 @@ package final class LoopServices: GRPCApplication {
         _ work: @escaping @Sendable () -> Value, then: @escaping (Value) -> Void
     ) {
         guard let method = call.route.flatMap(Method.init(rawValue:)) else { return }
-        kv.longRequests.add(for: call, method, holding: bytes, refused: refused, work, then: then)
+        requests.offload(for: call, method, holding: bytes, refused: refused, work, then: then)
     }
 
     /// Takes a request whose bytes every member reads alike.
@@ -201,12 +202,34 @@ package final class LoopServices: GRPCApplication {
         dispatch(call, method, bytes)
     }
 
+    /// The memory for which a read has to be admitted.
+    func answerBytes(of method: Method) -> Int {
+        let scheduler = requests.scheduler
+        return method == .rangeStream ? scheduler.limits.wholeAnswerBytes : scheduler.limits.readAnswerBytes
+    }
+
+    /// Starts a call, once there is room for its answer if that is a list. Writes and Txns ask for room when
+    /// they are decoded.
     private func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
-        if method == .range || method == .rangeStream,
-            kv.heldReads.holds(.admission(call, method, bytes.copied()), of: call)
-        {
-            return
+        // The spans do not outlive `request`.
+        switch method {
+        case .range, .rangeStream:
+            let room = answerBytes(of: method)
+            if call.admitsAnswer(bytes: room) { return start(call, method, bytes) }
+            let request = bytes.copied()
+            requests.awaitRoom(for: call, method, bytes: room, holding: request.count) { [self] in
+                unsafe start(call, method, request.span.bytes)
+            }
+        case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList, .clients, .prefixes:
+            let (request, room) = (bytes.copied(), answerBytes(of: method))
+            requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) { [self] in
+                unsafe start(call, method, request.span.bytes)
+            }
+        default: start(call, method, bytes)
         }
+    }
+
+    private func start(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
         call.times.taken = max(call.passBegan, responder.lastCall.ended)
         switch method {
         case .put: kv.put(call, bytes)
@@ -247,7 +270,6 @@ package final class LoopServices: GRPCApplication {
     /// Takes a call with one request that the client or its deadline has ended.
     func cancelled(_ call: GRPCCall, _ method: Method) {
         if method == .healthWatch { health.forget(call) }
-        kv.longRequests.forget(call)
         responder.cancelled(call, method)
     }
 
@@ -271,12 +293,10 @@ package final class LoopServices: GRPCApplication {
         for stream in watches.streams.values {
             guard let account = stream.account else { continue }
             watchCounts[account.number, default: 0] += stream.watchCount
-            if watches.watchers.hub.isCatchingUp(client: stream.call.connectionNumber) {
-                account.countCatchingUp()
-            }
+            if watches.watchers.hub.isCatchingUp(account.share.lane) { account.countCatchingUp() }
         }
         responder.counters.busiest = responder.clients.report(watches: watchCounts, now: requests.now)
-        responder.counters.inflightBytes = responder.clients.memory.usedBytes
+        responder.counters.inflightBytes = requests.scheduler.held.bytes
         context.metrics.publish(responder.counters, loop: index)
     }
 
@@ -297,8 +317,7 @@ package final class LoopServices: GRPCApplication {
 
     /// True when no call waits for an answer of the engine.
     package var isDrained: Bool {
-        requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle && kv.turns.isEmpty
-            && kv.longRequests.isEmpty
+        requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle
     }
 
     /// Ends every open call. The engine sends no answers after this.

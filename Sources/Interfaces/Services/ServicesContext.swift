@@ -3,6 +3,7 @@ import HTTP
 import MVCC
 import Net
 import Raft
+import Scheduling
 import Store
 
 /// The limits and intervals the calls go by; from the configuration.
@@ -26,15 +27,8 @@ package struct ServicesLimits: Sendable {
     package var leaseCheckpoints = false
     /// --client-cert-auth: who brings no token is the user its certificate names.
     package var knowsUsersByCertificate = false
-    /// One event loop's part of --max-inflight-bytes.
-    package var inflightBytesMax = 64 << 20
-    /// The number of clients' entries that one event loop has proposed at a time. Further ones wait their
-    /// turn.
-    package var proposalsMax = 4096
-    /// While so many bytes wait for the database, one event loop proposes large entries at
-    /// `pacedBytesPerSecond` or less.
-    package var pacedFromBytes = 16 << 20
-    package var pacedBytesPerSecond = 64 << 20
+    /// How one event loop shares its time and memory.
+    package var serving = ServingLimits()
 
     package init() {}
 
@@ -74,6 +68,9 @@ package struct ServicesContext: Sendable {
     package var clock: @Sendable () -> MonotonicTime
     /// Told of each call that ends and how long it took.
     package var observeHandling: (@Sendable (Method, Duration) -> Void)?
+    /// Told the size of each large entry that this event loop proposes, or 0. Returns how long the next one
+    /// has to wait for the disk.
+    package var entryPause: @Sendable (_ proposedBytes: Int) -> Duration = { _ in .zero }
     package var log: CallLog?
     /// Told of each call when its answer is sent; nil: there are no traces.
     package var trace: (@Sendable (EndedCallReport) -> Void)?

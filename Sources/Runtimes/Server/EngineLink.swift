@@ -5,6 +5,7 @@ import Net
 import Peers
 import Raft
 import Replication
+import Scheduling
 import Services
 import Store
 import Synchronization
@@ -116,9 +117,9 @@ final class EngineLink: Engine {
         }
     }
 
-    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) {
+    func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) {
         let deadline = MonotonicTime.now() + passwordTimeout
-        let queue = if case .errand = work { switchboard.errands } else { switchboard.passwords }
+        let queue = if case .job = work { switchboard.jobs } else { switchboard.passwords }
         if !queue.add(work, for: id, in: lane, deadline: deadline) {
             switchboard.tell(waiterOf: id, .worked(id, .refused("etcdserver: too many requests")))
         }

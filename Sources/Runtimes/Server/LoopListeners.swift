@@ -74,10 +74,10 @@ final class LoopListeners {
     private var servers: [HTTPServer] = []
 
     /// Adds a server that accepts connections from `ports`.
-    func serve(_ server: HTTPServer, _ ports: [Sockets.Port], _ doors: Doors) throws(NetError) {
+    func serve(_ server: HTTPServer, _ ports: [Sockets.Port], _ acceptors: Acceptors) throws(NetError) {
         servers.append(server)
-        server.whenGreetedByTLS = doors.greetedByTLS
-        for port in ports { try server.serve(port.socket, carry: doors.carry(port)) }
+        server.whenGreetedByTLS = acceptors.greetedByTLS
+        for port in ports { try server.serve(port.socket, carry: acceptors.carry(port)) }
     }
 
     /// Stops accepting. Open connections may finish their requests within `grace`.

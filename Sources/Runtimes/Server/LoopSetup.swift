@@ -3,12 +3,13 @@ import DaemonConfiguration
 import EtcdAPI
 import Gateway
 import HTTP
-import Logging
 import Journal
+import Logging
 import MVCC
 import MemberCore
 import Net
 import Profiling
+import Scheduling
 import Services
 import Store
 import Telemetry
@@ -58,7 +59,7 @@ struct LoopSetup: Sendable {
                 loop: loop)
             try listeners.serve(
                 server(loop, services, grpc: nil, web: endpoints(.metrics, health)), sockets.metrics,
-                Doors(loop, security.web?.identity, "client", telemetry.logger))
+                Acceptors(loop, security.web?.identity, "client", telemetry.logger))
             let thread = LoopThread(
                 index: index, loop: loop, services: services, link: links.engine,
                 inbox: links.switchboard.loops[index], grace: configuration.requestTimeout,
@@ -84,9 +85,8 @@ struct LoopSetup: Sendable {
         limits.knowsUsersByCertificate = configuration.security.client.clientCertificateAuth
         limits.bcryptCost = Int(configuration.security.bcryptCost)
         let loopCount = links.switchboard.loops.count
-        limits.inflightBytesMax = configuration.inflightBytes(in: .own) / loopCount
-        limits.proposalsMax /= loopCount
-        limits.pacedBytesPerSecond /= loopCount
+        limits.serving.budgetBytes = configuration.inflightBytes(in: .own) / loopCount
+        limits.serving.proposalsMax /= loopCount
         var context = ServicesContext(
             member: store.membership.localID, clusterID: store.membership.clusterID,
             limits: limits, engine: links.engine, keyspace: store.keyspace, lessor: store.lessor,
@@ -148,8 +148,8 @@ struct LoopSetup: Sendable {
             let profiles = configuration.web.profilingEnabled ? ProfilePages(loop) : nil
             let pages = withConsole(endpoints(.client(access), health, gateway, profiles), loop)
             // --listen-client-http-urls takes plain HTTP away from the client port.
-            let client = Doors(loop, security.client?.identity, "client", telemetry.logger)
-            let web = Doors(loop, security.web?.identity, "client", telemetry.logger)
+            let client = Acceptors(loop, security.client?.identity, "client", telemetry.logger)
+            let web = Acceptors(loop, security.web?.identity, "client", telemetry.logger)
             let main = server(loop, services, grpc: services, web: sockets.web.isEmpty ? pages : nil)
             try listeners.serve(main, sockets.client, client)
             try listeners.serve(server(loop, services, grpc: nil, web: pages), sockets.web, web)
@@ -201,7 +201,7 @@ extension ServerConfiguration {
     /// The memory for requests and answers in flight. An entry is copied several times on its way to the
     /// disks, so the default is only a sixteenth of the memory that the process may use.
     func inflightBytes(in group: ControlGroup) -> Int {
-        let usual = min(ServicesLimits().inflightBytesMax, (group.memoryBytes ?? .max) / 16)
+        let usual = min(ServingLimits().budgetBytes, (group.memoryBytes ?? .max) / 16)
         let wanted = limits.inflightBytes == 0 ? usual : Int(clamping: limits.inflightBytes)
         return min(max(wanted, 1 << 20), 1 << 40)
     }

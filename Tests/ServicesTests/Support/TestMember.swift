@@ -148,7 +148,7 @@ final class TestMember: SessionHost {
 
     /// Lets the worker end the one operation it was given.
     func perform(_ body: (MaintenanceOperation) -> MaintenanceResult) {
-        for (id, operation) in engine.take(\.operations) { services.take(.performed(id, body(operation))) }
+        for (id, operation) in engine.take(\.operations) { services.handle(.performed(id, body(operation))) }
         run()
     }
 
@@ -234,7 +234,7 @@ final class TestMember: SessionHost {
 
     private func doPasswords() -> Bool {
         let passwords = engine.take(\.passwords)
-        for (id, work) in passwords { services.take(.worked(id, work.perform())) }
+        for (id, work) in passwords { services.handle(.worked(id, work.perform())) }
         return !passwords.isEmpty
     }
 

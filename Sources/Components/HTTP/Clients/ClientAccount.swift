@@ -1,20 +1,13 @@
 import Net
+import Scheduling
 
 /// Counts what one connection costs, or one call from within the process. Its `ClientLedger` adds that to the
 /// client's record about once a second, so a request touches no table.
 package final class ClientAccount {
     /// What is not in the record yet.
     var usage = ClientUsage()
-    /// The entries of its calls that wait for their turn in this event loop.
-    package var queuedEntries = 0
-    /// The bytes of the entries of its calls, queued or proposed.
-    package internal(set) var entryBytes = 0
-    /// The sum of `GRPCCall.reservedAnswerBytes` of its calls.
-    var reservedAnswerBytes = 0
-    /// True while reads wait until this connection has taken its answers.
-    package var hasHeldReads = false
-    /// Unique among the accounts and records of the ledger.
-    package let number: Int
+    /// What it holds and waits for.
+    package let share: Share
     /// The address with the port.
     package let remote: String
     let ledger: ClientLedger
@@ -30,7 +23,7 @@ package final class ClientAccount {
 
     init(_ ledger: ClientLedger, number: Int, remote: String, record: ClientRecord) {
         self.ledger = ledger
-        self.number = number
+        share = Share(ledger.scheduler, number: number, client: record.share)
         self.remote = remote
         self.record = record
         record.accounts += 1
@@ -38,12 +31,12 @@ package final class ClientAccount {
 
     package var name: ClientName { record.name }
 
-    /// The same for all connections of one client on this event loop.
-    package var clientNumber: Int { record.number }
+    /// Unique among the accounts and records of the ledger.
+    package var number: Int { share.number }
 
-    /// The memory that its requests and its unread answers hold.
-    var heldBytes: Int {
-        entryBytes + reservedAnswerBytes + (session.map { $0.partialBytes + $0.unsentBytes } ?? 0)
+    /// Whether its client has taken next to nothing for `HTTPLimits.stallTimeout`.
+    package var hasStoppedReading: Bool {
+        session.map { $0.now >= $0.lastProgress + $0.limits.stallTimeout } ?? false
     }
 
     /// From now on the connection counts for this user, and so does what it has cost in the last second
@@ -55,6 +48,7 @@ package final class ClientAccount {
         record.accounts -= 1
         record = ledger.record(for: ClientName(.user, user))
         record.accounts += 1
+        share.move(to: record.share)
     }
 
     package func countCall() { usage.calls += 1 }
@@ -101,11 +95,9 @@ package final class ClientAccount {
 /// What one client has cost on one event loop.
 final class ClientRecord {
     let name: ClientName
-    let number: Int
+    let share: ClientShare
     /// The number of open accounts that count for it.
     var accounts = 0
-    /// When it last got memory for a large message, as `MemoryBudget` counts turns.
-    var lastTurn = 0
     private(set) var total = ClientUsage()
     private var present = ClientUsage()
     private var previous = ClientUsage()
@@ -115,7 +107,7 @@ final class ClientRecord {
 
     init(_ name: ClientName, number: Int) {
         self.name = name
-        self.number = number
+        share = ClientShare(number: number)
     }
 
     /// The usage in the present period and the one before.

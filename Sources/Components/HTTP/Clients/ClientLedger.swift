@@ -1,4 +1,5 @@
 import Net
+import Scheduling
 
 /// What one client costs on one event loop, as of the last `ClientLedger.report`.
 package struct ClientReport: Sendable {
@@ -29,11 +30,12 @@ package final class ClientLedger {
     /// "Recent" is the present period and the one before.
     private static let period: Duration = .seconds(5)
 
-    package let memory: MemoryBudget
+    package let scheduler: Scheduler
     /// Nil where sessions run without an event loop.
-    package var loop: EventLoop? {
-        didSet { memory.loop = loop }
-    }
+    package var loop: EventLoop?
+    /// The connections that have claims or small windows, or are not read.
+    var sessions: [HTTP2ServerSession] = []
+    var bodies: [BodyBackpressure] = []
     private var accounts: [Int: ClientAccount] = [:]
     private var records: [ClientName: ClientRecord] = [:]
     /// The number of records at which those without a connection are thinned out.
@@ -47,8 +49,8 @@ package final class ClientLedger {
     /// The accounts whose watches have ended since the last report, by number.
     var formerWatchers: [Int: ClientAccount] = [:]
 
-    package init(memoryBytes: Int, now: MonotonicTime) {
-        memory = MemoryBudget(bytes: memoryBytes)
+    package init(limits: ServingLimits = ServingLimits(), now: MonotonicTime) {
+        scheduler = Scheduler(limits)
         (lapBegan, periodBegan, recentBegan) = (now, now, now)
     }
 
@@ -92,12 +94,11 @@ package final class ClientLedger {
     /// `ClientAccount.number`.
     package func report(watches: [Int: Int], now: MonotonicTime) -> [ClientReport] {
         shareWatchTime(watches)
-        var open: [Int: (watches: Int, bytes: Int)] = [:]
+        var open: [Int: Int] = [:]
         for account in accounts.values {
             account.settle()
             account.watchWeight = 0
-            open[account.clientNumber, default: (0, 0)].watches += watches[account.number] ?? 0
-            open[account.clientNumber, default: (0, 0)].bytes += account.heldBytes
+            open[account.share.client.number, default: 0] += watches[account.number] ?? 0
         }
         if now - periodBegan >= Self.period { beginPeriod(now) }
         let busiest = records.values.filter { $0.accounts > 0 || $0.total.calls > 0 }
@@ -105,7 +106,7 @@ package final class ClientLedger {
         return busiest.prefix(Self.clientsMax).map { record in
             ClientReport(
                 name: record.name, remote: record.remote, connections: record.accounts,
-                watches: open[record.number]?.watches ?? 0, heldBytes: open[record.number]?.bytes ?? 0,
+                watches: open[record.share.number] ?? 0, heldBytes: record.share.held.bytes,
                 total: record.total, recent: record.recent, recentTime: now - recentBegan)
         }
     }
@@ -130,5 +131,35 @@ package final class ClientLedger {
         (recentBegan, periodBegan) = (periodBegan, now)
         for record in records.values { record.beginPeriod() }
         for account in accounts.values { account.recentNanoseconds /= 2 }
+    }
+}
+
+/// Drives the scheduler, and the connections that it holds back.
+extension ClientLedger {
+    var unreservedBytesMax: Int { scheduler.limits.unreservedRequestBytesMax }
+    private var halfBudget: Int { scheduler.limits.budgetBytes / 2 }
+
+    /// True while connections whose entries queue are not read.
+    var isFullOfRequests: Bool {
+        scheduler.held[.smallRequests] >= halfBudget || scheduler.held[.largeRequests] > halfBudget
+    }
+
+    /// True while flow control is not enough, because many connections have used their first window.
+    var isCrowded: Bool { scheduler.held[.earlyBytes] > halfBudget }
+
+    /// Runs the tasks that can go on, and lets connections be read again. Has to be called in every pass.
+    package func endOfPass(clock: () -> MonotonicTime) {
+        scheduler.run { accounts[$0.number]?.charge(until: clock()) }
+        for session in sessions where session.memory.isPaused { session.pauseOrResume() }
+    }
+
+    /// Lets reservations lapse, and restores windows. Has to be called about every 100 ms.
+    package func tick() {
+        var stalledBytes = 0
+        for session in sessions { session.tickMemory(stalledBytes: &stalledBytes) }
+        sessions.removeAll { !$0.memory.isFollowed }
+        bodies = bodies.filter { $0.tick() }
+        loop?.readsLittle = sessions.contains { $0.memory.isPaused } || bodies.contains { $0.isWaiting }
+        scheduler.tick()
     }
 }

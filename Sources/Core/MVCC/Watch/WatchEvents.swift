@@ -80,6 +80,8 @@ package protocol WatchSink: AnyObject {
     /// The bytes that the watcher's stream takes now. After 0 the hub keeps the watcher's place until
     /// `WatchHub.resume`.
     func room(for watcher: WatcherID) -> Int
+    /// Asked before the first part of a delivery of `size` bytes. After false the watcher waits for `resume`.
+    func mayBegin(_ watcher: WatcherID, with part: WatchEvents, of size: Int) -> Bool
 
     /// Takes events of a watcher: whole revisions, ascending, each once. `revision` belongs into the
     /// response's header. False when the watcher's stream has no room: nothing was taken then, and the
@@ -93,4 +95,8 @@ package protocol WatchSink: AnyObject {
     /// The watcher ended because what it should see next is compacted; it is gone from the hub. This may
     /// come between two parts.
     func compacted(_ watcher: WatcherID, compactRevision: Int64)
+}
+
+extension WatchSink {
+    package func mayBegin(_ watcher: WatcherID, with part: WatchEvents, of size: Int) -> Bool { true }
 }

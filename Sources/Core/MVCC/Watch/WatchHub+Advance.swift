@@ -1,3 +1,4 @@
+import Scheduling
 import Wire
 
 /// Reads whole revisions of the log, for all synced watchers or for a party of lagging ones.
@@ -8,9 +9,9 @@ extension WatchHub {
     /// If the database throws an error, no event is lost: the next call begins where this one did.
     package func advance(_ budget: Budget = Budget(), into sink: any WatchSink) throws(MVCCError) -> Bool {
         try advanceSynced(through: reader.currentRevision, budget, into: sink)
-        // Watchers that are shed need revisions that the hub's cursor has not passed yet.
-        if shedding == nil, !turns.isEmpty || survey != nil { try advanceLagging(budget, into: sink) }
-        return floor != nil && (nextRevision <= reader.currentRevision || !turns.isEmpty || survey != nil)
+        // Watchers that it unsyncs need revisions that the hub's cursor has not passed yet.
+        if unsyncing == nil, hasTurns || survey != nil { try advanceLagging(budget, into: sink) }
+        return floor != nil && (nextRevision <= reader.currentRevision || hasTurns || survey != nil)
     }
 
     private func advanceSynced(
@@ -19,18 +20,18 @@ extension WatchHub {
         guard let floor, nextRevision <= current else { return }
         work = 0
         guard syncedCount > 0 else {
-            shedding = nil
+            unsyncing = nil
             nextRevision = current + 1
             return
         }
-        if shedding != nil { return try shed(above: floor, budget) }
+        if unsyncing != nil { return try unsync(above: floor, budget) }
         var scan = Scan(
             .synced, from: nextRevision, through: min(current, nextRevision + budget.syncedRevisions - 1),
             floor: floor, budget)
         scan.watchersMax = max(Self.crowdMin, Self.backlogEventsMax / Int(current - nextRevision + 1))
         switch try perform(scan, index) {
         case .replaced: rejoin(floor)
-        case .heavy: shedding = Shedding(cursor: Revision(main: nextRevision), through: current)
+        case .heavy: unsyncing = Unsyncing(cursor: Revision(main: nextRevision), through: current)
         case .seen(let last):
             nextRevision = last + 1
             deliver(into: sink)
@@ -204,10 +205,10 @@ extension WatchHub {
         if pending[slot].events.isEmpty {
             pending[slot] = PendingEvents(events: events, from: main, to: main)
             gathering.touched.append(slot)
-            return Cost.event + (size < Self.sharedBytesMin ? size : Cost.move)
+            return Cost.event + (size < limits.sharedEventBytesMin ? size : Cost.step)
         }
         if case .lagging(let header) = audience, pending[slot].to < main,
-            pending[slot].events.byteCount >= WatchHub.pendingBytesMax
+            pending[slot].events.byteCount >= limits.watchBatchBytes
         {
             // Between two revisions of a long catch-up: what is gathered becomes a response of its own.
             takePending(of: slot, header: header)

@@ -1,8 +1,10 @@
+import Scheduling
+
 /// Reads revisions that are too much work for one call, in portions.
 extension WatchHub {
     /// A walk that takes the watchers of all changed keys out of the synced ones. It begins at
     /// `nextRevision`, which stays there until its end.
-    struct Shedding {
+    struct Unsyncing {
         var cursor: Revision
         let through: Int64
     }
@@ -22,7 +24,7 @@ extension WatchHub {
 
     /// The way of one watcher through a heavy revision. Its events are read twice: a response begins with its
     /// size, and only a portion of them may be in memory.
-    struct Passage {
+    struct HeavyRead {
         /// The second numbers of the revisions between which its changes lie.
         let subs: ClosedRange<Int64>
         /// Both readings must give the same bytes, whatever is compacted between them.
@@ -42,8 +44,8 @@ extension WatchHub {
         var hasBegun: Bool { (sent ?? 0) > 0 }
     }
 
-    func shed(above floor: WatchFloor, _ budget: Budget) throws(MVCCError) {
-        guard let shedding else { return }
+    func unsync(above floor: WatchFloor, _ budget: Budget) throws(MVCCError) {
+        guard let unsyncing else { return }
         let first = nextRevision
         var stop: Revision?
         let body = { (revision: Revision, _: Bool, record: borrowing RawSpan) -> Bool in
@@ -52,21 +54,22 @@ extension WatchHub {
                 return false
             }
             _ = self.find(record, in: self.index)
-            for slot in self.slotsOfKey.suffix(1 + budget.bytes / Cost.move).reversed() {
+            for slot in self.slotsOfKey.suffix(1 + budget.bytes / Cost.step).reversed() {
                 // A watcher that has kept up is not ended by a compaction before it has had its turn.
                 self.keep(slot, from: first)
                 self.lag(slot, from: max(first, self.watchers[slot]?.firstRevision ?? first))
-                self.work += Cost.move
+                self.work += Cost.step
             }
             // The next portion finds the other watchers of this change.
-            if self.slotsOfKey.count > 1 + budget.bytes / Cost.move { stop = revision }
+            if self.slotsOfKey.count > 1 + budget.bytes / Cost.step { stop = revision }
             return stop == nil
         }
-        guard try reader.changes(from: shedding.cursor, through: shedding.through, above: floor, body) else {
+        guard try reader.changes(from: unsyncing.cursor, through: unsyncing.through, above: floor, body)
+        else {
             return rejoin(floor)
         }
-        self.shedding = stop.map { Shedding(cursor: $0, through: shedding.through) }
-        if stop == nil { nextRevision = shedding.through + 1 }
+        self.unsyncing = stop.map { Unsyncing(cursor: $0, through: unsyncing.through) }
+        if stop == nil { nextRevision = unsyncing.through + 1 }
     }
 
     /// Begins to survey `revision` for those of `members` whose next one it is.
@@ -76,7 +79,7 @@ extension WatchHub {
             guard member.next == revision, keepNext(of: member) != nil,
                 let range = details[member.slot]?.range
             else {
-                turns.putBack(member.turn)
+                unusedTurns.append(member.turn)
                 continue
             }
             survey.index.insert(survey.members.count, range)
@@ -138,76 +141,78 @@ extension WatchHub {
                 settle(member, through: member.next)
                 continue
             }
-            passages[member.slot] = Passage(
+            heavyReads[member.slot] = HeavyRead(
                 found, hasPrevious: watcher.wantsPrevious && compacted < member.next)
-            turns.putBack(member.turn)
+            unusedTurns.append(member.turn)
         }
     }
 
-    /// Reads one portion of a watcher's passage.
-    func pass(
+    /// Reads one portion of a watcher's heavy read.
+    func readHeavy(
         _ member: Admitted, above floor: WatchFloor, _ budget: Budget, into sink: any WatchSink
     ) throws(MVCCError) {
-        guard var passage = keptPassage(of: member) else { return endCompacted(member, sink) }
-        let isFromStart = passage.cursor == passage.subs.lowerBound
+        guard var read = keptRead(of: member) else { return endCompacted(member, sink) }
+        let isFromStart = read.cursor == read.subs.lowerBound
         let events: WatchEvents
         do throws(MVCCError) {
-            guard let portion = try readPortion(&passage, of: member, above: floor, budget) else {
-                turns.putBack(member.turn)
+            guard let portion = try readPortion(&read, of: member, above: floor, budget) else {
+                unusedTurns.append(member.turn)
                 return rejoin(floor)
             }
             events = portion
         } catch {
-            turns.putBack(member.turn)
+            unusedTurns.append(member.turn)
             // The state was replaced during the portion, which the next one finds out.
             if case .compacted = error { return }
             throw error
         }
         let (id, header) = (member.turn.watcher, reader.currentRevision)
-        let isRead = passage.cursor > passage.subs.upperBound
-        if let sent = passage.sent.map({ $0 + events.byteCount }) {
+        let isRead = read.cursor > read.subs.upperBound
+        if let sent = read.sent.map({ $0 + events.byteCount }) {
             // A compaction at this very revision, begun before it was kept, may have taken a record.
-            if sent > passage.size || isRead && sent < passage.size { return endCompacted(member, sink) }
-            passage.sent = sent
+            if sent > read.size || isRead && sent < read.size { return endCompacted(member, sink) }
+            guard read.hasBegun || sink.mayBegin(id, with: events, of: read.size) else {
+                return block(member.slot, at: member.next)
+            }
+            read.sent = sent
             watchers[member.slot]?.isIdle = false
-            if !events.isEmpty { sink.deliver(id, revision: header, part: events, of: passage.size) }
-        } else if isRead, isFromStart || passage.size + events.byteCount == 0 {
-            passage.sent = 0
+            if !events.isEmpty { sink.deliver(id, revision: header, part: events, of: read.size) }
+        } else if isRead, isFromStart || read.size + events.byteCount == 0 {
+            read.sent = 0
             if !events.isEmpty {
                 deliveries.append(Delivery(watcher: id, from: member.next, revision: header, events: events))
                 deliver(into: sink)
             }
         } else {
-            passage.size += events.byteCount
-            if isRead { (passage.cursor, passage.sent) = (passage.subs.lowerBound, 0) }
+            read.size += events.byteCount
+            if isRead { (read.cursor, read.sent) = (read.subs.lowerBound, 0) }
         }
-        if passage.sent == passage.size {
-            if live(id) != nil { passages[member.slot] = nil }
+        if read.sent == read.size {
+            if live(id) != nil { heavyReads[member.slot] = nil }
             return settle(member, through: member.next)
         }
-        turns.end(member.turn)
         guard live(id) != nil else { return }
-        passages[member.slot] = passage
+        heavyReads[member.slot] = read
         lag(member.slot, from: member.next)
     }
 
-    /// The passage of a watcher, whose records are kept from now on. Nil if a compaction has come first.
-    private func keptPassage(of member: Admitted) -> Passage? {
-        guard let passage = passages[member.slot] else { return nil }
-        if isKept(member.slot) { return passage }
+    /// The heavy read of a watcher, whose records are kept from now on. Nil if a compaction has come first.
+    private func keptRead(of member: Admitted) -> HeavyRead? {
+        guard let read = heavyReads[member.slot] else { return nil }
+        if isKept(member.slot) { return read }
         guard let compacted = keepNext(of: member) else { return nil }
-        guard passage.hasPrevious, compacted == member.next else { return passage }
-        return passage.hasBegun ? nil : Passage(passage.subs, hasPrevious: false)
+        guard read.hasPrevious, compacted == member.next else { return read }
+        return read.hasBegun ? nil : HeavyRead(read.subs, hasPrevious: false)
     }
 
     /// Returns the events from the cursor on, as many as the stream and the budget allow, and moves the
     /// cursor. Nil if the hub has to `rejoin`.
     private func readPortion(
-        _ passage: inout Passage, of member: Admitted, above floor: WatchFloor, _ budget: Budget
+        _ read: inout HeavyRead, of member: Admitted, above floor: WatchFloor, _ budget: Budget
     ) throws(MVCCError) -> WatchEvents? {
         guard let watcher = watchers[member.slot], let range = details[member.slot]?.range else { return nil }
-        let (start, end, hasPrevious) = (passage.cursor, passage.subs.upperBound + 1, passage.hasPrevious)
-        let room = passage.sent == nil ? max(member.room, Self.pendingBytesMax) : member.room
+        let (start, end, hasPrevious) = (read.cursor, read.subs.upperBound + 1, read.hasPrevious)
+        let room = read.sent == nil ? max(member.room, limits.watchBatchBytes) : member.room
         var cursor = end
         var events = WatchEvents()
         let body = { (revision: Revision, isTombstone: Bool, record: borrowing RawSpan) -> Bool in
@@ -228,7 +233,7 @@ extension WatchHub {
         let from = Revision(main: member.next, sub: start)
         let isRead = try reader.changes(from: from, through: member.next, above: floor, body)
         if let failure = failedRead.take() { throw failure }
-        passage.cursor = cursor
+        read.cursor = cursor
         return isRead ? events : nil
     }
 
@@ -252,7 +257,7 @@ extension WatchHub {
         let event = WatchEvents(
             isTombstone: isTombstone, record: record, modRevision: revision.main, previous: previous)
         work += Cost.encoding + event.byteCount
-        if event.byteCount >= Self.sharedBytesMin { lastLargeEvent = (revision, floor != nil, event) }
+        if event.byteCount >= limits.sharedEventBytesMin { lastLargeEvent = (revision, floor != nil, event) }
         return event
     }
 }

@@ -1,8 +1,16 @@
+import Scheduling
+
 /// Gives lagging watchers their turns.
 extension WatchHub {
+    struct DrawnTurn {
+        let number: Int
+        let watcher: WatcherID
+        let lane: Lane
+    }
+
     /// A watcher whose turn has come, and whose stream has room.
     struct Admitted {
-        let turn: WatchTurns.Turn
+        let turn: DrawnTurn
         let next: Int64
         let room: Int
 
@@ -16,9 +24,9 @@ extension WatchHub {
         static let missesMax = 64
         /// The members of one stream that watch the same keys. With more, each would get too little of the
         /// stream's room to make a response of.
-        static let twinsMax = 64
+        static let duplicatesMax = 64
 
-        private struct Twins: Hashable {
+        private struct WatchedKeys: Hashable {
             let stream: UInt64
             let start: [UInt8]
         }
@@ -28,18 +36,29 @@ extension WatchHub {
         /// The room of their streams together.
         private(set) var room = 0
         private var streams: Set<UInt64> = []
-        private var twins: [Twins: Int] = [:]
+        private var duplicates: [WatchedKeys: Int] = [:]
 
-        /// False if it has too many twins here.
+        /// False if it has too many duplicates here.
         mutating func add(_ member: Admitted, _ details: WatcherDetails) -> Bool {
-            let kind = Twins(stream: details.stream, start: details.range.start)
-            twins[kind, default: 0] += 1
-            guard twins[kind, default: 0] <= Self.twinsMax else { return false }
+            let kind = WatchedKeys(stream: details.stream, start: details.range.start)
+            duplicates[kind, default: 0] += 1
+            guard duplicates[kind, default: 0] <= Self.duplicatesMax else { return false }
             members.append(member)
             index.insert(member.slot, details.range)
             if streams.insert(details.stream).inserted { room += member.room }
             return true
         }
+    }
+
+    var hasTurns: Bool { !turns.isEmpty || !unusedTurns.isEmpty }
+
+    private func drawTurn() -> DrawnTurn? {
+        for turn in unusedTurns.sorted(by: { $0.number > $1.number }) {
+            turns.prepend((turn.watcher, turn.lane), to: turn.lane)
+        }
+        unusedTurns = []
+        drawnCount += 1
+        return turns.popFirst().map { DrawnTurn(number: drawnCount, watcher: $0.watcher, lane: $0.lane) }
     }
 
     func advanceLagging(_ budget: Budget, into sink: any WatchSink) throws(MVCCError) {
@@ -49,38 +68,33 @@ extension WatchHub {
             guard let floor else { return }
             if survey != nil {
                 try continueSurvey(above: floor, budget)
-            } else if let turn = turns.next() {
+            } else if let turn = drawTurn() {
                 guard let first = admit(turn, sink) else { continue }
                 if isCompacted(first) {
                     endCompacted(first, sink)
-                } else if passages[first.slot] == nil {
+                } else if heavyReads[first.slot] == nil {
                     try readOn(from: first, above: floor, &budget, into: sink)
                 } else {
-                    try pass(first, above: floor, budget, into: sink)
+                    try readHeavy(first, above: floor, budget, into: sink)
                 }
             } else {
                 break
             }
         } while work < budget.bytes && budget.revisions > 0
-        if turns.isEmpty { lastLargeEvent = nil }
+        if !hasTurns { lastLargeEvent = nil }
     }
 
     /// Returns nil, and ends the turn, if there is nothing to read for its watcher.
-    private func admit(_ turn: WatchTurns.Turn, _ sink: any WatchSink) -> Admitted? {
-        work += Cost.move
+    private func admit(_ turn: DrawnTurn, _ sink: any WatchSink) -> Admitted? {
+        work += Cost.step
         let slot = turn.watcher.slot
-        guard case .lagging(let next)? = live(turn.watcher)?.progress else {
-            turns.end(turn)
-            return nil
-        }
+        guard case .lagging(let next)? = live(turn.watcher)?.progress else { return nil }
         if next >= nextRevision {
-            turns.end(turn)
             follow(slot, from: next)
             return nil
         }
         let room = sink.room(for: turn.watcher)
         if room > 0 { return Admitted(turn: turn, next: next, room: room) }
-        turns.end(turn)
         block(slot, at: next)
         return nil
     }
@@ -91,7 +105,6 @@ extension WatchHub {
 
     /// Ends a watcher and its turn.
     func endCompacted(_ member: Admitted, _ sink: any WatchSink) {
-        turns.end(member.turn)
         cancel(member.turn.watcher)
         sink.compacted(member.turn.watcher, compactRevision: reader.compactedRevision)
     }
@@ -106,18 +119,18 @@ extension WatchHub {
             .lagging(header: reader.currentRevision), from: span.lowerBound, through: span.upperBound,
             floor: isKept(first.slot) ? floor : nil, budget)
         scan.room = party.room
-        // Most of such events would be refused. In a passage each watcher asks for room first.
-        if party.members.count > 1 { scan.eventBytesMax = 2 * max(party.room, Self.pendingBytesMax) }
+        // Most of such events would be refused. In a heavy read each watcher asks for room first.
+        if party.members.count > 1 { scan.eventBytesMax = 2 * max(party.room, limits.watchBatchBytes) }
         let end: ScanEnd
         do { end = try perform(scan, party.index) } catch {
-            for member in party.members { turns.putBack(member.turn) }
+            unusedTurns += party.members.map(\.turn)
             // A compaction has come since the watcher was admitted. Its next turn ends it.
             if case .compacted = error { return }
             throw error
         }
         switch end {
         case .replaced:
-            for member in party.members { turns.putBack(member.turn) }
+            unusedTurns += party.members.map(\.turn)
             rejoin(floor)
         case .heavy: beginSurvey(of: first.next, for: party.members)
         case .seen(let last):
@@ -130,22 +143,21 @@ extension WatchHub {
     private func formParty(_ first: Admitted, within span: ClosedRange<Int64>, _ sink: any WatchSink) -> Party
     {
         var party = Party()
-        var missed: [WatchTurns.Turn] = []
+        var missed: [DrawnTurn] = []
         if let details = details[first.slot] { _ = party.add(first, details) }
         for _ in 1..<Party.membersMax {
-            guard missed.count < Party.missesMax, let turn = turns.next() else { break }
+            guard missed.count < Party.missesMax, let turn = drawTurn() else { break }
             guard let member = admit(turn, sink), let details = details[member.slot] else { continue }
-            let fits = span.contains(member.next) && passages[member.slot] == nil && !isCompacted(member)
+            let fits = span.contains(member.next) && heavyReads[member.slot] == nil && !isCompacted(member)
             if !fits || !party.add(member, details) { missed.append(turn) }
         }
-        for turn in missed { turns.putBack(turn) }
+        unusedTurns += missed
         return party
     }
 
     /// Ends the turn of a watcher for which the log was read up to and including `last`.
     func settle(_ member: Admitted, through last: Int64) {
-        guard member.next <= last else { return turns.putBack(member.turn) }
-        turns.end(member.turn)
+        guard member.next <= last else { return unusedTurns.append(member.turn) }
         guard case .lagging? = live(member.turn.watcher)?.progress else { return }
         release(member.slot)
         follow(member.slot, from: last + 1)

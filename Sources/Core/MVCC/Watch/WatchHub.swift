@@ -1,4 +1,5 @@
 import Invariants
+import Scheduling
 
 /// Gives the watchers of one event loop their events. It reads the log of revisions with cursors.
 ///
@@ -11,13 +12,13 @@ import Invariants
 /// No events are buffered for a watcher whose stream is full. Only its place in the log is kept.
 ///
 /// A revision is heavy if it is too much work for one call, because of its size or of its many watchers.
-/// Synced watchers that it concerns become lagging (`Shedding`), so that the others go on. A party finds out
-/// where in it the events of each member are (`Survey`), and each then reads those in portions (`Passage`).
+/// Synced watchers that it concerns become lagging (`Unsyncing`), so that the others go on. A party finds out
+/// where in it the events of each member are (`Survey`), and each then reads those in portions (`HeavyRead`).
 ///
 /// Invariants: every watcher sees each revision from its first on once and in order; all events of one
 /// revision for a watcher are delivered together, or as the parts of one delivery; a synced watcher has seen
 /// everything below `max(nextRevision, its first revision)`; `index` has exactly the synced watchers; a
-/// lagging watcher has exactly one turn, in `turns` or in `survey`.
+/// lagging watcher has exactly one turn, in `turns`, `unusedTurns` or `survey`.
 package final class WatchHub {
     /// Limits of one call of `advance`, for each of its two steps.
     package struct Budget: Sendable {
@@ -26,32 +27,18 @@ package final class WatchHub {
         /// More than the writes of one pass, or all events would fall behind a client that writes much.
         package var syncedRevisions: Int64 = 16_000
         /// The work (`Cost`) after which no further revision is begun: some 2 ms.
-        package var bytes = 4 << 20
+        package var bytes: Int
         /// The work beyond which a revision is heavy.
-        package var revisionBytes = 8 << 20
-        package init() {}
+        package var revisionBytes: Int
+        package init(_ limits: ServingLimits = ServingLimits()) {
+            (bytes, revisionBytes) = (limits.passCost, 2 * limits.passCost)
+        }
     }
 
-    /// The work of each step, as the number of bytes that could be copied in its time. The bytes that it
-    /// reads or copies come on top.
-    enum Cost {
-        static let record = 256
-        static let encoding = 256
-        static let previousPair = 2048
-        static let lookAtWatcher = 32
-        static let event = 96
-        /// A watcher changes its progress, or takes a turn.
-        static let move = 1024
-    }
+    /// Whether watchers of this `WatchOptions.lane` wait for turns.
+    package func isCatchingUp(_ lane: Lane) -> Bool { turns.contains(lane) }
 
-    /// Catch-up events of a watcher are delivered when so many bytes are gathered.
-    static let pendingBytesMax = 64 << 10
-    /// The size from which a sink queues the hub's own bytes instead of a copy for each watcher.
-    package static let sharedBytesMin = 16 << 10
-
-    /// Whether watchers of this `WatchOptions.client` wait for turns.
-    package func isCatchingUp(client: UInt64) -> Bool { turns.contains(client: client) }
-
+    let limits: ServingLimits
     let reader: KeyspaceReader
     var watchers: [Watcher?] = []
     /// By slot, like `watchers`.
@@ -72,12 +59,16 @@ package final class WatchHub {
     private var lowestKept = Int64.max
     private let number: Int
     private(set) var syncedCount = 0
-    var turns = WatchTurns()
-    var shedding: Shedding?
+    /// The lagging watchers, and some that were cancelled since.
+    var turns = FairQueue<(watcher: WatcherID, lane: Lane)>()
+    /// Turns that were drawn for a party and not used. They come first again.
+    var unusedTurns: [DrawnTurn] = []
+    var drawnCount = 0
+    var unsyncing: Unsyncing?
     var survey: Survey?
     /// By slot, for the watchers whose next revision is heavy and was surveyed.
-    var passages: [Int: Passage] = [:]
-    /// The large event that a passage read last, for other watchers of its key.
+    var heavyReads: [Int: HeavyRead] = [:]
+    /// The large event that a heavy read read last, for other watchers of its key.
     var lastLargeEvent: (revision: Revision, hasPrevious: Bool, events: WatchEvents)?
     var deliveries: [Delivery] = []
     /// What kept a scan from reading the pair that a change replaced.
@@ -97,7 +88,8 @@ package final class WatchHub {
     }
 
     /// `reader` is the loop's own, and so is the number, below 64 (`Keyspace.hubsToTell`).
-    package init(reader: KeyspaceReader, number: Int) {
+    package init(reader: KeyspaceReader, number: Int, limits: ServingLimits = ServingLimits()) {
+        self.limits = limits
         self.reader = reader
         self.number = number
     }
@@ -115,8 +107,8 @@ package final class WatchHub {
     private func leave() {
         guard let floor = floor.take() else { return }
         reader.remove(floor, hub: number)
-        turns = WatchTurns()
-        shedding = nil
+        (turns, unusedTurns) = (FairQueue(), [])
+        unsyncing = nil
         survey = nil
         lastLargeEvent = nil
     }
@@ -148,7 +140,7 @@ package final class WatchHub {
         let id = WatcherID(slot: slot, generation: generation)
         watchers[slot] = Watcher(
             id: id, options: options, progress: .blocked(next: first), firstRevision: first)
-        details[slot] = WatcherDetails(range: options.range, stream: options.stream, client: options.client)
+        details[slot] = WatcherDetails(range: options.range, stream: options.stream, lane: options.lane)
         follow(slot, from: first)
         return (id, current)
     }
@@ -158,7 +150,7 @@ package final class WatchHub {
         guard live(id) != nil else { return }
         leaveIndex(id.slot)
         release(id.slot)
-        passages[id.slot] = nil
+        heavyReads[id.slot] = nil
         watchers[id.slot] = nil
         details[id.slot] = nil
         freeSlots.append(id.slot)
@@ -180,7 +172,7 @@ package final class WatchHub {
     /// Lets a watcher that is not synced and has no turn go on with the revision `next`.
     func follow(_ slot: Int, from next: Int64) {
         guard let details = details[slot] else { return }
-        guard next >= shedding.map({ $0.through + 1 }) ?? nextRevision else { return lag(slot, from: next) }
+        guard next >= unsyncing.map({ $0.through + 1 }) ?? nextRevision else { return lag(slot, from: next) }
         release(slot)
         watchers[slot]?.progress = .synced
         index.insert(slot, details.range)
@@ -189,10 +181,10 @@ package final class WatchHub {
 
     /// Gives a turn to a watcher that has none.
     func lag(_ slot: Int, from next: Int64) {
-        guard let id = watchers[slot]?.id, let client = details[slot]?.client else { return }
+        guard let id = watchers[slot]?.id, let lane = details[slot]?.lane else { return }
         leaveIndex(slot)
         watchers[slot]?.progress = .lagging(next: next)
-        turns.add(id, client: client)
+        turns.append((id, lane), to: lane)
     }
 
     /// Lets a watcher wait for `resume`. A client that does not read holds no compaction back, except in the
@@ -200,7 +192,7 @@ package final class WatchHub {
     func block(_ slot: Int, at next: Int64) {
         leaveIndex(slot)
         watchers[slot]?.progress = .blocked(next: next)
-        if passages[slot]?.hasBegun != true { release(slot) }
+        if heavyReads[slot]?.hasBegun != true { release(slot) }
     }
 
     private func leaveIndex(_ slot: Int) {
@@ -253,8 +245,8 @@ package final class WatchHub {
     /// revisions from before read on by themselves, or are ended when those are compacted.
     func rejoin(_ floor: WatchFloor) {
         let start = reader.rejoin(floor)
-        shedding = nil
-        for member in survey.take()?.members ?? [] { turns.putBack(member.turn) }
+        unsyncing = nil
+        for member in survey.take()?.members ?? [] { unusedTurns.append(member.turn) }
         for slot in watchers.indices {
             release(slot)
             guard let watcher = watchers[slot], watcher.progress == .synced else { continue }
@@ -276,4 +268,13 @@ package final class WatchHub {
         let isFuture = watcher.startRevision > nextRevision - 1
         return watcher.progress == .synced && !isFuture && watcher.firstRevision <= nextRevision
     }
+}
+
+/// The steps of a walk over the log.
+extension Cost {
+    static let record = 256
+    static let encoding = 256
+    static let previousPair = 2048
+    static let lookAtWatcher = 32
+    static let event = 96
 }

@@ -1,3 +1,5 @@
+import Scheduling
+
 /// Identifies a watcher of one hub. It is never used for another one.
 @usableFromInline package struct WatcherID: Hashable, Sendable, BitwiseCopyable {
     /// A small number, which another watcher gets when this one has ended.
@@ -25,8 +27,8 @@ package struct WatchOptions: Sendable, Equatable {
     package var notifiesProgress = false
     /// Watchers with the same number share the room of one stream.
     package var stream: UInt64 = 0
-    /// Watchers with the same number share the turns of one client.
-    package var client: UInt64 = 0
+    /// The client and the connection whose turns it shares while it lags.
+    package var lane = Lane(client: 0, part: 0)
 
     package init(range: KeyRange, startRevision: Int64 = 0) {
         self.range = range
@@ -84,7 +86,7 @@ struct Watcher: BitwiseCopyable {
 struct WatcherDetails {
     let range: KeyRange
     let stream: UInt64
-    let client: UInt64
+    let lane: Lane
     /// The revision from which the floor keeps the records for it, while it is not synced.
     var keptFrom: Int64?
 }

@@ -95,7 +95,7 @@ final class Access {
         case .user: try checkIdentified(call)
         case .userToRead:
             // Only Alarm has both, and its AlarmAction GET is 0.
-            let isGet = (try? TwoNumbers(decoding: bytes))?.first == 0
+            let isGet = (try? IntegerFields(decoding: bytes))?.first == 0
             if isGet { try checkIdentified(call) } else { try checkAdmin(call) }
         // A request that is proposed as it came is judged by its entry.
         case .root, .rootOrOneself: if AuthService.entryKind(of: method) == nil { try checkAdmin(call) }

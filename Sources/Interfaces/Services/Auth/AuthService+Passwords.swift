@@ -1,6 +1,7 @@
 import EtcdAPI
 import HTTP
 import Net
+import Scheduling
 import Store
 import Wire
 
@@ -10,34 +11,35 @@ struct Login: Sendable {
     var password: [UInt8]
 }
 
-/// What the password threads do: work with a password, which takes long on purpose, and the errands of
-/// long requests.
-package enum PasswordWork: Sendable, Hashable {
+/// What the pools of threads do. Passwords take long on purpose, so they have a pool apart from the jobs.
+package enum SlowWork: Sendable, Hashable {
     /// Answered by `matched`.
     case verify(password: [UInt8], hash: [UInt8])
     /// Answered by `hashed` or `refused`.
     case hash(password: [UInt8], cost: Int)
     /// Answered by `done`.
-    case errand(Errand)
+    case job(BackgroundJob)
 }
 
-/// The result of `PasswordWork`.
-package enum PasswordResult: Sendable, Equatable {
+/// The result of `SlowWork`.
+package enum SlowResult: Sendable, Equatable {
     case matched(Bool)
     case hashed([UInt8])
     case done
+    /// The work was not begun before its deadline.
+    case overdue
     /// The text goes to the client with code 2.
     case refused(String)
 }
 
-extension PasswordWork {
+extension SlowWork {
     /// Does the work on the calling thread.
-    package func perform() -> PasswordResult {
+    package func perform() -> SlowResult {
         switch self {
         case .verify(let password, let hash):
             return .matched(Bcrypt.verify(password, hash: hash))
-        case .errand(let errand):
-            errand.run()
+        case .job(let job):
+            job.run()
             return .done
         case .hash(let password, let cost):
             var generator = SystemRandomNumberGenerator()
@@ -53,7 +55,7 @@ extension PasswordWork {
     }
 }
 
-/// A call that waits for the result of `PasswordWork`.
+/// A call that waits for the result of `SlowWork`.
 enum PasswordWaiter {
     case userAdd(GRPCCall, Login, options: [UInt8]?)
     case userChangePassword(GRPCCall, Login)
@@ -174,19 +176,20 @@ extension AuthService {
 
     // The worker.
 
-    private func start(_ work: PasswordWork, for waiter: PasswordWaiter) {
+    private func start(_ work: SlowWork, for waiter: PasswordWaiter) {
         let id = requests.drawID()
         passwords.insert(waiter, id: id, deadline: requests.deadline)
         context.engine.work(id, work, in: waiter.lane)
     }
 
     /// Has to be called with the result of a password thread.
-    func worked(_ id: UInt64, _ result: PasswordResult) {
+    func worked(_ id: UInt64, _ result: SlowResult) {
         guard let waiter = passwords.remove(id) else { return }
         let (call, method) = waiter.call
         guard call.isOpen else { return }
         responder.refreshTerm()
         switch (waiter, result) {
+        case (_, .overdue): responder.finish(call, method, requests.timeoutStatus())
         case (_, .refused(let text)): responder.finish(call, method, GRPCStatus(.unknown, text))
         case (.userAdd(_, let login, let options), .hashed(let hash)):
             proposeUser(call, login, options: options, hash: hash)

@@ -23,7 +23,7 @@ final class Responder {
 
     init(_ context: ServicesContext) {
         self.context = context
-        clients = ClientLedger(memoryBytes: context.limits.inflightBytesMax, now: context.clock())
+        clients = ClientLedger(limits: context.limits.serving, now: context.clock())
         responses = ResponseWriter(clusterID: context.clusterID, memberID: context.member.rawValue)
     }
 

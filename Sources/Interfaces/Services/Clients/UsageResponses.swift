@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import HTTP
+import Scheduling
 import SwiftProtobuf
 
 extension ClientsResponse {
@@ -9,7 +10,7 @@ extension ClientsResponse {
         self.init()
         let loops = context.metrics.loops
         inflightBytes = Int64(loops.reduce(0) { $0 + $1.inflightBytes })
-        inflightBytesMax = Int64(context.limits.inflightBytesMax * loops.count)
+        inflightBytesMax = Int64(context.limits.serving.budgetBytes * loops.count)
         let reports = loops.flatMap(\.busiest).sorted { $0.recent.nanoseconds < $1.recent.nanoseconds }
         var rows: [ClientName: ClientRow] = [:]
         for report in reports { rows[report.name, default: ClientRow()].add(report) }

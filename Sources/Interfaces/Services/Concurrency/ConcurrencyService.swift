@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import MVCC
+import Scheduling
 import Store
 import SwiftProtobuf
 import Wire
@@ -57,6 +58,20 @@ final class ConcurrencyService {
         }
     }
 
+    /// As `findPair`, after the memory for an answer with the leader's value is reserved.
+    func findLeader(
+        of queue: Queue, for step: any QueueStep, _ call: GRPCCall, _ method: Method,
+        found: @escaping (_ leader: KeyValue?, _ revision: Int64) -> Void
+    ) {
+        let room = context.limits.serving.wholeAnswerBytes
+        requests.reserveAnswer(for: call, method, bytes: room, refused: step.failed) { [self] in
+            findPair(queue.oldest, for: step, call) { leader, revision in
+                call.reserveAnswer(bytes: 0)
+                found(leader, revision)
+            }
+        }
+    }
+
     func endAll(_ status: GRPCStatus) {
         for call in open.values { call.end(status) }
         open.removeAll()
@@ -107,7 +122,7 @@ final class ConcurrencyService {
             case .failure(let error): fail(step, error)
             }
         }
-        kv.turns.add(task)
+        call.schedule(task)
     }
 
     private func fail(_ step: any QueueStep, _ error: ReadError) {

@@ -1,10 +1,11 @@
 import HTTP
 import MVCC
+import Scheduling
 import Store
 
 /// A read of a Lock or Election call that takes turns, because many keys begin with its name. Its answer has
 /// two pairs at most, and is collected whole.
-final class InnerRead: ReadTask {
+final class InnerRead: ScheduledTask {
     private let read: LongRead
     private let call: GRPCCall
     private let done: (Result<[UInt8], ReadError>) -> Void
@@ -20,8 +21,13 @@ final class InnerRead: ReadTask {
 
     deinit { read.release() }
 
-    var connection: UInt64 { call.connectionNumber }
-    var account: ClientAccount? { call.account }
+    func resume(_ turn: inout Turn) -> Bool {
+        var work = 0
+        defer { turn.cost += work * Cost.key }
+        return advance(&work)
+    }
+
+    func drop(isStopping: Bool) { end(.serverStopped) }
 
     func advance(_ work: inout Int) -> Bool {
         guard call.isOpen else { return false }

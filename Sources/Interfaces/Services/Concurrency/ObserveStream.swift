@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import MVCC
+import Scheduling
 import Store
 import SwiftProtobuf
 
@@ -18,6 +19,8 @@ final class ObserveStream: InnerCall {
         case awaiting(WatcherID)
         case following(WatcherID)
         case paused(key: Data, revision: Int64)
+        /// The next value waits for room in the budget.
+        case reserving
         case over
     }
 
@@ -25,6 +28,8 @@ final class ObserveStream: InnerCall {
     private let call: GRPCCall
     private let queue: Queue
     private var state = State.finding
+    /// The memory for the value that it has waited for.
+    private var grant: Reservation?
     /// What the watcher saw since the last wake, with the revision of its response.
     private var seen: [(revision: Int64, events: WatchEvents)] = []
 
@@ -49,7 +54,7 @@ final class ObserveStream: InnerCall {
 
     func readable() {
         guard case .finding = state else { return }
-        service.findPair(queue.oldest, for: self, call) { [self] leader, revision in
+        service.findLeader(of: queue, for: self, call, .observe) { [self] leader, revision in
             guard let leader else {
                 state = .awaiting(watch(queue.range, from: revision, wantsDeletes: false))
                 return
@@ -70,6 +75,7 @@ final class ObserveStream: InnerCall {
     private func watch(_ range: KeyRange, from revision: Int64, wantsDeletes: Bool) -> WatcherID {
         var options = WatchOptions(range: range, startRevision: revision)
         options.wantsDeletes = wantsDeletes
+        options.lane = call.share.lane
         return service.watches.watchers.begin(options, for: .inner(self)).watcher
     }
 
@@ -81,6 +87,7 @@ final class ObserveStream: InnerCall {
     /// The place in the log is lost: start from what is there now.
     func compacted() {
         seen.removeAll()
+        grant = nil
         state = .finding
         service.requests.reads.gather(.step(self))
     }
@@ -91,16 +98,25 @@ final class ObserveStream: InnerCall {
         for (revision, events) in batches {
             // The events are fields of a WatchResponse.
             let response = try? WatchResponse(serializedBytes: events.bytes)
-            for event in response?.events ?? [] where !take(event, revision: revision) { return }
+            for event in response?.events ?? [] where !forward(event, revision: revision) { return }
         }
     }
 
     /// False when the rest of what was seen does not matter any more.
-    private func take(_ event: Event, revision: Int64) -> Bool {
+    private func forward(_ event: Event, revision: Int64) -> Bool {
         let (pair, isDelete) = (event.kv, event.type == .delete)
         switch state {
         case .following where isDelete:
             find()
+            return false
+        case .following where lacksRoom(for: pair), .awaiting where lacksRoom(for: pair):
+            stopWatching()
+            state = .reserving
+            let proceed = { [self, key = pair.key, revision = pair.modRevision] (turn: inout Turn) in
+                follow(key, from: revision)
+                grant = turn.grant.take()
+            }
+            call.schedule(WaitingCall(call, proceed: proceed), needing: pair.value.count, of: .answers)
             return false
         case .following:
             send(pair, revision: revision)
@@ -115,7 +131,13 @@ final class ObserveStream: InnerCall {
         }
     }
 
+    private func lacksRoom(for pair: KeyValue) -> Bool {
+        if grant != nil || pair.value.count <= WatchStream.drainedBytes { return false }
+        return !call.hasRoom(forAnswer: pair.value.count)
+    }
+
     private func send(_ leader: KeyValue, revision: Int64) {
+        grant = nil
         let header = service.responder.responses.begin(revision: revision)
         service.responder.send(call, .observe, header + LeaderResponse.with { $0.kv = leader }.encoded)
     }
@@ -151,8 +173,9 @@ final class ObserveStream: InnerCall {
     private func stopWatching() {
         switch state {
         case .awaiting(let watcher), .following(let watcher): service.watches.watchers.end(watcher)
-        case .finding, .paused, .over: break
+        case .finding, .paused, .reserving, .over: break
         }
         seen.removeAll()
+        grant = nil
     }
 }

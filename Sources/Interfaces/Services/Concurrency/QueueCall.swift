@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import MVCC
+import Scheduling
 import Store
 import SwiftProtobuf
 
@@ -131,6 +132,7 @@ final class QueueCall: InnerCall {
             guard let before else { return isFirst() }
             var options = WatchOptions(range: KeyRange(key: Array(before.key)), startRevision: revision)
             options.wantsPuts = false
+            options.lane = call.share.lane
             state = .watching(service.watches.watchers.begin(options, for: .inner(self)).watcher)
         }
     }

@@ -11,8 +11,7 @@ struct CheckedTransaction: Sendable {
 
     let quotaCost: Int
     let verdict: Verdict
-    /// Whether its answer is likely to list pairs. That of a compare-and-swap is not, which reads its key
-    /// only when it fails. It is false for a long Txn, of which the `ProposalQueue` lets few pass at a time.
+    /// Whether its answer may list pairs.
     let listsPairs: Bool
 
     /// Nil for bytes that are no TxnRequest. `isLong` is for one with many fields. That would hold up the
@@ -23,8 +22,7 @@ struct CheckedTransaction: Sendable {
         guard let transaction = try? Transaction(decoding: bytes) else { return nil }
         quotaCost = transaction.quotaCost
         listsPairs =
-            !isLong
-            && (transaction.success.contains { $0.mayRead } || transaction.failure.count { $0.mayRead } > 1)
+            transaction.success.contains { $0.mayRead } || transaction.failure.contains { $0.mayRead }
         do { try transaction.validate(operationsMax: operationsMax, in: bytes) } catch {
             verdict = .refused(error)
             return
@@ -43,7 +41,9 @@ extension Transaction.Operation {
     fileprivate var mayRead: Bool {
         switch self {
         case .range, .transaction: true
-        case .put, .deleteRange, .empty: false
+        case .put(let put): put.wantsPrevious
+        case .deleteRange(let deletion): deletion.wantsPrevious
+        case .empty: false
         }
     }
 }

@@ -3,6 +3,7 @@ import EtcdAPI
 import HTTP
 import MVCC
 import Net
+import Scheduling
 import Store
 import Wire
 
@@ -43,7 +44,7 @@ extension KVService {
     /// Answers the query, and counts the time since `began`, when this loop had finished its earlier work.
     func evaluate(_ call: GRPCCall, _ query: RangeQuery, since began: MonotonicTime) {
         if let read = answer(call, query) {
-            turns.add(LongReadCall(self, call, .range(query, since: began), read))
+            call.schedule(LongReadCall(self, call, .range(query, since: began), read))
         } else {
             countRange(since: began)
         }
@@ -112,13 +113,9 @@ extension KVService {
         responder.respond(call, .range, from: RangeMessage(try RangeBody(answer, header: message), of: self))
     }
 
-    /// Gives long reads their turns. Returns true if some want more.
-    func endOfPass() -> Bool {
+    func endOfPass() {
         immediateWork = Self.immediateWorkMax
         if !pulled.isEmpty { parkPulled() }
-        if turns.isEmpty { return false }
-        turns.run()
-        return !turns.isEmpty
     }
 
     /// Releases the resources of unfinished large answers at the end of a pass, because their clients may be
@@ -134,7 +131,7 @@ extension KVService {
         guard case .decoded(let decoded) = transaction.form else {
             guard authRevision != nil else { return beginLongRead(call, transaction, nil) }
             let check = access.checkOfReading(call)
-            return longRequests.add(for: call, .txn, holding: transaction.request.count) {
+            return requests.offload(for: call, .txn, holding: transaction.request.count) {
                 let request = transaction.request
                 // The span does not outlive `request`.
                 return (try? unsafe Transaction(decoding: request.span.bytes)).flatMap(check)
@@ -163,7 +160,7 @@ extension KVService {
     {
         let read = LongRead(transaction, in: context.keyspace, room: context.sortRoom)
         do { try checkPermissions(of: authRevision) } catch { return responder.finish(call, .txn, error) }
-        turns.add(LongReadCall(self, call, .readOnly(transaction), read))
+        call.schedule(LongReadCall(self, call, .readOnly(transaction), read))
     }
 
     /// Counts a read-only Txn that was answered just now.

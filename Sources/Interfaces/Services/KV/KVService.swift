@@ -1,6 +1,7 @@
 import EtcdAPI
 import HTTP
 import MVCC
+import Scheduling
 import Store
 import Wire
 
@@ -14,9 +15,6 @@ final class KVService {
     private var compactions = PhysicalCompactions()
     /// Large answers of which a part was sent in this pass.
     var pulled: [RangeMessage] = []
-    let turns = ReadTurns()
-    let heldReads: HeldReads
-    let longRequests: LongRequests
     /// The units that reads may still take in this pass without waiting for turns.
     var immediateWork = KVService.immediateWorkMax
 
@@ -29,8 +27,6 @@ final class KVService {
         self.requests = requests
         self.access = access
         self.reader = reader
-        heldReads = HeldReads(requests)
-        longRequests = LongRequests(requests)
     }
 
     func put(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -39,7 +35,27 @@ final class KVService {
         }
         guard requests.fitsQuota(cost: command.quotaCost) else { return requests.refuseForSpace(call, .put) }
         do { try command.validate() } catch { return responder.finish(call, .put, GRPCStatus(error)) }
-        requests.proposeOrRefuse(call, .put, .put, bytes, .put(call), isBrief: true)
+        write(call, .put, .put, bytes, .put(call), listsPairs: command.wantsPrevious, isBrief: true)
+    }
+
+    /// Proposes a write. If its answer may list pairs, their memory is reserved first.
+    @inline(__always) private func write(
+        _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ bytes: borrowing RawSpan,
+        _ waiter: Waiter, listsPairs: Bool, isBrief: Bool = false, changes: Int = 1
+    ) {
+        if listsPairs {
+            let room = requests.scheduler.limits.writeAnswerBytes
+            guard call.admitsAnswer(bytes: room) else {
+                let request = bytes.copied()
+                return requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) {
+                    // The span does not outlive `request`.
+                    unsafe self.requests.proposeOrRefuse(
+                        call, method, kind, request.span.bytes, waiter, changes: changes)
+                }
+            }
+            call.reserveAnswer(bytes: room)
+        }
+        requests.proposeOrRefuse(call, method, kind, bytes, waiter, isBrief: isBrief, changes: changes)
     }
 
     func respondPut(_ call: GRPCCall, revision: Int64, previous: [UInt8]?) {
@@ -53,8 +69,9 @@ final class KVService {
             return responder.finish(call, .deleteRange, .malformedRequest)
         }
         do { try command.validate() } catch { return responder.finish(call, .deleteRange, GRPCStatus(error)) }
-        requests.proposeOrRefuse(
-            call, .deleteRange, .deleteRange, bytes, .deleteRange(call), changes: keyCount(of: command))
+        write(
+            call, .deleteRange, .deleteRange, bytes, .deleteRange(call), listsPairs: command.wantsPrevious,
+            changes: keyCount(of: command))
     }
 
     /// The number of keys that it would delete now. The index knows that without a walk.
@@ -85,7 +102,7 @@ final class KVService {
             // The log has to refuse a nested Txn while this alarm is on.
             let forLog = context.alarms.isActive(.corrupt)
             // The spans do not outlive `request`.
-            return longRequests.add(for: call, .txn, holding: request.count) {
+            return requests.offload(for: call, .txn, holding: request.count) {
                 let request = request
                 return unsafe CheckedTransaction(
                     request.span.bytes, operationsMax: operationsMax, isLong: true, forLog: forLog)
@@ -102,13 +119,15 @@ final class KVService {
         switch checked.verdict {
         case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
         case .writes(let isBrief, let changes):
-            if checked.listsPairs, heldReads.hasRoomForWrites {
-                if heldReads.holds(.admission(call, .txn, bytes.copied()), of: call) { return }
-                call.reserveAnswer(bytes: ReadWork.copiedBytesMax)
-            }
-            requests.proposeOrRefuse(call, .txn, .txn, bytes, .txn(call), isBrief: isBrief, changes: changes)
+            write(
+                call, .txn, .txn, bytes, .txn(call), listsPairs: checked.listsPairs, isBrief: isBrief,
+                changes: changes)
         case .reads(let transaction) where transaction.isSerializable:
-            if !heldReads.holds(.txn(call, transaction), of: call) { evaluate(call, transaction) }
+            let room = requests.scheduler.limits.readAnswerBytes
+            if call.admitsAnswer(bytes: room) { return evaluate(call, transaction) }
+            requests.awaitRoom(for: call, .txn, bytes: room, holding: bytes.byteCount) { [self] in
+                evaluate(call, transaction)
+            }
         case .reads(let transaction): requests.reads.gather(.txn(call, transaction))
         }
     }
@@ -125,7 +144,7 @@ final class KVService {
             let outline = responder.responses.begin(revision: answer.revision) + answer.outline
             responder.endAudit(call, .ok, answer: outline)
         }
-        turns.add(LongReadCall(self, call, .write(method), LongRead(answer, room: context.sortRoom)))
+        call.schedule(LongReadCall(self, call, .write(method), LongRead(answer, room: context.sortRoom)))
     }
 
     func compact(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -159,9 +178,6 @@ final class KVService {
 
     func endAll(_ status: GRPCStatus) {
         for call in compactions.removeAll() { responder.finish(call, .compact, status) }
-        heldReads.endAll(status)
-        turns.endAll(status)
-        longRequests.endAll(status)
     }
 }
 

@@ -2,11 +2,12 @@ import EtcdAPI
 import HTTP
 import MVCC
 import Net
+import Scheduling
 import Store
 
 /// A call whose answer is read in turns (`ReadTurns`). It stays open while the answer is measured. Then it is
 /// finished with this as its message, which takes more turns whenever the client has taken what was ready.
-final class LongReadCall: ReadTask, MessageSource {
+final class LongReadCall: ScheduledTask, MessageSource {
     enum Request {
         /// `since` is when the loop took it up.
         case range(RangeQuery, since: MonotonicTime)
@@ -42,8 +43,13 @@ final class LongReadCall: ReadTask, MessageSource {
         state = .measuring(read)
     }
 
-    var connection: UInt64 { call.connectionNumber }
-    var account: ClientAccount? { call.account }
+    func resume(_ turn: inout Turn) -> Bool {
+        var work = 0
+        defer { turn.cost += work * Cost.key }
+        return advance(&work)
+    }
+
+    func drop(isStopping: Bool) { end(.serverStopped) }
 
     private var method: Method {
         switch request {
@@ -142,7 +148,7 @@ final class LongReadCall: ReadTask, MessageSource {
             let count = try unsafe body.fill(buffer)
             if isWaiting, body.canPrepare {
                 setWaiting(false)
-                service.turns.add(self)
+                call.schedule(self)
             }
             return count
         } catch {

@@ -1,6 +1,7 @@
 import EtcdAPI
 import HTTP
 import MVCC
+import Scheduling
 import Store
 import Wire
 
@@ -41,7 +42,7 @@ extension KVService {
 /// Chunks begin with 10 pairs and double while they stay below half of --max-request-bytes; one above
 /// twice that halves the next. Header, `more` and `count` are in the last chunk only, so that all
 /// chunks merged are what Range would have answered. While memory is short, each portion is a chunk.
-final class RangeStreamCall: GRPCHandler, ReadTask {
+final class RangeStreamCall: GRPCHandler, ScheduledTask {
     private static let firstChunk = 10
     /// A chunk ends early at this size, for example where large values follow many small ones.
     private static let chunkBytesMax = 16 << 20
@@ -70,13 +71,18 @@ final class RangeStreamCall: GRPCHandler, ReadTask {
         pin = range.pin
     }
 
-    var connection: UInt64 { call.connectionNumber }
-    var account: ClientAccount? { call.account }
+    func resume(_ turn: inout Turn) -> Bool {
+        var work = 0
+        defer { turn.cost += work * Cost.key }
+        return advance(&work)
+    }
+
+    func drop(isStopping: Bool) { end(.serverStopped) }
 
     func start() {
         call.handler = self
         call.reserveAnswer(bytes: Self.reservedBytesMin)
-        service.turns.add(self)
+        call.schedule(self)
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {}
@@ -85,7 +91,7 @@ final class RangeStreamCall: GRPCHandler, ReadTask {
         guard isWaiting else { return }
         isWaiting = false
         pin.setWaiting(false)
-        service.turns.add(self)
+        call.schedule(self)
     }
 
     func cancelled(_ call: GRPCCall) {
@@ -104,9 +110,8 @@ final class RangeStreamCall: GRPCHandler, ReadTask {
             pin.release()
             service.responder.finish(call, .rangeStream, ReadError(error))
         }
-        if call.isOpen, !pairs.isEmpty, account?.isBehindInReading == true { sendChunk() }
-        // A connection counts the queues of its streams, and the gateway does not.
-        call.reserveAnswer(bytes: Self.reservedBytesMin + pairs.count + (call.isInner ? call.queuedBytes : 0))
+        if call.isOpen, !pairs.isEmpty, !call.hasRoom(forAnswer: Self.reservedBytesMin) { sendChunk() }
+        call.reserveAnswer(bytes: Self.reservedBytesMin + pairs.count)
         guard call.isOpen, call.queuedBytes >= Self.queuedBytesMax else { return call.isOpen }
         isWaiting = true
         pin.setWaiting(true)

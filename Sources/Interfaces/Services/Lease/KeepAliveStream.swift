@@ -62,7 +62,7 @@ final class KeepAliveStream: GRPCHandler {
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         service.responder.countReceived(.leaseKeepAlive, size: bytes.byteCount)
-        guard let request = try? TwoNumbers(decoding: bytes) else {
+        guard let request = try? IntegerFields(decoding: bytes) else {
             service.responder.counters.keepAliveStreamFailures += 1
             return end(.malformedStreamMessage)
         }

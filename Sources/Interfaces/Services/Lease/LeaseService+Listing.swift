@@ -11,7 +11,7 @@ extension LeaseService {
     static let listedMax = ReadWork.portion
 
     func leaseTimeToLive(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard let numbers = try? TwoNumbers(decoding: bytes) else {
+        guard let numbers = try? IntegerFields(decoding: bytes) else {
             return responder.finish(call, .leaseTimeToLive, .malformedRequest)
         }
         let (id, wantsKeys) = (numbers.first, numbers.second != 0)
@@ -85,7 +85,7 @@ extension LeaseService {
             return respond(call, method, .failure(error))
         }
         guard isLong else { return respond(call, method, make(permissions)) }
-        longRequests.add(for: call, method, holding: 0) {
+        requests.offload(for: call, method, holding: 0, makesAnswer: true) {
             make(permissions)
         } then: { [unowned self] in
             respond(call, method, $0)

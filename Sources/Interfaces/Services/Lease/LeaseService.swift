@@ -16,7 +16,6 @@ final class LeaseService {
     let responder: Responder
     let requests: EngineRequests
     let access: Access
-    let longRequests: LongRequests
     /// The open streams, by the id of their call.
     var keepAlives: [UInt64: KeepAliveStream] = [:]
     private var appliedAtTick = LogIndex(0)
@@ -24,18 +23,16 @@ final class LeaseService {
     private var ids = SeededGenerator(seed: .random(in: .min ... .max))
 
     init(
-        _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
-        _ longRequests: LongRequests
+        _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access
     ) {
         self.context = context
         self.responder = responder
         self.requests = requests
         self.access = access
-        self.longRequests = longRequests
     }
 
     func leaseGrant(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard let numbers = try? TwoNumbers(decoding: bytes) else {
+        guard let numbers = try? IntegerFields(decoding: bytes) else {
             return responder.finish(call, .leaseGrant, .malformedRequest)
         }
         guard requests.fitsQuota(cost: Self.leaseCost) else {
@@ -63,7 +60,7 @@ final class LeaseService {
     }
 
     func leaseRevoke(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
-        guard (try? TwoNumbers(decoding: bytes)) != nil else {
+        guard (try? IntegerFields(decoding: bytes)) != nil else {
             return responder.finish(call, .leaseRevoke, .malformedRequest)
         }
         requests.proposeOrRefuse(call, .leaseRevoke, .leaseRevoke, bytes, .leaseRevoke(call))

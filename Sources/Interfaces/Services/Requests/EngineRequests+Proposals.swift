@@ -1,12 +1,17 @@
 import EtcdAPI
 import HTTP
+import Invariants
 import Net
 import Raft
+import Scheduling
 import Store
 import Wire
 
 /// Proposes requests for the log.
 extension EngineRequests {
+    /// A connection with fewer queued entries is never refused.
+    private static let refusedEntriesMin = 8
+
     /// Makes an entry of the client's request, whose bytes it contains unchanged, and proposes it. `waiter`
     /// gets the answer.
     ///
@@ -34,7 +39,7 @@ extension EngineRequests {
             }
         }
         if let call {
-            guard queue.add(id, data, isBrief: isBrief, changes: changes, of: call) else {
+            guard admit(id, data, isBrief: isBrief, changes: changes, of: call) else {
                 return .tooManyRequests
             }
         } else {
@@ -42,6 +47,41 @@ extension EngineRequests {
         }
         waiters.insert(waiter, id: id, deadline: deadline)
         return nil
+    }
+
+    /// Proposes the entry now or in its turn. Returns false if it is refused.
+    ///
+    /// Behind the event loop everything is done in the order of arrival, so a write waits for all that was
+    /// proposed before it. That is kept short here, where the clients are known. When the queue grows, its
+    /// connections are not read. Entries are refused only if that is not enough.
+    private func admit(_ id: UInt64, _ data: [UInt8], isBrief: Bool, changes: Int, of call: GRPCCall) -> Bool
+    {
+        invariant(call.placeInLog == nil, "A call has proposed an entry before its last one was answered.")
+        let (share, whole) = (call.share, max(data.count, changes * Cost.change))
+        let cost = whole > scheduler.limits.uncountedEntryCostMax ? whole : 0
+        if share.waiting[.log] >= Self.refusedEntriesMin, requestBytes >= 2 * scheduler.limits.budgetBytes {
+            return false
+        }
+        call.requestMemory = call.reserveRequest(bytes: data.count)
+        if share.admits(cost, of: .log) {
+            call.placeInLog = Reservation(cost, of: .log, for: share)
+            submit(id, data, isBrief: isBrief)
+        } else {
+            call.schedule(QueuedEntry(self, id, data, call), needing: cost, of: .log)
+        }
+        return true
+    }
+
+    fileprivate func submit(_ id: UInt64, _ data: [UInt8], isBrief: Bool) {
+        if data.count > scheduler.limits.uncountedEntryCostMax { pace(after: data.count) }
+        context.engine.propose(id, data, isBrief: isBrief)
+    }
+
+    /// Holds large entries back while the database lags behind, and lets them go on afterwards.
+    func pace(after proposedBytes: Int = 0) {
+        let pause = context.entryPause(proposedBytes)
+        scheduler.isLogPaused = pause > .zero
+        if pause > .zero { responder.clients.loop?.beginPass(by: context.clock() + pause) }
     }
 
     /// As `propose`, but a refusal is sent to the client.
@@ -102,5 +142,41 @@ extension EngineRequests {
             kind, request.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
         waiters.insert(waiter, id: id, deadline: deadline)
         context.engine.proposeWhileLeading(term, id, data)
+    }
+}
+
+/// An entry that waits for its place in the log. It is never proposed if its call ends before.
+private final class QueuedEntry: ScheduledTask {
+    private let requests: EngineRequests
+    private let id: UInt64
+    private let data: [UInt8]
+    private let call: GRPCCall
+
+    init(_ requests: EngineRequests, _ id: UInt64, _ data: [UInt8], _ call: GRPCCall) {
+        self.requests = requests
+        self.id = id
+        self.data = data
+        self.call = call
+    }
+
+    var isAbandoned: Bool { !call.isOpen }
+
+    func resume(_ turn: inout Turn) -> Bool {
+        call.placeInLog = turn.grant.take()
+        requests.submit(id, data, isBrief: false)
+        return false
+    }
+
+    func drop(isStopping: Bool) {
+        _ = requests.waiters.remove(id)
+        call.releaseEntry()
+    }
+}
+
+extension GRPCCall {
+    /// Ends the reservations of its entry before the call itself goes, which may wait for its client to read.
+    func releaseEntry() {
+        requestMemory = nil
+        placeInLog = nil
     }
 }

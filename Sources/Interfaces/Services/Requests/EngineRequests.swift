@@ -3,6 +3,7 @@ import HTTP
 import Net
 import Raft
 import Replication
+import Scheduling
 import Store
 
 /// What the services of one event loop have asked of the `Engine`: entries, read points, and answers of the
@@ -16,7 +17,9 @@ final class EngineRequests {
     let access: Access
     private var ids: RequestIDs
     var waiters = Waiters<Waiter>()
-    let queue: ProposalQueue
+    let scheduler: Scheduler
+    let jobs: BackgroundJobs
+    var runningJob: RunningJob?
     var reads: ReadRounds
     var leaderWaiters: [UInt64: LeaderWaiter] = [:]
     /// The time of the last tick.
@@ -30,7 +33,8 @@ final class EngineRequests {
         self.context = context
         self.responder = responder
         self.access = access
-        queue = ProposalQueue(context, memory: responder.clients.memory)
+        scheduler = responder.clients.scheduler
+        jobs = BackgroundJobs(context.engine)
         ids = context.boot.ids(loop: loop)
         reads = ReadRounds(
             tick: context.limits.heartbeatInterval, electionTimeout: context.limits.electionTimeout)
@@ -38,7 +42,10 @@ final class EngineRequests {
         deadline = now + context.limits.requestTimeout
     }
 
-    var isEmpty: Bool { waiters.count == 0 && reads.count == 0 && leaderWaiters.isEmpty }
+    var isEmpty: Bool {
+        waiters.count == 0 && reads.count == 0 && leaderWaiters.isEmpty && runningJob == nil
+            && scheduler.waiting[.time] + scheduler.waiting[.worker] == 0
+    }
 
     func drawID() -> UInt64 { ids.draw() }
 
@@ -97,6 +104,8 @@ final class EngineRequests {
             }
         }
         leaderWaiters.removeAll()
+        runningJob.take()?.refused(status)
+        scheduler.dropAll()
     }
 
     /// The status for a request that has timed out: it tells the probable reason.
@@ -130,7 +139,7 @@ final class EngineRequests {
         case .unattended: break
         default:
             guard let (call, method) = waiter.call else { return }
-            queue.ended(call)
+            call.releaseEntry()
             responder.finish(call, method, status)
         }
     }

@@ -23,6 +23,15 @@ enum PendingRead {
     /// A read of a Lock or Election call.
     case step(any QueueStep)
 
+    /// The bytes of its request, if its answer lists pairs.
+    var listingBytes: Int? {
+        switch self {
+        case .range(_, let query), .rangeStream(_, let query): query.key.count + query.rangeEnd.count
+        case .txn(_, let transaction): transaction.request.count
+        default: nil
+        }
+    }
+
     /// It is inlined, so that the request of a Range is not copied with its call.
     @inline(__always) var call: (GRPCCall, Method)? {
         switch self {

@@ -1,13 +1,11 @@
 import EtcdAPI
 import HTTP
 import MVCC
+import Scheduling
 import Store
 
 /// The Watch service of one event loop: its streams, and the watchers of Lock and Election calls.
 final class WatchService: WatchSink {
-    /// The watchers of all streams that are resumed or ended in one pass.
-    static let choresPerPass = 2048
-
     let context: ServicesContext
     let responder: Responder
     let requests: EngineRequests
@@ -16,8 +14,8 @@ final class WatchService: WatchSink {
     /// The open streams, by the id of their call.
     var streams: [UInt64: WatchStream] = [:]
     var lastEvents = LastEvents()
-    /// The streams that have watchers to resume or to end, in the order of their turns.
-    private var busy: ArraySlice<WatchStream> = []
+    /// The large events that were admitted last in this pass. Further streams get the same bytes.
+    var admittedEvents = WatchEvents()
     /// True if the hub has used up its budget since the end of the last pass.
     private var isBehind = false
     private var noted: [any InnerWatch] = []
@@ -35,9 +33,14 @@ final class WatchService: WatchSink {
 
     func room(for watcher: WatcherID) -> Int {
         guard case .stream(let stream, _) = watchers.router[watcher] else {
-            return WatchStream.queuedBytesMax
+            return context.limits.serving.watchStreamBytesMax
         }
         return unsafe stream._withUnsafeGuaranteedRef { $0.room(for: watcher) }
+    }
+
+    func mayBegin(_ watcher: WatcherID, with part: WatchEvents, of size: Int) -> Bool {
+        guard case .stream(let stream, let id) = watchers.router[watcher] else { return true }
+        return unsafe stream.takeUnretainedValue().mayBegin(watcher, id: id, with: part, of: size)
     }
 
     func deliver(_ watcher: WatcherID, revision: Int64, part: WatchEvents, of size: Int) {
@@ -79,21 +82,7 @@ final class WatchService: WatchSink {
     /// Does the bounded piece of work that belongs to the end of a pass.
     func advance() {
         isBehind = false
-        var left = Self.choresPerPass
-        var turns = busy.count
-        while left > 0, turns > 0, let stream = busy.popFirst() {
-            left -= 1 + stream.doChores(atMost: Self.choresPerPass / 4)
-            turns -= 1
-            // A slice holds the elements before its start.
-            if busy.startIndex > busy.count { busy = busy.map { $0 }[...] }
-        }
         advanceHub()
-    }
-
-    /// Calls `doChores` of the stream in one of the next passes, and holds the stream until then.
-    func addChores(of stream: WatchStream) {
-        busy.append(stream)
-        watchers.haveWork = true
     }
 
     /// Lets the hub deliver what is new, unless it has had its share of this pass.
@@ -108,11 +97,12 @@ final class WatchService: WatchSink {
     /// When the database cannot be read for a moment nothing is lost: the hub goes on from there at the next
     /// tick. When it is damaged the watches end, for they would wait for ever.
     private func advanceHub() {
-        do throws(MVCCError) { watchers.haveWork = try watchers.hub.advance(into: self) } catch {
+        let budget = WatchHub.Budget(context.limits.serving)
+        do throws(MVCCError) { watchers.haveWork = try watchers.hub.advance(budget, into: self) } catch {
             watchers.haveWork = false
             if !error.isShortage { endWatches(for: error) }
         }
-        if !busy.isEmpty { watchers.haveWork = true }
+        admittedEvents = WatchEvents()
         if noted.isEmpty { return }
         let woken = noted
         noted.removeAll()

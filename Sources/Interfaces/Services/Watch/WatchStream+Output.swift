@@ -1,15 +1,16 @@
+import DequeModule
 import EtcdAPI
 import HTTP
+import Invariants
 import MVCC
 import Net
+import Scheduling
 
 /// Puts events and answers into the queue of the stream, as far as it has room.
 extension WatchStream {
-    /// While the streams of a connection have queued more than this, each gets only `shortRoom`, and only
-    /// when it has less than `shortQueue`. So a stream that is read goes on beside many that are not.
-    static let connectionBytesMax = 8 * 1024 * 1024
-    private static let shortRoom = 16 * 1024
-    private static let shortQueue = 1024
+    /// While memory is short, a stream gets little at a time, and only when less than this is queued. So a
+    /// stream that is read goes on beside many that are not.
+    static let drainedBytes = 1024
     /// The time for which compactions leave alone what a long response has still to send.
     static let keepingTime: Duration = .seconds(30)
 
@@ -30,21 +31,26 @@ extension WatchStream {
         sending?.answerBytes += answer.count
     }
 
+    private var isShortOfMemory: Bool {
+        call.queuedBytesOfConnection > limits.watchConnectionBytesMax
+            || !call.hasRoom(forAnswer: limits.watchStreamBytesMax)
+    }
+
     /// The bytes of events that the queue takes now.
     @inline(__always) var room: Int {
         let queued = call.queuedBytes
-        if queued >= Self.shortQueue, call.queuedBytesOfConnection > Self.connectionBytesMax { return 0 }
-        return max(0, Self.queuedBytesMax - queued)
+        if queued >= Self.drainedBytes, isShortOfMemory { return 0 }
+        return max(0, limits.watchStreamBytesMax - queued)
     }
 
     /// After 0 the watcher is resumed when the client has read.
     func room(for watcher: WatcherID) -> Int {
         let room = room
-        guard room > 0, call.isOpen, sending == nil || sending?.watcher == watcher else {
+        guard room > 0, call.isOpen, sending == nil && !awaitsMemory || sending?.watcher == watcher else {
             block(watcher)
             return 0
         }
-        return call.queuedBytesOfConnection > Self.connectionBytesMax ? Self.shortRoom : room
+        return isShortOfMemory ? min(room, limits.sharedEventBytesMin) : room
     }
 
     private func block(_ watcher: WatcherID) {
@@ -62,9 +68,10 @@ extension WatchStream {
             return false
         }
         let size = events.byteCount
-        if size >= WatchHub.sharedBytesMin
+        if size >= limits.sharedEventBytesMin
             || hasAskedForFragments && mustFragment(id, size: size + Self.headBytesMax)
         {
+            guard mayBegin(watcher, id: id, with: events, of: size) else { return false }
             deliver(watcher, id: id, revision: revision, part: events, of: size)
             return true
         }
@@ -72,6 +79,32 @@ extension WatchStream {
         let message = service.lastEvents.message(service.responder, id: id, revision: revision, events)
         service.responder.send(call, .watch, message)
         return true
+    }
+
+    /// Whether the budget has room for a response that begins with `part`. If not, the watcher is resumed
+    /// when that room is reserved.
+    func mayBegin(_ watcher: WatcherID, id: Int64, with part: WatchEvents, of size: Int) -> Bool {
+        // Fragments are gathered in memory of their own.
+        let isCopied = mustFragment(id, size: size)
+        let bytes = isCopied ? service.context.limits.fragmentBytes : part.byteCount
+        if bytes <= 2 * limits.sharedEventBytesMin { return true }
+        let isGranted = grant.take() != nil
+        if isGranted || !isCopied && service.admittedEvents.sharesBytes(with: part)
+            || call.hasRoom(forAnswer: bytes)
+        {
+            service.admittedEvents = part
+            return true
+        }
+        blocked.append(watcher)
+        if awaitsMemory { return false }
+        awaitsMemory = true
+        let proceed = { [self] (turn: inout Turn) in
+            awaitsMemory = false
+            grant = turn.grant.take()
+            schedule()
+        }
+        call.schedule(WaitingCall(call, proceed: proceed), needing: bytes, of: .answers)
+        return false
     }
 
     /// More than the fields before the events of a response.
@@ -88,6 +121,7 @@ extension WatchStream {
             var form = LongResponse.Form.streamed
             if mustFragment(id, size: head.count + size) {
                 form = .fragments(room: service.context.limits.fragmentBytes - head.count - 2)
+                call.reserveAnswer(bytes: service.context.limits.fragmentBytes)
             } else if head.count + size > Responder.messageBytesMax {
                 return end(.answerTooLarge(head.count + size))
             }
@@ -98,11 +132,13 @@ extension WatchStream {
                 keptUntil: service.requests.now + Self.keepingTime)
         }
         guard var sending = sending.take() else { return }
+        invariant(sending.watcher == watcher, "Events were put into the response of another watcher.")
         service.responder.counters.events += UInt64(part.count)
         sending.response.add(part, to: call, service.responder)
         guard sending.response.isComplete else { return self.sending = sending }
+        call.reserveAnswer(bytes: 0)
         if watching[id]?.watcher != watcher { service.watchers.end(watcher) }
         for answer in sending.answers { send(answer) }
-        if !blocked.isEmpty { addChores() }
+        if !blocked.isEmpty { schedule() }
     }
 }

@@ -1,7 +1,9 @@
+import DequeModule
 import EtcdAPI
 import HTTP
 import MVCC
 import Net
+import Scheduling
 import Store
 import Wire
 
@@ -12,16 +14,16 @@ import Wire
 /// 2. After `canceled` the watcher is gone from the hub: no event with its id can follow.
 /// 3. A progress answer with revision R follows every event up to R, because the hub has delivered them.
 ///
-/// For a client that reads slowly at most `queuedBytesMax` are queued. Beyond that the hub only keeps the
-/// positions of its watchers in the log, until `drained`. Whatever concerns all watchers of the stream is
-/// done in portions.
-final class WatchStream: GRPCHandler {
-    /// This is more than `HTTPLimits.lowWaterBytes`, below which `drained` is called.
-    static let queuedBytesMax = 256 * 1024
+/// For a client that reads slowly at most `ServingLimits.watchStreamBytesMax` are queued. Beyond that the hub
+/// only keeps the positions of its watchers in the log, until `drained`. As a task, the stream resumes or
+/// ends its watchers in portions.
+final class WatchStream: GRPCHandler, ScheduledTask {
     /// The watchers that are looked at in a tick to answer progress requests, and to notify of progress.
     static let looksPerTick = 8192
     /// A stream with at most so many watchers ends them at once.
     private static let fewWatchers = 16
+    /// The work of resuming or ending a watcher. The hub must keep up with those that are resumed.
+    private static let watcherCost = 8 * Cost.step
 
     struct Watching {
         var watcher: WatcherID
@@ -31,6 +33,7 @@ final class WatchStream: GRPCHandler {
 
     unowned let service: WatchService
     let call: GRPCCall
+    let limits: ServingLimits
     private var watchdog: LeaderWatchdog?
     private(set) var watching: [Int64: Watching] = [:]
     /// The watchers that a compaction has ended. Clients cancel them like others, and wait for the answer.
@@ -40,14 +43,17 @@ final class WatchStream: GRPCHandler {
     /// The next id for a watcher without one. It never decreases.
     private var nextID: Int64 = 0
     /// Watchers whose events did not fit into the queue, the first one first.
-    var blocked: ArraySlice<WatcherID> = []
+    var blocked: Deque<WatcherID> = []
     var sending: Sending?
-    /// The size of the largest response, by which the queue may exceed `queuedBytesMax`.
+    /// The size of the largest response, by which the queue may exceed its limit.
     var largestResponse = 0
     /// The watchers that are left to end, after the stream has ended.
     private var ending: Dictionary<Int64, Watching>.Values.Iterator?
-    /// True while the service is to call `doChores`.
-    private var hasChores = false
+    private var isScheduled = false
+    /// True while a large response waits for room in the budget.
+    var awaitsMemory = false
+    /// That room, until the hub brings the response again or the next tick comes.
+    var grant: Reservation?
     private var looksLeft = looksPerTick
     /// The progress requests that the next tick answers.
     private var progressRequests = 0
@@ -61,6 +67,7 @@ final class WatchStream: GRPCHandler {
     init(_ service: WatchService, _ call: GRPCCall, requiresLeader: Bool) {
         self.service = service
         self.call = call
+        limits = service.context.limits.serving
         watchdog = requiresLeader ? LeaderWatchdog(now: service.requests.now) : nil
         let interval = max(service.context.limits.progressInterval, .milliseconds(100))
         // Each stream has its own interval, up to a tenth longer, so that streams that were opened together
@@ -79,8 +86,8 @@ final class WatchStream: GRPCHandler {
             tokenDeadline = deadline
             if service.requests.now < deadline { return false }
         }
-        return !call.hasTooMuchUnread(beyond: Self.queuedBytesMax + largestResponse)
-            && sending?.answerBytes ?? 0 < Self.connectionBytesMax
+        return !call.hasTooMuchUnread(beyond: limits.watchStreamBytesMax + largestResponse)
+            && sending?.answerBytes ?? 0 < limits.watchConnectionBytesMax
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -108,7 +115,7 @@ final class WatchStream: GRPCHandler {
     }
 
     func drained(_ call: GRPCCall) {
-        if !blocked.isEmpty || sending != nil { addChores() }
+        if !blocked.isEmpty || sending != nil { schedule() }
     }
 
     private func create(_ creation: WatchCreation) {
@@ -124,7 +131,7 @@ final class WatchStream: GRPCHandler {
         compactedIDs.remove(id)
         var options = creation.options
         options.stream = call.id
-        options.client = call.connectionNumber
+        options.lane = call.share.lane
         let (watcher, current) = unsafe service.watchers.begin(
             options, for: .stream(.passUnretained(self), id: id))
         watching[id] = Watching(
@@ -206,15 +213,27 @@ final class WatchStream: GRPCHandler {
 
     // From the clock and the server.
 
-    func addChores() {
-        if !hasChores { service.addChores(of: self) }
-        hasChores = true
+    func schedule() {
+        if !isScheduled { call.schedule(self) }
+        isScheduled = true
     }
 
-    /// Resumes watchers while there is room, or ends those of a stream that has ended. Returns how many.
-    func doChores(atMost limit: Int) -> Int {
-        hasChores = false
-        if ending != nil { return endWatchers(atMost: limit) }
+    /// Resumes watchers while there is room, or ends those of a stream that has ended.
+    func resume(_ turn: inout Turn) -> Bool {
+        isScheduled = false
+        let limit = 1 + limits.turnCost / Self.watcherCost
+        let count = ending != nil ? endWatchers(atMost: limit) : resumeWatchers(atMost: limit)
+        turn.cost += count * Self.watcherCost
+        return false
+    }
+
+    /// The router must not keep watchers of a stream that nothing holds any more.
+    func drop(isStopping: Bool) {
+        isScheduled = false
+        _ = endWatchers(atMost: .max)
+    }
+
+    private func resumeWatchers(atMost limit: Int) -> Int {
         guard room > 0 else {
             call.expectDrained()
             return 0
@@ -224,10 +243,10 @@ final class WatchStream: GRPCHandler {
             self.sending?.isBlocked = false
             return 1
         }
+        if awaitsMemory { return 0 }
         let count = min(limit, blocked.count)
-        for watcher in blocked.prefix(count) { service.watchers.resume(watcher) }
-        blocked.removeFirst(count)
-        if !blocked.isEmpty { addChores() }
+        for _ in 0..<count { service.watchers.resume(blocked.removeFirst()) }
+        if !blocked.isEmpty { schedule() }
         return count
     }
 
@@ -239,6 +258,7 @@ final class WatchStream: GRPCHandler {
             return end(.noLeader)
         }
         call.resumeInput()
+        grant = nil
         if let sending, service.requests.now >= sending.keptUntil {
             service.watchers.hub.stopKeeping(for: sending.watcher)
         }
@@ -273,7 +293,8 @@ final class WatchStream: GRPCHandler {
         account?.countEnded(watches: watching.count)
         if let sending = sending.take() { service.watchers.end(sending.watcher) }
         if !watching.isEmpty { ending = watching.values.makeIterator() }
-        (watching, notifying) = ([:], nil)
+        (watching, notifying, blocked) = ([:], nil, [])
+        grant = nil
         _ = endWatchers(atMost: Self.fewWatchers + 1)
         service.streams[call.id] = nil
     }
@@ -286,7 +307,7 @@ final class WatchStream: GRPCHandler {
             }
             service.watchers.end(watched.watcher)
         }
-        addChores()
+        schedule()
         return limit
     }
 

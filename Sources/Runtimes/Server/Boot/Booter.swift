@@ -57,7 +57,7 @@ struct Booter {
             recovery.forcedPeerURL = ListenURL.defaultPeer.description
         }
         recovery.meanwhile = { read in
-            let reading = Meanwhile("outline", read)
+            let reading = BackgroundValue("outline", read)
             return { () throws(JournalError) in try reading.value() }
         }
         recovery.loadProgress = {

@@ -177,7 +177,7 @@ final class Member: Sendable {
         for (name, queue) in links.switchboard.pools {
             for index in queue.bells.indices {
                 try threads.start("\(name)-\(index)") { [links] in
-                    PasswordThread(index: index, of: queue, switchboard: links.switchboard).run()
+                    PoolThread(index: index, of: queue, switchboard: links.switchboard).run()
                 }
             }
         }

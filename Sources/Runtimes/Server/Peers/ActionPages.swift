@@ -5,6 +5,7 @@ import MVCC
 import Net
 import Peers
 import Raft
+import Scheduling
 import Services
 import Store
 
@@ -17,7 +18,8 @@ final class ActionPages: WebApplication {
     private let keyspace: Keyspace
     private let auth: AuthStore
     private let lessor: Lessor
-    private let errands: PeerErrands
+    /// Makes long answers, so that heartbeats do not wait for them.
+    let jobs: BackgroundJobs
     private let engine: any Engine
     private let queries: LeaderQueryHandler
     private let known: PeerPages
@@ -25,12 +27,12 @@ final class ActionPages: WebApplication {
 
     private static let bodyBytesMax = 64 * 1024
 
-    init(store: MemberStore, engine: any Engine, queries: LeaderQueryHandler, errands: PeerErrands) {
+    init(store: MemberStore, engine: any Engine, queries: LeaderQueryHandler) {
         membership = store.membership
         keyspace = store.keyspace
         auth = store.auth
         lessor = store.lessor
-        self.errands = errands
+        jobs = BackgroundJobs(engine)
         self.engine = engine
         self.queries = queries
         known = PeerPages(membership: membership)
@@ -99,13 +101,15 @@ final class ActionPages: WebApplication {
     /// Members of etcd and of release 1.0 ask for these. Later ones list their own.
     private func tellManyKeys(of lease: Int64, _ responder: WebResponder) {
         let query = LeaderQuery.timeToLive(lease: lease, wantsKeys: false)
-        queries.handle(query) { [errands, lessor] answer in
+        queries.handle(query) { [jobs, queries, lessor] answer in
             guard case .timeToLive(let found) = answer else {
                 return responder.respond(LeaderWire.encode(answer, to: query))
             }
-            errands.respond(responder) {
+            jobs.start(queries.drawID(), in: Lane(client: 0, part: 0)) {
                 let whole = lessor.addingKeys(of: lease, to: found)
                 return LeaderWire.encode(whole.map { .timeToLive($0) } ?? .failed(.leaseNotFound), to: query)
+            } then: {
+                responder.respond($0 ?? .text(408, "etcdserver: request timed out"))
             }
         }
     }

@@ -23,7 +23,6 @@ final class PeersThread {
     private let mail: PeerMail
     private let queries: LeaderQueryHandler
     private let requests: LeaderClient
-    private let errands: PeerErrands
     private let pages: ActionPages
     private let versions: ClusterVersionPoll
     private let corruption: CorruptionMonitor
@@ -54,9 +53,7 @@ final class PeersThread {
         loop = try EventLoop(doorbell: links.switchboard.peersBell)
         queries = LeaderQueryHandler(
             configuration: configuration, store: store, links: links, metrics: telemetry.metrics, loop: loop)
-        errands = PeerErrands(
-            engine: links.engine, loop: loop, timeout: configuration.requestTimeout, drawID: queries.drawID)
-        pages = ActionPages(store: store, engine: links.engine, queries: queries, errands: errands)
+        pages = ActionPages(store: store, engine: links.engine, queries: queries)
         mail = PeerMail(loop: loop, switchboard: links.switchboard, guests: links.guests, ending: ending)
         transport = PeerTransport(
             loop: loop,
@@ -107,11 +104,11 @@ final class PeersThread {
         _ sockets: [Sockets.Port], _ configuration: ServerConfiguration, _ security: MemberSecurity,
         _ logger: Logger
     ) throws {
-        let doors = Doors(
+        let acceptors = Acceptors(
             loop, security.peer?.identity, "peer", logger,
             checksAddress: !configuration.security.peer.skipClientSANVerification)
-        transport.whenGreetedByTLS(doors.greetedByTLS)
-        for port in sockets { try transport.serve(port.socket, carry: doors.carry(port)) }
+        transport.whenGreetedByTLS(acceptors.greetedByTLS)
+        for port in sockets { try transport.serve(port.socket, carry: acceptors.carry(port)) }
     }
 
     /// Runs until `stop` arrives.
@@ -177,7 +174,7 @@ final class PeersThread {
         case .answered(.readsDropped(let tokens)): queries.giveUp(tokens)
         case .answered(.dropped(let tags, _)): queries.dropped(tags)
         case .answered(.performed(let id, let result)): pages.performed(id, result)
-        case .answered(.worked(let id, _)): errands.ended(id)
+        case .answered(.worked(let id, _)): pages.jobs.finished(id)
         default: break
         }
     }

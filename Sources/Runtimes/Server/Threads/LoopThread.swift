@@ -52,7 +52,7 @@ final class LoopThread {
     /// Runs until the member stops and all calls have ended.
     func run() {
         services.clients?.loop = loop
-        loop.onWake { [unowned self] in takeInbox() }
+        loop.onWake { [unowned self] in drainInbox() }
         loop.atEndOfPass { [unowned self] in endPass() }
         services.onMoreWork { [unowned self] in loop.doorbell.ring() }
         tick()
@@ -89,29 +89,29 @@ final class LoopThread {
         if !outcome.readable.isEmpty { services.readable(outcome.readable) }
         guard let batch = outcome.applied else { return !outcome.readable.isEmpty }
         loop.answerDoorbell()
-        take(batch)
+        handle(batch)
         return true
     }
 
-    private func takeInbox() {
+    private func drainInbox() {
         let applied = link.guests.applyLeft(for: index)
         inbox.drain(into: &batch)
-        for input in batch { take(input) }
+        for input in batch { handle(input) }
         batch.removeAll(keepingCapacity: true)
-        if let applied { take(applied) }
+        if let applied { handle(applied) }
         services.publishCountersIfDue()
     }
 
-    private func take(_ batch: AppliedBatch) {
+    private func handle(_ batch: AppliedBatch) {
         if !batch.replies.isEmpty { services.replies(batch.replies, applied: batch.applied.monotonic) }
         if let revision = batch.visible { services.visible(revision) }
         if !batch.readable.isEmpty { services.readable(batch.readable) }
     }
 
-    private func take(_ input: LoopInput) {
+    private func handle(_ input: LoopInput) {
         switch input {
-        case .applied(let batch): take(batch)
-        case .answered(let answer): services.take(answer)
+        case .applied(let batch): handle(batch)
+        case .answered(let answer): services.handle(answer)
         case .restored: break
         case .serve: open()
         case .drain:

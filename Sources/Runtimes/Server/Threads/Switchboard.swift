@@ -87,9 +87,9 @@ final class Switchboard: Sendable {
     let flush: Mailbox<FlushInput>
     let snapshot: Mailbox<SnapshotInput>
     let maintenance: Mailbox<MaintenanceInput>
-    let passwords: PasswordQueue
+    let passwords: WorkPool
     /// Long requests and lists have threads of their own, so that they do not wait for bcrypt.
-    let errands: PasswordQueue
+    let jobs: WorkPool
     let loops: [Mailbox<LoopInput>]
     let housekeeper: Mailbox<LoopInput>
     let peers: Mailbox<PeersInput>
@@ -118,8 +118,8 @@ final class Switchboard: Sendable {
         noticeAlarm = NoticeAlarm(bell: peersBell)
         var workerBells: [Doorbell] = []
         for _ in 0..<passwordThreads { workerBells.append(try Doorbell()) }
-        var errandBells: [Doorbell] = []
-        for _ in 0..<min(loopCount, passwordThreads) { errandBells.append(try Doorbell()) }
+        var jobBells: [Doorbell] = []
+        for _ in 0..<min(loopCount, passwordThreads) { jobBells.append(try Doorbell()) }
         var bells: [Doorbell] = []
         for _ in 0..<loopCount { bells.append(try Doorbell()) }
         loopBells = bells
@@ -129,8 +129,8 @@ final class Switchboard: Sendable {
         flush = Mailbox(doorbell: flushBell, capacity: Self.answersMax)
         snapshot = Mailbox(doorbell: snapshotBell, capacity: Self.answersMax)
         maintenance = Mailbox(doorbell: maintenanceBell, capacity: Self.proposalsMax)
-        passwords = PasswordQueue(bells: workerBells, capacity: Self.proposalsMax)
-        errands = PasswordQueue(bells: errandBells, capacity: Self.proposalsMax)
+        passwords = WorkPool(bells: workerBells, capacity: Self.proposalsMax)
+        jobs = WorkPool(bells: jobBells, capacity: Self.proposalsMax)
         loops = bells.map { Mailbox(doorbell: $0, capacity: Self.answersMax) }
         housekeeper = Mailbox(doorbell: housekeeperBell, capacity: Self.answersMax)
         peers = Mailbox(doorbell: peersBell, capacity: Self.messageBatchesMax)
@@ -138,7 +138,7 @@ final class Switchboard: Sendable {
     }
 
     /// The queues of slow work, with the names of their threads.
-    var pools: [(name: String, queue: PasswordQueue)] { [("passwords", passwords), ("errands", errands)] }
+    var pools: [(name: String, queue: WorkPool)] { [("passwords", passwords), ("jobs", jobs)] }
 
     /// The mailbox for answers to requests with this loop number, or nil if no thread has that number.
     func mailbox(loop: Int) -> Mailbox<LoopInput>? {

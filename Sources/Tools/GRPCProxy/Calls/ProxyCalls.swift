@@ -2,6 +2,7 @@ import EtcdAPI
 import EtcdClient
 import HTTP
 import Net
+import Scheduling
 import Telemetry
 import Wire
 
@@ -13,15 +14,9 @@ final class ProxyCalls: GRPCApplication {
         $0 != .healthWatch && $0 != .healthList && $0.service != .usage
     }
     static let routes = GRPCRoutes(methods.map(\.path))
-    /// Half of it is for the large requests that are being received, or wait for the member (`MemoryBudget`).
-    private static let memoryBytes = 64 << 20
-    /// Smaller requests are not held back, as by a member.
-    private static let smallBytesMax = 16 * 1024
 
     let members: Members
     let clients: ClientLedger?
-    /// The calls whose requests count against the memory budget.
-    private var holding: Set<UInt64> = []
     let namespace: Namespace?
     let metrics: ProxyMetrics
     /// Of what is sent to a member (--max-send-bytes).
@@ -45,28 +40,31 @@ final class ProxyCalls: GRPCApplication {
         namespace = options.namespace.isEmpty ? nil : Namespace(Array(options.namespace.utf8))
         requestBytesMax = options.sendBytesMax
         ordersReads = options.ordersSerializableReads
-        let ledger = ClientLedger(memoryBytes: Self.memoryBytes, now: members.loop.now)
+        let ledger = ClientLedger(now: members.loop.now)
         clients = ledger
         ledger.loop = members.loop
-        members.loop.atEndOfPass { ledger.memory.review() }
+        ledger.scheduler.wake = members.loop.doorbell.ring
+        members.loop.atEndOfPass {
+            ledger.endOfPass(clock: MonotonicTime.now)
+            if ledger.scheduler.isDue { ledger.scheduler.wake() }
+        }
         tick()
     }
 
     private func tick() {
-        clients?.memory.tick()
+        clients?.tick()
         members.loop.schedule(after: .milliseconds(100)) { [weak self] in self?.tick() }
     }
 
     /// Counts a request against the memory budget until its call ends.
     func hold(_ size: Int, for call: GRPCCall) {
-        guard size > Self.smallBytesMax else { return }
-        holding.insert(call.id)
-        clients?.memory.addEntry(of: call, size: size)
+        guard size > call.share.scheduler.limits.unreservedRequestBytesMax else { return }
+        call.requestMemory = call.reserveRequest(bytes: size)
     }
 
     private func forget(_ call: GRPCCall) {
         streams[call.id] = nil
-        if holding.remove(call.id) != nil { clients?.memory.removeEntry(of: call) }
+        call.requestMemory = nil
     }
 
     func opened(_ call: GRPCCall) {

@@ -3,7 +3,7 @@ import Net
 import TLS
 
 /// How the ports of one kind accept connections on one event loop: with TLS, without it, or both.
-struct Doors {
+struct Acceptors {
     private let loop: EventLoop
     private let identity: TLSIdentity?
     private let checksAddress: Bool

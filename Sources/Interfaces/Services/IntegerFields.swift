@@ -1,7 +1,7 @@
 import Wire
 
 /// Fields 1 and 2 of a message that has numbers only, like the requests of the Lease service.
-package struct TwoNumbers {
+package struct IntegerFields {
     package var first: Int64 = 0
     package var second: Int64 = 0
 

@@ -1,13 +1,14 @@
 import Net
+import Scheduling
 import Services
 import Synchronization
 
-/// The work that waits for the password threads. Clients take turns, so that many logins of one do not make
+/// The work that waits for a pool of threads. Clients take turns, so that many logins of one do not make
 /// those of another time out. Equal checks that wait in one lane are done once, because many instances of one
 /// program tend to log in together.
-final class PasswordQueue: Sendable {
+final class WorkPool: Sendable {
     private struct Job: Hashable {
-        let work: PasswordWork
+        let work: SlowWork
         let lane: Lane
         /// The id of the request if the work cannot be shared: each hash needs its own salt.
         let owner: UInt64?
@@ -20,7 +21,7 @@ final class PasswordQueue: Sendable {
         var isStopped = false
     }
 
-    /// One for each password thread.
+    /// One for each thread of the pool.
     let bells: [Doorbell]
     private let capacity: Int
     private let state = Mutex(State())
@@ -33,8 +34,8 @@ final class PasswordQueue: Sendable {
     var isStopped: Bool { state.withLock { $0.isStopped } }
 
     /// Returns false if the queue is full; the second half of it is only for lanes in which nothing waits.
-    /// The work is not begun after `deadline`, because the call has been answered then.
-    func add(_ work: PasswordWork, for id: UInt64, in lane: Lane, deadline: MonotonicTime) -> Bool {
+    /// The work is not begun after `deadline`.
+    func add(_ work: SlowWork, for id: UInt64, in lane: Lane, deadline: MonotonicTime) -> Bool {
         let owner: UInt64? = if case .hash = work { id } else { nil }
         let job = Job(work: work, lane: lane, owner: owner)
         let isAdded = state.withLock { state in
@@ -48,16 +49,13 @@ final class PasswordQueue: Sendable {
         return isAdded
     }
 
-    /// Returns the next work, with the requests that it answers.
-    func take(at now: MonotonicTime) -> (ids: [UInt64], work: PasswordWork)? {
+    /// Returns the next work, with the requests that it answers. The work is nil if they are all overdue.
+    func next(at now: MonotonicTime) -> (ids: [UInt64], work: SlowWork?)? {
         state.withLock { state in
-            while let job = state.order.popFirst() {
-                let requests = state.requests.removeValue(forKey: job) ?? []
-                state.count -= requests.count
-                let ids = requests.filter { now < $0.deadline }.map(\.id)
-                if !ids.isEmpty { return (ids, job.work) }
-            }
-            return nil
+            guard let job = state.order.popFirst() else { return nil }
+            let requests = state.requests.removeValue(forKey: job) ?? []
+            state.count -= requests.count
+            return (requests.map(\.id), requests.contains { now < $0.deadline } ? job.work : nil)
         }
     }
 

@@ -2,7 +2,7 @@ import Net
 import Synchronization
 
 /// Computes a value on a thread of its own while the creator of this object does something else.
-final class Meanwhile<Value: Sendable, Failure: Error>: Sendable {
+final class BackgroundValue<Value: Sendable, Failure: Error>: Sendable {
     private let body: @Sendable () throws(Failure) -> Value
     private let outcome = Mutex<Result<Value, Failure>?>(nil)
     /// The thread until it is joined.

@@ -1,14 +1,14 @@
 import Net
 import Services
 
-/// A thread that hashes and checks passwords: bcrypt takes 60 ms of a processor for each, on purpose. With
-/// the queue `Switchboard.errands` it checks long requests and makes long lists instead.
-struct PasswordThread {
+/// A thread of a `WorkPool`. One pool hashes and checks passwords, for each of which bcrypt takes 60 ms. The
+/// other checks long requests and makes long lists.
+struct PoolThread {
     private let index: Int
-    private let queue: PasswordQueue
+    private let queue: WorkPool
     private let switchboard: Switchboard
 
-    init(index: Int, of queue: PasswordQueue, switchboard: Switchboard) {
+    init(index: Int, of queue: WorkPool, switchboard: Switchboard) {
         self.index = index
         self.queue = queue
         self.switchboard = switchboard
@@ -18,11 +18,14 @@ struct PasswordThread {
     func run() {
         while !queue.isStopped {
             let began = MonotonicTime.now()
-            guard let (ids, work) = queue.take(at: began) else {
+            guard let (ids, work) = queue.next(at: began) else {
                 queue.bells[index].wait()
                 continue
             }
-            let result = work.perform()
+            guard let result = work?.perform() else {
+                for id in ids { switchboard.tell(waiterOf: id, .worked(id, .overdue)) }
+                continue
+            }
             let share = (MonotonicTime.now() - began) / ids.count
             for id in ids {
                 switchboard.tell(waiterOf: id, .spent(id, share))
