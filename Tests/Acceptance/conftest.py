@@ -22,6 +22,7 @@ LONGEST = [
 
 # With CI=true a test that is skipped for any other reason fails.
 MAY_SKIP = {
+    "no memory cgroup can be made",
     "one core has one loop",
     "the disk is too slow for the short way",
     "the judge allows only one learner",

@@ -1,5 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
+import MVCC
 import Scheduling
 import SwiftProtobuf
 import Testing

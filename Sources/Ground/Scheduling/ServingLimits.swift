@@ -7,6 +7,8 @@ package struct ServingLimits: Sendable {
     package var turnCost = 1 << 20
     /// The work of each queue in one pass: about 2 ms. After it the loop serves its sockets.
     package var passCost = 4 << 20
+    /// A background thread checks a request with more fields. It is at most 4096.
+    package var requestFieldsMax = 4096
 
     // Memory.
 

@@ -2,13 +2,20 @@ import HTTP
 import Net
 import Scheduling
 
+/// An answer that is written in pieces.
+protocol AnswerSource: WebStreamSource {
+    /// The connection for which its memory counts.
+    var share: Share? { get }
+}
+
 /// An answer that is too large to be held: read from its source, turned into JSON and written field by field,
 /// as the client takes it.
-final class LargeAnswer: WebStreamSource {
+final class LargeAnswer: AnswerSource {
     private static let readBytes = 64 * 1024
     /// A client that takes nothing for so long is cut off, as one of gRPC is.
     private static let stallTimeout: Duration = .seconds(60)
 
+    let share: Share?
     private let source: any MessageSource
     private let loop: EventLoop
     private var writer: PiecewiseWriter
@@ -25,7 +32,8 @@ final class LargeAnswer: WebStreamSource {
         self.source = source
         self.loop = loop
         writer = PiecewiseWriter(type, size: source.size, isLine: false)
-        guard let share = call.account?.share else { return }
+        share = call.account?.share
+        guard let share else { return }
         let held = source is HeldMessage ? source.size : share.scheduler.limits.readAnswerBytes
         memory = Reservation(held + 2 * Self.readBytes, of: .answers, for: share)
     }

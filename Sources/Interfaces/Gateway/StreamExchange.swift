@@ -10,7 +10,7 @@ import Wire
 ///        └──malformed──▶ over                        └──call failed: its status──▶ over
 ///
 /// What the client does not take stays in the call's queue, where the services see it.
-final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, WebClientObserver {
+final class StreamExchange: GRPCReplyReader, WebBodyReceiver, AnswerSource, WebClientObserver {
     /// Larger messages are written as the client takes them.
     private static let wholeBytesMax = 64 * 1024
     /// A larger message that comes in parts is one chunk only if the memory budget has room for it.
@@ -43,6 +43,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private var isBodyWhole = false
     private var hasValue = false
 
+    var share: Share? { call?.account?.share }
     var mayEndAnywhere: Bool { false }
 
     init(_ gateway: Gateway, _ question: Question, _ responder: WebResponder) {
@@ -230,7 +231,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, WebStreamSource, W
     private func beginLarge(_ bytes: [UInt8], size: Int, _ chunks: LineWriter.Framing) {
         large = LineWriter(question.route.response, size: size, isChunked ? chunks : .plain)
         large?.add(bytes)
-        guard let share = call?.account?.share else { return }
+        guard let share else { return }
         largeMemory = Reservation(chunks == .oneChunk ? size : bytes.count, of: .answers, for: share)
     }
 

@@ -1,5 +1,6 @@
 import COpenSSL
 import HTTP
+import Scheduling
 import Wire
 
 /// Lets a WebSocket speak to a web application as if it had sent a POST (RFC 6455): each message is a piece
@@ -20,8 +21,9 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     private var isAsked = false
     private var isAnswered = false
 
-    /// Frames to be written.
+    /// Frames to be written, of which the connection has got the first `writtenBytes`.
     private var output: [UInt8] = []
+    private var writtenBytes = 0
     /// Beyond so many of them only the last ping is answered (RFC 6455 section 5.5.3).
     private static let unreadBytesMax = 1 << 20
     private var lastPing: [UInt8]?
@@ -31,7 +33,10 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     /// The part of the answer's present line that is in no frame yet.
     private var line: [UInt8] = []
     private var isFragmented = false
-    private(set) var isFinished = false
+    /// The memory of `line` and `output`, for an answer that comes in pieces.
+    private var memory: Reservation?
+    private var isOver = false
+    var isFinished: Bool { isOver && output.isEmpty }
     var mayEndAnywhere: Bool { false }
 
     static func isUpgrade(_ request: WebRequest) -> Bool {
@@ -106,7 +111,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     private func begin(_ connection: WebStream) {
         self.connection = connection
         receiver = application.bodyReceiver(request, WebResponder(self))
-        takeMessages()
+        readMessages()
     }
 
     // From the client.
@@ -115,12 +120,12 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
 
     func received(_ piece: [UInt8]) {
         frames.append(piece)
-        if connection != nil { takeMessages() }
+        if connection != nil { readMessages() }
     }
 
-    private func takeMessages() {
+    private func readMessages() {
         do throws(WebSocketFrames.Ending) {
-            while !isFinished, let message = try frames.next() { take(message) }
+            while !isOver, let message = try frames.next() { handle(message) }
         } catch {
             WebSocketFrames.appendClose(error, to: &output)
             leave()
@@ -128,7 +133,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         connection?.requestFlush()
     }
 
-    private func take(_ message: WebSocketFrames.Message) {
+    private func handle(_ message: WebSocketFrames.Message) {
         switch message.opcode {
         case .text, .binary, .more:
             if let receiver { return receiver.received(message.payload) }
@@ -153,7 +158,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
 
     /// The client is gone, or is told so.
     private func leave() {
-        isFinished = true
+        isOver = true
         isAnswered = true
         let (receiver, source, observer) = (receiver.take(), source.take(), observer.take())
         receiver?.cancelled()
@@ -175,13 +180,16 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         if isAnswered { return source.closed() }
         isAnswered = true
         self.source = source
+        if let share = (source as? any AnswerSource)?.share {
+            memory = Reservation(0, of: .answers, for: share)
+        }
         connection?.requestFlush()
     }
 
     func requestFlush() { connection?.requestFlush() }
 
     func finishStream() {
-        if isFinished { return }
+        if isOver { return }
         appendFrame(isLast: true)
         WebSocketFrames.appendClose(.normal, to: &output)
         leave()
@@ -202,7 +210,16 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
             rest = rest[(end + 1)...]
         }
         line += rest
-        if line.count > (isFragmented ? 0 : Self.frameBytesMax) { appendFrame(isLast: false) }
+        if isFragmented ? !line.isEmpty : !mayHoldLine { appendFrame(isLast: false) }
+    }
+
+    /// While memory is short, fragments begin earlier.
+    private var mayHoldLine: Bool {
+        guard let share = (source as? any AnswerSource)?.share else {
+            return line.count <= Self.frameBytesMax
+        }
+        if line.count <= share.scheduler.limits.wholeAnswerBytes { return true }
+        return line.count <= Self.frameBytesMax && share.hasRoom(forAnswer: 0)
     }
 
     private func appendFrame(isLast: Bool) {
@@ -222,13 +239,21 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
             // A connection that gets no output does not ask again by itself.
             if !piece.isEmpty, self.output.isEmpty { requestFlush() }
         }
-        if let ping = lastPing.take(), !isFinished { WebSocketFrames.append(.pong, ping, to: &self.output) }
-        output += self.output
-        self.output.removeAll(keepingCapacity: self.output.count < limit)
+        if let ping = lastPing.take(), !isOver { WebSocketFrames.append(.pong, ping, to: &self.output) }
+        let piece = self.output[writtenBytes...].prefix(limit)
+        output += piece
+        writtenBytes = piece.endIndex
+        if writtenBytes == self.output.count {
+            // The source was not asked in this call.
+            if writtenBytes >= limit { requestFlush() }
+            (self.output, writtenBytes) = ([], 0)
+        }
+        memory?.resize(to: line.count + self.output.count)
     }
 
     func closed() {
         connection = nil
+        memory = nil
         leave()
     }
 }

@@ -77,8 +77,8 @@ package protocol Engine: AnyObject, Sendable {
     var backendSize: BackendSize { get }
 }
 
-/// What the engine tells the services of an event loop (`LoopServices.handle`). What is applied has methods of
-/// its own.
+/// What the engine tells the services of an event loop (`LoopServices.handle`). What is applied has methods
+/// of its own.
 package enum EngineAnswer: Sendable {
     /// These proposals were refused.
     case dropped([UInt64], DropReason)

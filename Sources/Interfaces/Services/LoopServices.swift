@@ -25,15 +25,22 @@ package final class LoopServices: GRPCApplication {
     /// A request in the form that every member reads alike.
     private enum Form {
         case plain([UInt8])
-        case unreadable(GRPCStatus)
+        case refused(GRPCStatus)
 
-        init(_ request: [UInt8], _ schema: RequestSchema) {
+        /// `operationsMax` is given for a Txn.
+        init(_ request: [UInt8], _ schema: RequestSchema, operationsMax: Int?) {
             // The span does not outlive `request`.
             let bytes = unsafe request.span.bytes
-            do {
-                let plain = try schema.isPlain(bytes) ? request : schema.plainForm(of: bytes)
-                self = plain.map(Form.plain) ?? .unreadable(.malformedRequest)
-            } catch { self = .unreadable(GRPCStatus(error)) }
+            let plain: [UInt8]?
+            do { plain = try schema.isPlain(bytes) ? request : schema.plainForm(of: bytes) } catch {
+                self = .refused(GRPCStatus(error))
+                return
+            }
+            self = plain.map(Form.plain) ?? .refused(.malformedRequest)
+            guard let plain, let operationsMax else { return }
+            do { unsafe try Transaction.precheck(plain.span.bytes, operationsMax: operationsMax) } catch {
+                self = .refused(GRPCStatus(error))
+            }
         }
     }
 
@@ -144,7 +151,9 @@ package final class LoopServices: GRPCApplication {
         call.mayTakeEffect = method.outlastsCall
         if context.audit != nil { responder.beginAudit(call, method, bytes, access) }
         guard let schema = RequestSchema(method) else { return accept(call, method, bytes) }
-        if schema.hasManyFields(bytes) { return checkElsewhere(call, method, bytes, schema) }
+        if schema.hasManyFields(bytes, beyond: context.limits.serving.requestFieldsMax) {
+            return checkElsewhere(call, method, bytes, schema)
+        }
         let isPlain: Bool
         do { isPlain = try schema.isPlain(bytes) } catch {
             return responder.finish(call, method, GRPCStatus(error))
@@ -162,13 +171,14 @@ package final class LoopServices: GRPCApplication {
         _ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan, _ schema: RequestSchema
     ) {
         let request = bytes.copied()
+        let operationsMax = method == .txn ? context.limits.txnOperationsMax : nil
         requests.offload(for: call, method, holding: request.count) {
-            Form(request, schema)
+            Form(request, schema, operationsMax: operationsMax)
         } then: { [unowned self] form in
             switch form {
             // The span does not outlive `plain`.
             case .plain(let plain): unsafe accept(call, method, plain.span.bytes)
-            case .unreadable(let status): responder.finish(call, method, status)
+            case .refused(let status): responder.finish(call, method, status)
             }
         }
     }
@@ -220,7 +230,7 @@ package final class LoopServices: GRPCApplication {
             requests.awaitRoom(for: call, method, bytes: room, holding: request.count) { [self] in
                 unsafe start(call, method, request.span.bytes)
             }
-        case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList, .clients, .prefixes:
+        case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList:
             let (request, room) = (bytes.copied(), answerBytes(of: method))
             requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) { [self] in
                 unsafe start(call, method, request.span.bytes)

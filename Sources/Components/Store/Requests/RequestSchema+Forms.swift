@@ -20,10 +20,10 @@ extension RequestSchema {
 
     /// Whether the request has so many fields that checking it takes long. It reads only as many as decide
     /// that.
-    @inline(__always) package func hasManyFields(_ bytes: borrowing RawSpan) -> Bool {
+    @inline(__always) package func hasManyFields(_ bytes: borrowing RawSpan, beyond few: Int) -> Bool {
         // A field has at least two bytes.
-        bytes.byteCount > 2 * Self.fewFields
-            && countFields(bytes, 0..<bytes.byteCount, beyond: 0, depth: 0) > Self.fewFields
+        bytes.byteCount > 2 * few
+            && countFields(bytes, 0..<bytes.byteCount, beyond: 0, depth: 0) > min(few, Self.fewFields)
     }
 
     private func countFields(_ bytes: borrowing RawSpan, _ range: Range<Int>, beyond before: Int, depth: Int)

@@ -97,7 +97,7 @@ final class KVService {
 
     func txn(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         let operationsMax = context.limits.txnOperationsMax
-        if RequestSchema.transaction.hasManyFields(bytes) {
+        if RequestSchema.transaction.hasManyFields(bytes, beyond: context.limits.serving.requestFieldsMax) {
             let request = bytes.copied()
             // The log has to refuse a nested Txn while this alarm is on.
             let forLog = context.alarms.isActive(.corrupt)
