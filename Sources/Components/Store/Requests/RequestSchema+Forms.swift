@@ -16,11 +16,13 @@ extension RequestSchema {
     private static let depthMax = 2 * Transaction.depthMax
 
     /// The fields of a request that is checked within a few milliseconds.
-    private static let fewFields = 4096
+    static let fewFields = 4096
 
     /// Whether the request has so many fields that checking it takes long. It reads only as many as decide
     /// that.
-    @inline(__always) package func hasManyFields(_ bytes: borrowing RawSpan, beyond few: Int) -> Bool {
+    @inline(__always) package func hasManyFields(_ bytes: borrowing RawSpan, beyond few: Int = fewFields)
+        -> Bool
+    {
         // A field has at least two bytes.
         bytes.byteCount > 2 * few
             && countFields(bytes, 0..<bytes.byteCount, beyond: 0, depth: 0) > min(few, Self.fewFields)
