@@ -14,6 +14,8 @@ package struct Remains: Equatable, Sendable {
     /// False if no log has vouched for the state, which may then be that of an earlier cluster with the same
     /// ids. The member does not lead before it has followed a leader of a later term.
     package var isProven = true
+    /// Other voters, for a member whose log names none yet. One of them can take the leadership over.
+    package var voters: [MemberID] = []
 
     package init() {}
 }

@@ -49,7 +49,7 @@ extension Node {
     /// handover does that without a pause. Otherwise the leader steps down when it hears of the next term.
     private mutating func endTerm(of leader: MemberID, after ticks: UInt64) {
         healing?.ticks += 1
-        let heirs = otherVoters.filter { $0 != leader }
+        let heirs = (otherVoters + (healing?.remains.voters ?? [])).filter { $0 != leader }
         guard let heir = heirs.first(where: { !unheardVoters.contains($0) }) ?? heirs.first,
             ticks <= settings.electionTicks
         else { return becomeFollower(term: Term(term.rawValue + 1), leader: nil) }

@@ -91,13 +91,24 @@ package struct Restore {
         if isDirectory(plan.source), isDirectory(plan.source + "/member/wal") {
             report.caughtUp = try LogCatchUp.run(environment, wal: plan.source + "/member/wal")
         }
+        try finish(environment, &report)
+        return report
+    }
+
+    /// Restores a moment of an archive that is chosen already. The directory must have no log and no state.
+    package func run(along route: Route) throws(TransferError) -> RestoreReport {
+        var report = RestoreReport()
+        try finish(replay(route, &report), &report)
+        return report
+    }
+
+    private func finish(_ environment: Environment, _ report: inout RestoreReport) throws(TransferError) {
         let position = try writeIdentity(environment)
         let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
         (report.revision, report.compactedRevision) = (keyspace.currentRevision, keyspace.compactedRevision)
         try writeSnapshot(environment, position)
         report.clusterID = clusterID(of: plan.members.map(\.id))
         try writeLog(position, clusterID: report.clusterID)
-        return report
     }
 
     /// Nothing is made before the source is verified.
@@ -110,11 +121,15 @@ package struct Restore {
             return try backend { () throws(BackendError) in try Environment(path: plan.database) }
         }
         let route = try archive { () throws(ArchiveError) in try catalog.route(to: plan.target) }
+        defer { report.damage = catalog.damage }
+        return try replay(route, &report)
+    }
+
+    private func replay(_ route: Route, _ report: inout RestoreReport) throws(TransferError) -> Environment {
         try makeDirectories()
         let (environment, time) = try ArchiveReplay.run(
             route, to: plan.target, path: plan.database, progress: progress)
         report.archived = (route.folder, time)
-        report.damage = catalog.damage
         return environment
     }
 

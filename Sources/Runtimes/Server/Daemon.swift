@@ -86,6 +86,7 @@ package enum Daemon {
         let logger = log.logger
         if configuration.storage.memoryLock { try MemoryLock.take() }
         let security = try MemberSecurity(configuration, logger)
+        let rootPassword = try RootPassword(configuration.security)
         let sockets = try Sockets(configuration.listeners)
         let directory = DataDirectory(
             root: configuration.member.dataDirectory, wal: configuration.member.walDirectory)
@@ -103,7 +104,9 @@ package enum Daemon {
         let notice = try StartNotice(socket: environment("NOTIFY_SOCKET"))
         defer { notice.end() }
         try StartCheck.beforeTakeover(configuration, security, logger)
-        let booted = try booter.boot()
+        let isAutomatic = configuration.cluster.initialState == .auto
+        let booted = try booter.boot(
+            lobby: isAutomatic ? Lobby(sockets, configuration, security, log: log) : nil)
         signals.started()
         let healing = try Healing(
             directory: directory, identity: booted.metadata, mayRestart: configuration.mayHeal,
@@ -113,7 +116,7 @@ package enum Daemon {
         let member = try Member(
             configuration: configuration, directory: directory, booted: booted,
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
-            security: security)
+            security: security, charter: booter.recovery.charter, rootPassword: rootPassword)
         try member.startLoops(sockets: sockets, budget: budget)
         try member.progress.watch()
         try member.directoryWatch.start(for: member)

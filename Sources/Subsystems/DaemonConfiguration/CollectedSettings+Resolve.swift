@@ -17,6 +17,7 @@ extension CollectedSettings {
         try UnsupportedFeature.refuse(settings)
         deriveHost(inputs, &notices)
         deriveNames(&notices)
+        try resolveAutomatic(inputs)
         settings.configuration.replaceZeroes(&notices)
         return settings.configuration
     }

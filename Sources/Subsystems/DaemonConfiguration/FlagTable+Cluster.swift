@@ -7,8 +7,11 @@ extension FlagTable {
             "initial-cluster", .string(\.configuration.cluster.initialCluster),
             "Members of a new cluster: name=url,name=url."),
         Flag(
-            "initial-cluster-state", .choice(\.initialState, of: ["new", "existing"]),
-            "Whether the cluster is new or existing."),
+            "initial-cluster-state", .choice(\.initialState, of: ["new", "existing", "auto"]),
+            "Whether the cluster is new or existing. With auto, a member without data asks the others."),
+        Flag(
+            "members-file", .string(\.configuration.cluster.membersFile),
+            "File in place of --initial-cluster; the cluster grows and shrinks with it."),
         Flag(
             "initial-cluster-token", .string(\.configuration.cluster.token),
             "Word that keeps clusters with equal members apart."),

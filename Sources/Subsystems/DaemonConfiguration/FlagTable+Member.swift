@@ -36,6 +36,9 @@ extension FlagTable {
             "quota-backend-bytes", .integer(\.configuration.storage.quotaBackendBytes),
             "Size of the database at which writes stop (0: 2 GiB, negative: none)."),
         Flag(
+            "reclaim-space", .boolean(\.configuration.storage.reclaimsSpace),
+            "Defragment when half of the database is free, and disarm NOSPACE when all members have room."),
+        Flag(
             "backend-bbolt-freelist-type", .string(\.configuration.storage.freelistType),
             "How bbolt lists its free pages.", experimental: true, idle: "the database is not bbolt"),
         Flag(
@@ -99,6 +102,12 @@ extension FlagTable {
         Flag(
             "archive-max-bytes", .unsigned(\.configuration.archive.bytesMax),
             "Size of this member's files in the archive above which the oldest go (0: no limit)."),
+        Flag(
+            "restore-from", .string(\.configuration.archive.restoreSource),
+            "Archive that is restored if no member has data (with --initial-cluster-state=auto)."),
+        Flag(
+            "restore-to", .string(\.configuration.archive.restoreTarget),
+            "Revision or time to which that archive is restored (empty: the newest)."),
     ]
 
     static let auth: [Flag] = [
@@ -108,6 +117,9 @@ extension FlagTable {
         Flag(
             "bcrypt-cost", .unsigned(\.configuration.security.bcryptCost),
             "Cost of a password hash, 4 to 31."),
+        Flag(
+            "root-password-file", .string(\.configuration.security.rootPasswordFile),
+            "File with a password for root; a start turns authentication on with it, if that is off."),
         Flag(
             "auth-token-ttl", .seconds(\.configuration.security.authTokenTTL),
             "Seconds for which a simple token lives."),

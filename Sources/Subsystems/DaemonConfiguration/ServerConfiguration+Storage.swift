@@ -17,6 +17,8 @@ extension ServerConfiguration {
         package var memoryLock = false
         /// `--bootstrap-defrag-threshold-megabytes`, 0 = off.
         package var bootstrapDefragThresholdMegabytes: UInt = 0
+        /// `--reclaim-space`.
+        package var reclaimsSpace = false
 
         package static let defaultQuotaBytes = 2 << 30
         package static let defaultBatchInterval = Duration.milliseconds(100)
@@ -31,6 +33,10 @@ extension ServerConfiguration {
         package var retention = Duration.seconds(7 * 86400)
         /// `--archive-max-bytes`; 0 = no limit.
         package var bytesMax: UInt = 0
+        /// `--restore-from`; empty = a new cluster is empty.
+        package var restoreSource = ""
+        /// `--restore-to`; empty = the newest moment.
+        package var restoreTarget = ""
     }
 
     /// What one client may ask for, and when a silent one is dropped.
@@ -89,6 +95,8 @@ extension ServerConfiguration {
         package var authToken = "simple"
         /// `--bcrypt-cost`, 4...31.
         package var bcryptCost: UInt = 10
+        /// `--root-password-file`.
+        package var rootPasswordFile = ""
         /// `--auth-token-ttl`.
         package var authTokenTTL = Duration.seconds(300)
     }

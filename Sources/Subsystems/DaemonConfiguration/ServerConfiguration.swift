@@ -60,6 +60,8 @@ extension ServerConfiguration {
         package var initialCluster = "default=http://localhost:2380"
         /// `--initial-cluster-state`.
         package var initialState = InitialState.new
+        /// `--members-file`. `initialCluster` is what it had at the start.
+        package var membersFile = ""
         /// `--initial-cluster-token`; part of the cluster and member ids.
         package var token = "etcd-cluster"
         /// `--force-new-cluster`.
@@ -73,7 +75,7 @@ extension ServerConfiguration {
 
     /// `--initial-cluster-state`.
     package enum InitialState: String, Sendable {
-        case new, existing
+        case new, existing, auto
     }
 
     /// How the founders of a new cluster are found where --initial-cluster does not name them.

@@ -32,7 +32,7 @@ struct Settings: Sendable, Equatable {
         var peerCAFile = ""
     }
 
-    /// `new` or `existing`; the flag table allows no other word.
+    /// `new`, `existing` or `auto`; the flag table allows no other word.
     var initialState: String {
         get { configuration.cluster.initialState.rawValue }
         set { configuration.cluster.initialState = .init(rawValue: newValue) ?? .new }

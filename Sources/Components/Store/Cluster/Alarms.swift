@@ -34,9 +34,13 @@ package struct AlarmRecord: Sendable, Hashable, Comparable {
     }
 
     /// The AlarmRequest that raises it.
-    package var activation: [UInt8] {
+    package var activation: [UInt8] { request(.activate) }
+    /// The AlarmRequest that disarms it.
+    package var deactivation: [UInt8] { request(.deactivate) }
+
+    private func request(_ action: AlarmRequest.AlarmAction) -> [UInt8] {
         AlarmRequest.with {
-            $0.action = .activate
+            $0.action = action
             $0.memberID = member.rawValue
             $0.alarm = type
         }.encoded

@@ -55,6 +55,14 @@ package struct Compatibility: Sendable {
         membership.servedVersion < .v3_4 || hasEtcd && programs.contains { $0?.isEtcd != false }
     }
 
+    /// The field `password` of an entry. etcd 3.4 ignores the hash and hashes this field, so without it the
+    /// empty password would be valid there. While such a member is only possible, it gets one that nobody
+    /// knows.
+    package func logged(password: [UInt8]) -> [UInt8] {
+        guard !password.isEmpty, mayHaveEtcd3_4 else { return [] }
+        return hasEtcd3_4 ? password : SimpleTokens.drawLetters()
+    }
+
     /// Names the member for whose sake a request that depends on these differences must not be proposed.
     ///
     /// A member that is not connected may run etcd. It does not count while the members of this server can

@@ -97,7 +97,8 @@ package enum ClusterInquiry {
 }
 
 extension ClusterInquiry.View {
-    init?(url: String, _ answer: WebResponse) {
+    /// Reads the answer to `GET /members`.
+    package init?(url: String, _ answer: WebResponse) {
         guard answer.status == 200, let id = answer.headers.first(where: { $0.isNamed("X-Etcd-Cluster-Id") }),
             let clusterID = UInt64(id.value, radix: 16),
             let members = ClusterMember.list(parsing: answer.body)

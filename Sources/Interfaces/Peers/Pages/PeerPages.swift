@@ -16,7 +16,7 @@ package final class PeerPages: WebApplication {
         responder.respond(answer(method: request.method, path: request.path))
     }
 
-    func answer(method: String, path: String) -> WebResponse {
+    package func answer(method: String, path: String) -> WebResponse {
         switch path {
         case "/members": get(method) { page(ClusterMember.list(membership.members), "application/json") }
         case "/version": get(method) { versions }

@@ -97,7 +97,7 @@ extension AuthService {
     private func proposeUser(_ call: GRPCCall, _ login: Login, options: [UInt8]?, hash: [UInt8]) {
         var entry: [UInt8] = []
         entry.appendField(1, login.name)
-        entry.appendField(2, loggedPassword(login))
+        entry.appendField(2, context.compatibility.logged(password: login.password))
         if let options { entry.appendField(3, always: options) }
         entry.appendField(4, hash.base64)
         requests.proposeOrRefuse(call, .userAdd, .authUserAdd, entry, .auth(call, .userAdd))
@@ -113,19 +113,10 @@ extension AuthService {
     private func proposePassword(_ call: GRPCCall, _ login: Login, hash: [UInt8]) {
         var entry: [UInt8] = []
         entry.appendField(1, login.name)
-        entry.appendField(2, loggedPassword(login))
+        entry.appendField(2, context.compatibility.logged(password: login.password))
         entry.appendField(3, hash.base64)
         requests.proposeOrRefuse(
             call, .userChangePassword, .authUserChangePassword, entry, .auth(call, .userChangePassword))
-    }
-
-    /// The field `password` of an entry. etcd 3.4 ignores the hash and hashes this field, so without it the
-    /// empty password would be valid there. While such a member is only possible, it gets one that nobody
-    /// knows.
-    private func loggedPassword(_ login: Login) -> [UInt8] {
-        let compatibility = context.compatibility
-        guard !login.password.isEmpty, compatibility.mayHaveEtcd3_4 else { return [] }
-        return compatibility.hasEtcd3_4 ? login.password : SimpleTokens.drawLetters()
     }
 
     private func hash(_ password: [UInt8], for waiter: PasswordWaiter) {

@@ -12,7 +12,7 @@ import Wire
 
 /// Runs the `DirectoryRecovery` for the daemon: with its flags, its threads, and the other members to ask.
 struct Booter {
-    let configuration: ServerConfiguration
+    var configuration: ServerConfiguration
     let directory: DataDirectory
     let logger: Logger
     /// The disk through which the log is written.
@@ -24,16 +24,24 @@ struct Booter {
     /// How long a first start waits for a name that is not known. With zero it waits for no member either.
     var namePatience = NameWait.usualPatience
 
-    func boot() throws(BootError) -> Boot {
+    /// --initial-cluster-state=auto needs a `lobby`, which is closed when this returns.
+    func boot(lobby: Lobby? = nil) throws(BootError) -> Boot {
+        defer { lobby?.close() }
         try refuseFoundingBesideEtcd()
         try directory.prepare()
+        var recovery = recovery
+        if let lobby {
+            var start = try AutomaticStart(self, lobby: lobby)
+            recovery = try start.run()
+            recovery.isFounder = recovery.charter != nil
+        }
         do throws(BootError) { return try recovery.run() } catch {
             guard case .lost(let loss, _) = error else { throw error }
             throw .lost(loss, advice: advice.text(holding: try? recovery.survey().holding))
         }
     }
 
-    private var advice: LossAdvice {
+    var advice: LossAdvice {
         LossAdvice(configuration: configuration, directory: directory, security: security)
     }
 
@@ -70,7 +78,8 @@ struct Booter {
     /// Throws when a new cluster would be founded beside the data of an etcd, because the two programs were
     /// installed with different data directories. Clients would find an empty store at the old address.
     func refuseFoundingBesideEtcd() throws(BootError) {
-        guard configuration.cluster.initialState == .new, (try? DurableLog.exists(in: directory.wal)) == false
+        guard configuration.cluster.initialState != .existing,
+            (try? DurableLog.exists(in: directory.wal)) == false
         else { return }
         for place in directory.usualPlacesOfEtcd {
             let other = DataDirectory(root: place, wal: "")

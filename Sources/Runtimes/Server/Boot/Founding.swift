@@ -7,7 +7,8 @@ import TLS
 
 /// The identity of a member of a new cluster, and the entries with which every founder begins its log.
 struct Founding {
-    let localID: MemberID
+    let local: ClusterMember
+    var localID: MemberID { local.id }
     let clusterID: UInt64
     /// Ascending by id: one raftpb.ConfChange of kind AddNode each.
     let members: [Node.BootstrapMember]
@@ -36,7 +37,7 @@ struct Founding {
             throw BootError.configuration(
                 "couldn't find local name \(configuration.member.name) in the initial cluster")
         }
-        localID = local.id
+        self.local = local
         replacement = Replacement(of: local.id, configuration)
         patience = .seconds(1) + configuration.latencyAllowance
         clusterID = Store.clusterID(of: founders.map(\.id))

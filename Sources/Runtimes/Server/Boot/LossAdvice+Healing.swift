@@ -32,7 +32,7 @@ extension LossAdvice {
             if !survey.hasLog, (try? DurableLog.exists(in: directory.wal)) == true { return .surveyAgain }
             for view in views where view.clusterID == logged?.clusterID ?? view.clusterID {
                 guard let own = known ?? identity(among: view.members),
-                    view.members.contains(where: { $0.id == own }), Healing.canSpare(own, among: view.members)
+                    view.members.contains(where: { $0.id == own }), view.members.canSpare(own)
                 else { continue }
                 return .granted(LogMetadata(memberID: own, clusterID: view.clusterID))
             }
@@ -45,7 +45,7 @@ extension LossAdvice {
                 continue
             }
             if let known, !stored.isEmpty {
-                guard Healing.canSpare(known, among: stored) else { return .denied }
+                guard stored.canSpare(known) else { return .denied }
                 if let logged { return .granted(logged) }
             } else if namedPeers.count < 2 {
                 return .denied

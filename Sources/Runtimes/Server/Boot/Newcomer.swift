@@ -12,11 +12,10 @@ extension Booter {
     func newcomer() throws(BootError) -> Newcomer {
         let configuration = try discovered()
         switch configuration.cluster.initialState {
-        case .new:
-            let founding = try names.attempt { resolve throws(BootError) in
-                try Founding(configuration, resolve: resolve)
-            }
-            try founding.checkFirstStart(security)
+        case .new, .auto:
+            let founding = try founding(configuration)
+            // `AutomaticStart` has asked the others already.
+            if configuration.cluster.initialState == .new { try founding.checkFirstStart(security) }
             return Newcomer(
                 localID: founding.localID, clusterID: founding.clusterID, start: .bootstrap(founding.members),
                 members: founding.founders)
@@ -26,6 +25,10 @@ extension Booter {
                 localID: joining.localID, clusterID: joining.clusterID, start: .join, members: joining.members
             )
         }
+    }
+
+    func founding(_ configuration: ServerConfiguration) throws(BootError) -> Founding {
+        try names.attempt { resolve throws(BootError) in try Founding(configuration, resolve: resolve) }
     }
 
     /// Returns the configuration with the initial cluster that discovery has found, if discovery is

@@ -48,6 +48,10 @@ extension StartCheck {
     private func describe(_ survey: DirectorySurvey, _ plan: StartPlan) -> String {
         let member = survey.localID.map { "member \($0.hex)" } ?? "a member"
         switch survey.content {
+        case .nothing where configuration.cluster.initialState == .auto:
+            let source = configuration.archive.restoreSource
+            return "holds no member. A start returns to a cluster that knows it. If no member has data, it "
+                + (source.isEmpty ? "founds a new, empty cluster" : "restores \(source)")
         case .nothing:
             let isFounder = configuration.cluster.initialState == .new
             return "holds no member. A start \(isFounder ? "founds a new, empty" : "joins a running") cluster"
@@ -137,7 +141,7 @@ extension StartCheck {
     /// Finds the identity of a member without a log as a start does. `listed` is what the flags say.
     private mutating func checkFirstStart(_ listed: Cluster, _ identity: TLSIdentity?) -> Cluster {
         var found = listed
-        found.isNew = configuration.cluster.initialState == .new
+        found.isNew = configuration.cluster.initialState != .existing
         let ownURLs = found.ownURLs.map(\.description)
         if let view = ClusterInquiry.views(of: ownURLs, security: identity, timeout: patience).first {
             data.add(

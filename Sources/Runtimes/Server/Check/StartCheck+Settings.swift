@@ -11,6 +11,8 @@ extension StartCheck {
         let security = configuration.security
         do throws(BootError) {
             _ = try TokenOption(security.authToken).makeProvider(simpleTTL: security.authTokenTTL)
+            _ = try RootPassword(security)
+            _ = try FoundingRestore(configuration.archive)
             _ = try Daemon.connectionBudget()
         } catch {
             flags.add(.problem, "\(error)")

@@ -40,12 +40,6 @@ final class Healing: Sendable {
         bell = try Doorbell()
     }
 
-    /// Whether the others can elect a leader and commit while `member` heals.
-    static func canSpare(_ member: MemberID, among members: [ClusterMember]) -> Bool {
-        let voters = members.filter { !$0.isLearner }
-        return voters.count { $0.id != member } > voters.count / 2
-    }
-
     /// Has a thread of its own, because the new program would inherit the low priority of some others.
     func watch(_ environment: Environment) throws(NetError) {
         let thread = try Thread(name: "healing") { [self] in

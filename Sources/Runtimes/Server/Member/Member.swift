@@ -36,6 +36,8 @@ final class Member: Sendable {
     private let endOfRenewal: Renewal.StopSignal
     private let scrubber: ScrubThread
     private let findings = PeerFindings()
+    private let upkeep: Upkeep
+    private let rootPassword: RootPassword?
     private let threads = MemberThreads()
     private let archive: ArchiveLink?
 
@@ -43,10 +45,12 @@ final class Member: Sendable {
     init(
         configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, loopCount: Int,
         log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics,
-        security: MemberSecurity = MemberSecurity()
+        security: MemberSecurity = MemberSecurity(), charter: Charter? = nil,
+        rootPassword: RootPassword? = nil
     ) throws {
         self.configuration = configuration
         self.security = security
+        self.rootPassword = rootPassword
         self.directory = directory
         self.loopCount = loopCount
         telemetry = try MemberTelemetry(
@@ -66,6 +70,9 @@ final class Member: Sendable {
         links = try MemberLinks(
             store: store, loopCount: loopCount, batchLimit: configuration.storage.batchLimit,
             requestTimeout: configuration.requestTimeout)
+        upkeep = Upkeep(
+            configuration, folder: directory.snapshots, charter: charter, sizes: links.sizes,
+            logger: log.logger)
         progress = HealingProgress(
             isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
             telemetry: telemetry)
@@ -159,7 +166,7 @@ final class Member: Sendable {
             written: telemetry.metrics.disk.walWriteBytes)
         guard configuration.mayHeal else { return journaler }
         journaler.closed = { [directory, store] identity, promises in
-            guard Healing.canSpare(identity.memberID, among: store.membership.members) else { return }
+            guard store.membership.members.canSpare(identity.memberID) else { return }
             // Without the file the next start is like one after a crash.
             try? PromiseFile(.stopped, in: directory, on: SystemDisk()).write(identity, promises)
         }
@@ -200,11 +207,12 @@ final class Member: Sendable {
     ) throws {
         try threads.start("peers") { [self] in
             do {
-                try PeersThread(
+                let thread = try PeersThread(
                     configuration: configuration, telemetry: telemetry, security: security,
                     findings: findings, snapshots: directory.snapshots, store: store, links: links,
-                    ending: ending, sockets: sockets, founders: founders, budget: budget
-                ).run()
+                    ending: ending, sockets: sockets, founders: founders, budget: budget)
+                thread.attach(upkeep, configuration, telemetry.logger)
+                thread.run()
             } catch {
                 telemetry.fatal("the peer port cannot be served: \(error)")
             }
@@ -284,9 +292,10 @@ final class Member: Sendable {
             case .periodic(let period): .periodic(period)
             case .revision(let count): .revision(count)
             }
-        try threads.start("housekeeper") { [store, links, findings] in
+        try threads.start("housekeeper") { [store, links, findings, upkeep, rootPassword] in
             var thread = HousekeeperThread(
-                member: identity, store: store, links: links, compaction: mode, findings: findings)
+                member: identity, store: store, links: links, compaction: mode, findings: findings,
+                upkeep: upkeep, rootPassword: rootPassword)
             thread.run(published: published)
         }
     }
@@ -296,8 +305,11 @@ final class Member: Sendable {
     private func handLeadershipOn() {
         let voters = store.membership.members.filter { !$0.isLearner && $0.id != localID }
         let active = links.engine.activePeers.filter { peer in voters.contains { $0.id == peer.key } }
+        // A member with a new address calls this one before its name leads there. Messages go both ways then.
+        let programs = links.engine.peerPrograms
+        let caller = voters.first { (programs[$0.id] ?? nil) != nil }
         guard links.status.engineStatus.leader == localID, !ending.isRemoved,
-            let target = active.min(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key,
+            let target = active.min(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key ?? caller?.id,
             let bell = try? Doorbell()
         else { return }
         links.engine.transferLeadership(to: target)

@@ -11,8 +11,9 @@ import Store
 /// The pages of the peer port that make this member do something. `PeerPages` has those that only report
 /// local state. Belongs to the peers thread.
 final class ActionPages: WebApplication {
-    /// It has to be set before the first request.
+    /// These two have to be set before the first request.
     var vouchers: PromotionVouchers?
+    var upkeep: Upkeep?
     private let membership: Membership
     private let keyspace: Keyspace
     private let auth: AuthStore
@@ -40,12 +41,26 @@ final class ActionPages: WebApplication {
         switch request.path {
         case LeaderWire.keepAlivePath, LeaderWire.timeToLivePath, LeaderWire.changePath:
             ask(request, responder, allow: [])
+        case PeerReport.path: report(request, responder)
         case "/members/hashkv": hash(request, responder)
         case "/downgrade/enabled": tellDowngrade(request, responder)
         case let path where path.hasPrefix(LeaderWire.promotePath):
             ask(request, responder, allow: [WebHeader("Allow", "POST")])
         default: known.handle(request, responder)
         }
+    }
+
+    private func report(_ request: WebRequest, _ responder: WebResponder) {
+        guard let upkeep, let question = PeerReport.Question.of(request) else {
+            return known.handle(request, responder)
+        }
+        let respond = { [known, membership] (isConfirmed: Bool) in
+            var page = known.answer(method: request.method, path: request.path)
+            page.headers += upkeep.report(for: question, membership, isConfirmed: isConfirmed).headers
+            responder.respond(page)
+        }
+        guard question == .confirmation, engine.status.leader != nil else { return respond(false) }
+        queries.afterReadPoint(respond)
     }
 
     /// A joiner of etcd asks this. It cannot read the answer with a line feed behind it.

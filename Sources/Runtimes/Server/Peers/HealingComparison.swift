@@ -46,7 +46,7 @@ final class HealingComparison {
         let (standing, members) = (links.status.standing, membership.members)
         guard standing.healing == nil, standing.leader != nil else { return }
         // Where the others are no majority, nothing could tell which side is right.
-        guard Healing.canSpare(membership.localID, among: members) else { return pass() }
+        guard members.canSpare(membership.localID) else { return pass() }
         let (voters, programs) = (members.filter { !$0.isLearner }, links.engine.peerPrograms)
         let others = voters.compactMap { voter in (programs[voter.id] ?? nil).map { (voter, $0) } }
         (results, awaited, round) = ([], others.count, round + 1)

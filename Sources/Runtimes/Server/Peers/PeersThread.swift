@@ -31,6 +31,8 @@ final class PeersThread {
     private let healed: HealingComparison
     private let initialCheck: InitialCorruptionCheck
     private let promotion: AutomaticPromotion
+    private var resizer: Resizer?
+    private var reclaimer: Reclaimer?
     private var earlyElection: EarlyElection
     /// The other members as they are known before the log names them: those of a new cluster, or of one that
     /// this member joins.
@@ -107,11 +109,19 @@ final class PeersThread {
         _ sockets: [Sockets.Port], _ configuration: ServerConfiguration, _ security: MemberSecurity,
         _ logger: Logger
     ) throws {
-        let doors = Doors(
-            loop, security.peer?.identity, "peer", logger,
-            checksAddress: !configuration.security.peer.skipClientSANVerification)
+        let doors = Doors(forPeers: loop, configuration, security, logger)
         transport.whenGreetedByTLS(doors.greetedByTLS)
         for port in sockets { try transport.serve(port.socket, carry: doors.carry(port)) }
+    }
+
+    /// Has to be called before `run`.
+    func attach(_ upkeep: Upkeep, _ configuration: ServerConfiguration, _ logger: Logger) {
+        let tools = UpkeepTools(
+            upkeep: upkeep, store: store, links: links, client: transport.client, queries: queries,
+            logger: logger)
+        pages.upkeep = upkeep
+        if !configuration.cluster.membersFile.isEmpty { resizer = Resizer(tools) }
+        if configuration.storage.reclaimsSpace { reclaimer = Reclaimer(tools) }
     }
 
     /// Runs until `stop` arrives.
@@ -138,6 +148,8 @@ final class PeersThread {
         divergence.tick(now: loop.now)
         healed.tick(now: loop.now)
         promotion.tick(now: loop.now)
+        resizer?.tick(now: loop.now)
+        reclaimer?.tick(now: loop.now)
         loop.schedule(after: Self.tickInterval) { [unowned self] in tick() }
     }
 
@@ -176,7 +188,9 @@ final class PeersThread {
             queries.readable(batch.readable)
         case .answered(.readsDropped(let tokens)): queries.giveUp(tokens)
         case .answered(.dropped(let tags, _)): queries.dropped(tags)
-        case .answered(.performed(let id, let result)): pages.performed(id, result)
+        case .answered(.performed(let id, let result)):
+            pages.performed(id, result)
+            reclaimer?.performed(id, result)
         case .answered(.worked(let id, _)): errands.ended(id)
         default: break
         }

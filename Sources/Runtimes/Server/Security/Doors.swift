@@ -1,3 +1,4 @@
+import DaemonConfiguration
 import Logging
 import Net
 import TLS
@@ -28,6 +29,14 @@ struct Doors {
                 level: refusal.isSilent ? .debug : .warning, "rejected connection on \(name) endpoint",
                 metadata: metadata)
         }
+    }
+
+    init(
+        forPeers loop: EventLoop, _ configuration: ServerConfiguration, _ security: MemberSecurity,
+        _ logger: Logger
+    ) {
+        let checksAddress = !configuration.security.peer.skipClientSANVerification
+        self.init(loop, security.peer?.identity, "peer", logger, checksAddress: checksAddress)
     }
 
     /// Called when a client uses TLS on a port without it. The client gets an answer in plain HTTP, and the

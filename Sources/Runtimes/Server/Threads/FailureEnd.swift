@@ -33,7 +33,7 @@ struct FailureEnd: Sendable {
         case .logLost(let loss) where loss.contradicted != nil:
             // A member that is whole may have the only copy of writes, so its operator decides.
             if let healing, healing.hasKeptState { healing.found(.state(reason: proof(of: loss))) }
-        case .logLost(let loss) where hadLog && Healing.canSpare(localID, among: membership.members):
+        case .logLost(let loss) where hadLog && membership.members.canSpare(localID):
             healing?.found(.log(reason: proof(of: loss), nil))
         case .logDamaged(let reason, let promises): healing?.found(.log(reason: reason, promises))
         default: break

@@ -12,7 +12,8 @@ import Synchronization
 import Wire
 
 /// Makes the requests of the member itself: publishes its name and client URLs, sets the version of the
-/// cluster, raises the alarm when its database is over the quota, and compacts automatically.
+/// cluster, raises the alarm when its database is over the quota, compacts automatically, and turns
+/// authentication on for --root-password-file.
 ///
 /// It takes its request ids and answers like an event loop, under the last loop number. One request is in
 /// flight at a time. A request without an answer is repeated after the request timeout.
@@ -21,6 +22,7 @@ struct HousekeeperThread {
         case publish
         case clusterVersion
         case alarm
+        case authentication
         case compaction
     }
 
@@ -28,6 +30,10 @@ struct HousekeeperThread {
     private let store: MemberStore
     private let links: MemberLinks
     private let findings: PeerFindings
+    private let upkeep: Upkeep
+    /// Nil once authentication has been seen to be on.
+    private var rootPassword: RootPassword?
+    private var authenticationDue = MonotonicTime.now()
     private var ids: RequestIDs
     private var compactor: AutoCompactor
     private var steering = VersionSteering()
@@ -53,29 +59,36 @@ struct HousekeeperThread {
 
     init(
         member: Identity, store: MemberStore, links: MemberLinks, compaction: AutoCompactor.Mode,
-        findings: PeerFindings
+        findings: PeerFindings, upkeep: Upkeep, rootPassword: RootPassword?
     ) {
         self.member = member
         self.store = store
         self.links = links
         self.findings = findings
+        self.upkeep = upkeep
+        self.rootPassword = rootPassword
         ids = links.boot.ids(loop: Switchboard.housekeeper)
         compactor = AutoCompactor(mode: compaction, now: MonotonicTime.now())
     }
 
-    /// Runs until told to stop; calls `published` once, when the cluster knows this member.
+    /// Whether clients may be served: the cluster knows this member, and asks for passwords if it has to.
+    private var isReady: Bool { isPublished && rootPassword == nil }
+
+    /// Runs until told to stop; calls `published` once, when the member is ready.
     mutating func run(published: () -> Void) {
         var batch: [LoopInput] = []
         while !isStopping {
             startWork(at: MonotonicTime.now())
+            upkeep.look(at: MonotonicTime.now())
             // An answer ends this wait.
             let rest = Self.rest(until: compactor.next, at: MonotonicTime.now())
-            links.switchboard.housekeeperBell.wait(timeout: isPublished ? rest : Self.eagerInterval)
+            links.switchboard.housekeeperBell.wait(timeout: isReady ? rest : Self.eagerInterval)
             links.switchboard.housekeeper.drain(into: &batch)
-            let wasPublished = isPublished
+            let wasReady = isReady
             for input in batch { take(input) }
             batch.removeAll(keepingCapacity: true)
-            if isPublished, !wasPublished { published() }
+            if isPublished, store.auth.isEnabled { rootPassword = nil }
+            if isReady, !wasReady { published() }
         }
     }
 
@@ -109,6 +122,11 @@ struct HousekeeperThread {
         case .set(let version): return announce(.clusterVersion, .clusterVersion(version), at: now)
         case .endDowngrade: return propose(.clusterVersion, .downgradeInfoSet, [], at: now)
         case nil: break
+        }
+        if let rootPassword, now >= authenticationDue {
+            let peers = Compatibility(store.membership, programs: links.engine.peerPrograms)
+            let (kind, request) = rootPassword.request(beside: peers)
+            return propose(.authentication, kind, request, at: now)
         }
         if isAlarmDue {
             return propose(.alarm, .alarm, AlarmRecord(member: member.id, kind: .noSpace).activation, at: now)
@@ -147,7 +165,7 @@ struct HousekeeperThread {
     ) {
         let id = ids.draw()
         var data: [UInt8] = []
-        let asker = store.auth.ownIdentity
+        let asker = work == .authentication ? AuthIdentity() : store.auth.ownIdentity
         // The span does not outlive `request`.
         unsafe data.appendInternalRaftRequest(
             kind, request.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
@@ -182,6 +200,9 @@ struct HousekeeperThread {
         switch work {
         case .publish: isPublished = succeeded
         case .clusterVersion, .alarm: break
+        case .authentication:
+            rootPassword?.finished(succeeded: succeeded)
+            if !succeeded { authenticationDue = .now() + Self.lookInterval }
         case .compaction: compactor.finished(at: MonotonicTime.now(), succeeded: succeeded)
         }
     }

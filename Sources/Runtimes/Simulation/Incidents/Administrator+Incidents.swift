@@ -14,6 +14,9 @@ extension Administrator {
         case .loseLogs: loseLogs()
         case .bringForeignFiles: bringForeignFiles(to: chance.pick(members))
         case .foundAnew: foundAnew()
+        case .loseVolumes: loseVolumes()
+        case .loseMostVolumes: loseMostVolumes()
+        case .loseAllVolumes: loseAllVolumes()
         case .force:
             let survivor = chance.pick(members)
             stop(members, by: [.killed, .powerless])
@@ -98,7 +101,7 @@ extension Administrator {
     }
 
     /// Cuts a follower off for a while, and returns the other members.
-    private func leaveOneBehind() -> [Member] {
+    func leaveOneBehind() -> [Member] {
         guard let laggard = members.shuffled(using: &chance).first(where: { $0 !== leader }) else {
             return members
         }

@@ -23,6 +23,14 @@ enum Incident: CaseIterable {
     case clockAhead
     /// The clock of one member is five seconds slow.
     case clockSlow
+    /// Under --initial-cluster-state=auto, a minority loses its volumes, again and again.
+    case loseVolumes
+    /// A majority loses them, and starts before the others.
+    case loseMostVolumes
+    /// All lose them. While they found a cluster, members crash and a minority loses them again.
+    case loseAllVolumes
+
+    static let ofVolumes: [Incident] = [.loseVolumes, .loseMostVolumes, .loseAllVolumes]
 
     /// Whether it can happen to a member that is alone.
     var suitsOneMember: Bool { ![.rollBackOne, .loseLogs, .clockSlow].contains(self) }
@@ -33,9 +41,14 @@ extension Scenario {
     mutating func drawIncidents(_ chance: inout Chance) {
         voters = chance.pick([1, 1, 1, 3, 3, 3, 3, 3, 3, 5])
         let suitable = Incident.allCases.filter { voters > 1 || $0.suitsOneMember }
+            .filter { !Incident.ofVolumes.contains($0) }
         incidents = (0..<3).map { _ in chance.pick(suitable) }
         // Files are most foreign when there has been another history.
         if incidents[2] == .bringForeignFiles { incidents[1] = chance.pick([.foundAnew, .restore]) }
+        if seed % 16 == 15 {
+            voters = max(voters, 3)
+            incidents = Incident.ofVolumes.shuffled(using: &chance)
+        }
         membersMax = voters * (incidents.count + 1)
         (changeInterval, hangsLeader, calmTime) = (0, false, 5_000_000)
         (clients, keys, thinkTime) = (2, 40, chance.pick([40_000, 150_000, 150_000]))

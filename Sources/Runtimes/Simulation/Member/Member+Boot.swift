@@ -12,13 +12,14 @@ extension Member {
     /// The checkers judge what a member does, not what it says.
     static let logger = Logger(label: "member") { _ in SwiftLogNoOpLogHandler() }
 
-    /// Starts the member. Returns false when it is still down, mostly because its disk failed meanwhile.
+    /// Starts the member. Returns false when that has to be tried again, mostly because its disk failed.
     func start() -> Bool {
         invariant(running == nil && !isRetired, "A member was started that is running or was removed.")
         boots += 1
         do {
+            guard let recovery = try arrive() else { return true }
             if !wasDamaged { try verifySnapshotFiles() }
-            let booted = try recoverOrHeal()
+            let booted = try recoverOrHeal(recovery)
             isHealing = booted.isHealing
             let settings = settings(lastSnapshot: booted.lastSnapshot)
             let running = try Running(self, booted, settings)

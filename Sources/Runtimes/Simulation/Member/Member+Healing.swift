@@ -22,7 +22,7 @@ extension Member {
     }
 
     /// A member whose files were never damaged must not lose anything.
-    func recoverOrHeal() throws(BootError) -> Boot {
+    func recoverOrHeal(_ recovery: DirectoryRecovery) throws(BootError) -> Boot {
         var recovery = recovery
         recovery.mayHeal = wasDamaged
         recovery.consent = { [self] survey in

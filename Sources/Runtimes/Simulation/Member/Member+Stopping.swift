@@ -16,6 +16,7 @@ extension Member {
 
     /// Takes the member down. A write under way is done, torn or not begun.
     func die(_ death: Death) {
+        if lobby.take() != nil, death == .powerless { disk = disk.afterCrash(seed: chance.next()) }
         guard let running else { return }
         if death == .stopped { settle(running) }
         self.running = nil

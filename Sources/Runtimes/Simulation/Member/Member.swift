@@ -37,6 +37,12 @@ final class Member {
     var isHealing = false
     /// True while it is started with --force-new-cluster.
     var isForced = false
+    /// True while it is started with --initial-cluster-state=auto.
+    var isAutomatic = false
+    /// Set while it has no data, and asks the others.
+    var lobby: Lobby?
+    /// True if it has followed a leader of the present cluster with a volume that is lost now.
+    var hasForgottenLeader = false
     /// Why it has refused to start. It stays down until the administrator acts.
     var refusal: String?
     var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost && refusal == nil }

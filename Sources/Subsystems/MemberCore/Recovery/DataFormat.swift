@@ -1,5 +1,4 @@
 import Backend
-import Glibc
 import Journal
 import Logging
 import Transfer
@@ -31,15 +30,7 @@ struct DataFormat {
         self.directory = directory
         self.disk = disk
         let path = FormatFile.path(inMember: directory.member)
-        var bytes: [UInt8] = []
-        do throws(DiskError) {
-            let file = try disk.open(path, .read)
-            defer { disk.close(file) }
-            try disk.read(file, at: 0, count: 40, into: &bytes)
-        } catch {
-            guard error.errno == ENOENT else { throw .disk(error) }
-            bytes = Array("1".utf8)
-        }
+        let bytes = try disk.beginning(of: path, size: 40) ?? Array("1".utf8)
         let found = String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
         let flips = zip(bytes, "2\n".utf8).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount }
         if let number = Int(found), (1...Self.newest).contains(number) {

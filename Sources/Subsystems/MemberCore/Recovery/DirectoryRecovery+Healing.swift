@@ -49,6 +49,7 @@ extension DirectoryRecovery {
         }
         try stopMark.remove()
         try healingMark.write(mark)
+        if begun.discardsState, !survey.hasLog { return }
         let rest = forcedPeerURL == nil ? "; what it lacks will come from the other members" : ""
         logger.warning(
             "replaced the log\(rest)",
@@ -71,7 +72,7 @@ extension DirectoryRecovery {
     }
 
     /// Gives every file with a state a name under which no start reads it.
-    private func discardState() throws(BootError) {
+    func discardState() throws(BootError) {
         try DatabaseRebuilder.setAside(directory.database)
         do throws(DiskError) {
             for name in try disk.list(directory.snapshots) ?? [] {

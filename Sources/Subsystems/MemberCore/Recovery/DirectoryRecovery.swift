@@ -33,6 +33,8 @@ package struct DirectoryRecovery {
     package var appliedMax = UInt64.max
     /// Whether the member founds a cluster if it has promised nothing yet (--initial-cluster-state=new).
     package var isFounder = true
+    /// The other members, for a member that returns without any data.
+    var knownPeers: [ClusterMember] = []
     /// False leaves a sound database of an earlier format as it is, for a caller that only reads it.
     var isConverting = true
     /// False refuses a member that is healing, for a caller that would not keep it from voting.
@@ -98,6 +100,7 @@ package struct DirectoryRecovery {
             if let opened { opened } else { try opener.openAsIs() }
         }
         try stopMark.remove()
+        try spendTicket()
         // This comes last, so that a start which is refused leaves the files to the release that wrote them.
         switch boot.environment.format {
         case .checked: try format.declareNewest()
@@ -152,7 +155,7 @@ package struct DirectoryRecovery {
         return try restart(database, from: base ?? .zero, plan.mark)
     }
 
-    private func lock() throws(BootError) -> ProcessLock {
+    func lock() throws(BootError) -> ProcessLock {
         try backend { () throws(BackendError) in try ProcessLock(database: directory.database) }
     }
 
@@ -228,11 +231,12 @@ package struct DirectoryRecovery {
         var start = Node.Restart(
             hardState: hardState, compacted: compacted, entries: entries, applied: applied)
         if let mark, forcedPeerURL == nil { (start.amnesia, start.remains) = (mark.amnesia, mark.remains) }
+        start.remains.voters = knownPeers.filter { !$0.isLearner }.map(\.id)
         announce(metadata, hardState, state)
         return Boot(
             log: log, metadata: metadata, start: .restart(start), lastSnapshot: base.index,
             newestFile: newest.snapshot?.metadata, environment: database.environment,
-            keyspace: database.keyspace, state: state, founders: [])
+            keyspace: database.keyspace, state: state, founders: knownPeers)
     }
 
     private func force(

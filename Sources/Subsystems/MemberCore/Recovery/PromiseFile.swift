@@ -88,15 +88,7 @@ package struct PromiseFile {
 
     /// Nil if there is no file.
     package func read() throws(BootError) -> Content? {
-        var bytes: [UInt8] = []
-        do throws(DiskError) {
-            let file = try disk.open(path, .read)
-            defer { disk.close(file) }
-            try disk.read(file, at: 0, count: 200, into: &bytes)
-        } catch {
-            guard error.errno == ENOENT else { throw .disk(error) }
-            return nil
-        }
+        guard let bytes = try disk.beginning(of: path, size: 200) else { return nil }
         let words = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
         let numbers = words.dropFirst().compactMap { UInt64($0, radix: 16) }
         var content = Content()
