@@ -45,6 +45,15 @@ class ListedMember(AutomaticMember):
         command[place:place + 2] = [f"--members-file={self.data}.members"]
         return command
 
+    def start_after_removal(self):
+        """It exits if the others answer too late, so it is started again as by a supervisor."""
+        def waits():
+            if not self.is_running:
+                self.start(wait=False)
+            return "the member was removed, and waits" in self.log_text()
+
+        eventually(waits, seconds=60)
+
     def lists(self, members):
         draft = self.data.with_suffix(".draft")
         draft.write_text("# the members\n" + "".join(f"{each.name}={each.peer_url}\n" for each in members))
@@ -139,6 +148,7 @@ def test_a_member_returns_to_a_cluster_of_etcd():
         assert values(member.start()) == [b"kept"]
 
 
+@pytest.mark.release
 def test_an_empty_majority_waits_until_the_last_copy_is_forced():
     with unstarted(ListedCluster(*QUICK)) as cluster:
         cluster.resize(cluster.members)
@@ -169,12 +179,14 @@ def test_the_members_follow_their_file_from_three_to_five_to_three_and_up_again(
             kept.stop()
             emptied.wipe()
             cluster.resize(three)
+            kept.start_after_removal()
             cluster.resize(cluster.members)
         assert {name for name, number in voters(kept).items() if number != before[name]} == {"m4", "m5"}
         assert (kept.data / "d/member/wal.broken").exists()
         assert_kept(writers, kept, cluster)
 
 
+@pytest.mark.release
 def test_nobody_is_removed_until_all_have_the_same_sound_list_and_then_also_a_leader():
     with unstarted(ListedCluster(*QUICK)) as cluster:
         cluster.resize(cluster.members)
@@ -189,7 +201,24 @@ def test_nobody_is_removed_until_all_have_the_same_sound_list_and_then_also_a_le
         assert len(voters(leader)) == 3
         cluster.resize(rest)
         assert leader.process.wait(timeout=30) == 0
-        leader.start(wait=False).logged("the member was removed, and waits")
+        leader.start_after_removal()
+
+
+@pytest.mark.release
+def test_a_leader_that_stops_hands_over_to_a_member_whose_new_address_it_does_not_know():
+    def term_of_leader():
+        cluster.etcdctl("move-leader", f"{voters(leader)[leader.name]:x}")
+        status = leader.status(timeout=30)
+        return status.leader == status.header.member_id and status.raftTerm
+
+    with Cluster(size=2) as cluster:
+        leader, moved = cluster.members
+        moved.stop()
+        moved.flags.append(f"--listen-peer-urls=http://127.0.0.1:{free_ports(1)[0]}")
+        moved.start()
+        term = eventually(term_of_leader)
+        leader.stop()
+        moved.logged(f"became candidate at term {term + 1}")
 
 
 def test_an_archive_is_restored_once_when_all_are_empty_and_agree(tmp_path):
