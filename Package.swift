@@ -147,7 +147,7 @@ let package = Package(
         module(
             "Server",
             [
-                "MemberCore", "Archive", "FileOwner",
+                "MemberCore", "Archive", "FileOwner", "Scheduling",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
@@ -156,7 +156,7 @@ let package = Package(
             "GRPCProxy",
             [
                 "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                deque, logging, protobuf,
+                "Scheduling", deque, logging, protobuf,
             ]),
         .executableTarget(
             name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
@@ -168,7 +168,7 @@ let package = Package(
             "Simulation",
             [
                 "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "EtcdAPI", "Wire", "Telemetry", "Archive", logging, heap,
+                "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", logging, heap,
             ]),
         .executableTarget(
             name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),

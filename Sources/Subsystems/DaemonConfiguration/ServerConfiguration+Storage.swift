@@ -5,7 +5,7 @@ extension ServerConfiguration {
         package var quotaBytes: Int? { quotaBackendBytes < 0 ? nil : quotaBackendBytes }
         /// The flag's value after 0 became 2 GiB; negative = no quota.
         package var quotaBackendBytes = 0
-        /// `--backend-batch-interval`: longest time between two commits; resolved from 0 to 100 ms.
+        /// `--backend-batch-interval`: longest time between two commits; 0 leaves it to the member.
         package var batchInterval = Duration.zero
         /// `--backend-batch-limit`: most buffered operations before a commit; resolved from 0 to 10000.
         package var batchLimit = 0
@@ -17,9 +17,10 @@ extension ServerConfiguration {
         package var memoryLock = false
         /// `--bootstrap-defrag-threshold-megabytes`, 0 = off.
         package var bootstrapDefragThresholdMegabytes: UInt = 0
+        /// `--reclaim-space`.
+        package var reclaimsSpace = false
 
         package static let defaultQuotaBytes = 2 << 30
-        package static let defaultBatchInterval = Duration.milliseconds(100)
         package static let defaultBatchLimit = 10_000
     }
 
@@ -31,6 +32,10 @@ extension ServerConfiguration {
         package var retention = Duration.seconds(7 * 86400)
         /// `--archive-max-bytes`; 0 = no limit.
         package var bytesMax: UInt = 0
+        /// `--restore-from`; empty = a new cluster is empty.
+        package var restoreSource = ""
+        /// `--restore-to`; empty = the newest moment.
+        package var restoreTarget = ""
     }
 
     /// What one client may ask for, and when a silent one is dropped.
@@ -89,6 +94,8 @@ extension ServerConfiguration {
         package var authToken = "simple"
         /// `--bcrypt-cost`, 4...31.
         package var bcryptCost: UInt = 10
+        /// `--root-password-file`.
+        package var rootPasswordFile = ""
         /// `--auth-token-ttl`.
         package var authTokenTTL = Duration.seconds(300)
     }
