@@ -50,7 +50,8 @@ final class Lobby: WebApplication, Sendable {
         server.offersHTTP2 = true
         let listeners = LoopListeners()
         try listeners.serve(server, sockets.peer, Acceptors(forPeers: loop, configuration, security, logger))
-        try listeners.serve(server, sockets.metrics, Acceptors(loop, security.web?.identity, "client", logger))
+        try listeners.serve(
+            server, sockets.metrics, Acceptors(loop, security.web?.identity, "client", logger))
         while !isClosed.load(ordering: .acquiring) { loop.runPass() }
         server.close()
     }

@@ -29,7 +29,7 @@ struct RootPassword: Sendable {
         }
         if content.last?.isNewline == true { content.removeLast() }
         password = Array(content.utf8)
-        let hashing = PasswordWork.hash(password: password, cost: Int(flags.bcryptCost))
+        let hashing = SlowWork.hash(password: password, cost: Int(flags.bcryptCost))
         guard !content.isEmpty, !content.unicodeScalars.contains("\u{fffd}"),
             case .hashed(let bytes) = hashing.perform()
         else { throw refusal("a password must be 1 to \(Bcrypt.passwordSizeMax) bytes of text") }
