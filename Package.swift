@@ -134,7 +134,7 @@ let package = Package(
                 "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
                 logging,
             ]),
-        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
+        module("Doctor", ["EtcdClient", "EtcdAPI", "Store", "Telemetry", "Wire"]),
         .target(
             name: "Console",
             dependencies: [

@@ -9,9 +9,7 @@ extension [String] {
             for (place, endpoint) in enumerated() {
                 group.addTask {
                     do throws(EtcdError) {
-                        var own = configuration
-                        own.endpoints = [endpoint]
-                        return (place, .success(try await ask(try Client(own))))
+                        return (place, .success(try await ask(try Client(configuration.at([endpoint])))))
                     } catch {
                         return (place, .failure(error))
                     }

@@ -10,80 +10,37 @@ extension ClusterExamination {
         let own = members.flatMap { $0.findings(leader: leader, etcdctl) }
         // Versions differ during a move, whose finding says more.
         let move = mixture()
-        let data = alarmed() + diverged() + differing()
-        let all =
-            (stalemate().map { [$0] } ?? majority()) + data + own + (move.isEmpty ? versions() : move)
-            + clocks()
+        // Hashes that differ say less than an alarm, or than what the members have found.
+        let parted = corrupt() + diverged()
+        let data = (parted.isEmpty ? differing() : parted) + space()
+        let all = availability() + data + own + (move.isEmpty ? versions() : move) + clocks()
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
     }
 
-    /// Whether it works, and what it can lose.
-    private func majority() -> [Finding] {
-        let voters = members.filter(\.isVoter)
-        let alive = voters.filter { $0.status != nil }.count
-        let needed = voters.count / 2 + 1
-        if alive < needed {
-            // A read needs a majority, so the silent members work, and only this client does not hear them.
-            if !answering.isEmpty, readFailure == nil { return [] }
-            let count = "\(alive) of \(voters.count) members answer"
-            if alive + voters.count(where: \.isSlow) >= needed {
-                return [
-                    .problem(
-                        nil, "has no majority that answers in time, and may be overloaded: \(count)",
-                        next: etcdctl("doctor --command-timeout=60s"))
-                ]
-            }
-            return [
-                .problem(
-                    nil, "has no majority: \(count), \(needed) must",
-                    next: "systemctl start etcd  # on the machines of the others; if they are lost for good, "
-                        + "see docs/operating/members.md")
-            ]
-        }
-        if let readFailure {
-            return [
-                .problem(
-                    nil, "answers no reads: \(readFailure)",
-                    next: etcdctl("endpoint status --cluster -w table"))
-            ]
-        }
-        if voters.count == 1 {
-            return [
-                .warning(
-                    nil, "has one member: without it nothing works, and its disk holds the only copy",
-                    next: etcdctl("member add NAME --peer-urls=URL --learner"))
-            ]
-        }
-        if alive == needed {
-            return [
-                .warning(
-                    nil, "cannot lose another member: \(alive) of \(voters.count) answer, and \(needed) must",
-                    next: voters.count > alive
-                        ? "systemctl start etcd  # on the machines of the others"
-                        : etcdctl("member add NAME --peer-urls=URL --learner"))
-            ]
-        }
-        return []
+    /// The page `/health` tells of an alarm without a login and without a majority.
+    func isRaised(_ kind: AlarmType) -> Bool {
+        alarms.contains { $0.alarm == kind }
+            || members.contains { $0.health == .unwell(reason: "ALARM \(kind.text)") }
     }
 
-    private func alarmed() -> [Finding] {
-        alarms.map { alarm in
-            let name =
-                members.first { $0.member.id == alarm.memberID }?.name ?? String(alarm.memberID, radix: 16)
-            if alarm.alarm == .corrupt {
-                // Without an id the leader could not tell which member is right.
-                let remove = etcdctl("member remove \(String(alarm.memberID, radix: 16))")
-                return .problem(
-                    name, "has other data than the rest of the cluster (alarm CORRUPT)",
-                    next: alarm.memberID == 0
-                        ? etcdctl("endpoint hashkv --cluster")
-                        : "\(remove) && \(etcdctl("alarm disarm"))  # then add it anew, on an empty disk")
-            }
-            // The compaction fails if it was done before, and the rest is needed all the same.
-            let compact = etcdctl("compact \(leader?.status?.header.revision ?? 0) --physical")
+    func name(of id: UInt64) -> String {
+        members.first { $0.member.id == id && roster == .members }?.name ?? String(id, radix: 16)
+    }
+
+    func names(_ members: [Examination]) -> String { members.map(\.name).joined(separator: ", ") }
+
+    private func corrupt() -> [Finding] {
+        // Without an id the leader could not tell which member is right.
+        let ids = alarms.filter { $0.alarm == .corrupt && $0.memberID != 0 }.map(\.memberID)
+        if ids.isEmpty, isRaised(.corrupt) {
+            let next = etcdctl("endpoint hashkv --cluster")
+            return [.problem(nil, "has members whose data differ (alarm CORRUPT)", next: next)]
+        }
+        return ids.map { id in
+            let remove = etcdctl("member remove \(String(id, radix: 16))")
             return .problem(
-                name, "has no space left, and the cluster takes no writes (alarm \(alarm.alarm.text))",
-                next: "\(compact); \(etcdctl("defrag --cluster")) && \(etcdctl("alarm disarm"))")
+                name(of: id), "has other data than the rest of the cluster (alarm CORRUPT)",
+                next: "\(remove) && \(etcdctl("alarm disarm"))  # then add it anew, on an empty disk")
         }
     }
 

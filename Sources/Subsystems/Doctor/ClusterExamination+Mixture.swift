@@ -1,22 +1,25 @@
 import EtcdAPI
 
-/// How far a move from etcd, an upgrade or a downgrade is, and what comes next.
-extension ClusterExamination {
+extension Examination {
     enum Program { case etcd, earlierRelease, thisRelease }
 
-    private static let heldMetric = "etcd_cluster_version_held"
+    fileprivate var versionHeld: Double? { metrics.value("etcd_cluster_version_held") }
 
     /// Metrics tell the programs apart, because all tell a version of etcd.
-    func members(running program: Program) -> [Examination] {
-        answering.filter { member in
-            let runtimes = member.metrics.values("etcd_server_go_version", by: "server_go_version")
-            guard let runtime = runtimes.first?.label else {
-                // Old releases of etcd lack that metric.
-                return program == .etcd && member.metrics.value("go_memstats_alloc_bytes") != nil
-            }
-            if runtime.hasPrefix("go") { return program == .etcd }
-            return program == (member.metrics.value(Self.heldMetric) == nil ? .earlierRelease : .thisRelease)
+    var program: Program? {
+        guard let runtime = metrics.values("etcd_server_go_version", by: "server_go_version").first else {
+            // Old releases of etcd lack that metric.
+            return metrics.value("go_memstats_alloc_bytes") == nil ? nil : .etcd
         }
+        if runtime.label.hasPrefix("go") { return .etcd }
+        return versionHeld == nil ? .earlierRelease : .thisRelease
+    }
+}
+
+/// How far a move from etcd, an upgrade or a downgrade is, and what comes next.
+extension ClusterExamination {
+    func members(running program: Examination.Program) -> [Examination] {
+        answering.filter { $0.program == program }
     }
 
     /// Empty if the members that answer run one program, and nothing waits for the operator.
@@ -41,11 +44,11 @@ extension ClusterExamination {
             return [
                 .warning(
                     nil, "runs an earlier release of swift-etcd on \(names(earlier)): \(order(of: earlier))",
-                    next: "systemctl stop etcd  # on \(nextMember(of: earlier)); install this release and "
-                        + "start it, see docs/operating/upgrade.md")
+                    next: Supervisor.local.upgrade(nextMember(of: earlier))
+                        + ", see docs/operating/upgrade.md")
             ]
         }
-        guard let held = current.first(where: { $0.metrics.value(Self.heldMetric) == 1 }) else { return [] }
+        guard let held = current.first(where: { $0.versionHeld == 1 }) else { return [] }
         let version = Self.short(held.status?.version ?? "")
         return [
             .warning(
@@ -63,8 +66,6 @@ extension ClusterExamination {
             nil, "is being downgraded to \(version), which ends when \(condition)",
             next: "\(etcdctl("downgrade cancel"))  # only if you want to give the downgrade up")
     }
-
-    private func names(_ members: [Examination]) -> String { members.map(\.name).joined(separator: ", ") }
 
     /// The leader comes last, so that the leadership moves once.
     private func nextMember(of left: [Examination]) -> String {

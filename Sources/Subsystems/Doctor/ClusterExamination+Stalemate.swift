@@ -20,8 +20,8 @@ extension ClusterExamination {
             nil,
             "has no leader, and members that have lost data wait for one. Of those that were heard, "
                 + "\(furthest) is furthest: \(list.joined(separator: "; "))",
-            next:
-                "systemctl start etcd  # wherever it is down, with all disks mounted. If that does not help, "
+            next: Supervisor.local.start("each member that is down")
+                + ", with all disks mounted. If that does not help, "
                 + "stop all and start \(furthest) once with --force-new-cluster: docs/operating/members.md")
     }
 }

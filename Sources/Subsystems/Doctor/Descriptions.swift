@@ -30,3 +30,6 @@ extension ClientRow {
 
 /// The nearest whole number, or 0 if there is none.
 package func whole(_ value: Double) -> Int64 { Int64(exactly: value.rounded()) ?? 0 }
+
+/// `1 member`, `3 members`.
+package func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }

@@ -15,17 +15,19 @@ package struct DoctorReport: Sendable {
         findings = cluster.findings
     }
 
-    package var isHealthy: Bool { !findings.contains { $0.severity == .problem } }
+    /// Whether every member could be asked, and nothing is wrong now.
+    package var isHealthy: Bool { cluster.isConclusive && !findings.contains { $0.severity == .problem } }
 
     package var columns: [String] { ["SEVERITY", "MEMBER", "FINDING", "NEXT COMMAND"] }
     package var rows: [[String]] {
         findings.map { [$0.severity.rawValue, $0.member ?? "", $0.text, $0.next] }
+            + cluster.unasked.map { ["unknown", "", $0.text, $0.next] }
     }
 
     package var lines: [String] {
-        let count = cluster.members.count
-        var summary = "\(count) member\(count == 1 ? "" : "s")"
-        if let leader = cluster.leader, let status = leader.status {
+        var summary =
+            cluster.roster == .members ? counted(cluster.members.count, "member") : "members unknown"
+        if cluster.roster == .members, let leader = cluster.leader, let status = leader.status {
             summary +=
                 ", \(leader.name) leads, version \(status.version), revision \(status.header.revision), "
                 + sizeText(UInt64(max(0, status.dbSize)))
@@ -40,17 +42,23 @@ package struct DoctorReport: Sendable {
             lines.append("\(finding.severity.rawValue): \(finding.member ?? "the cluster") \(finding.text)")
             lines.append("  next: \(finding.next)")
         }
-        lines.append("")
-        let problems = findings.filter { $0.severity == .problem }.count
-        let warnings = findings.count - problems
-        if findings.isEmpty { return lines + ["nothing is wrong"] }
-        lines.append(
-            "\(problems) problem\(problems == 1 ? "" : "s"), \(warnings) warning\(warnings == 1 ? "" : "s")")
-        return lines
+        for question in cluster.unasked {
+            lines += ["", "unknown: the cluster \(question.text)", "  next: \(question.next)"]
+        }
+        return lines + ["", verdict]
+    }
+
+    private var verdict: String {
+        let problems = findings.count { $0.severity == .problem }
+        let counts = "\(counted(problems, "problem")), \(counted(findings.count - problems, "warning"))"
+        if problems == 0, !cluster.isConclusive { return "no verdict: not every member could be asked" }
+        return (findings.isEmpty ? "nothing is wrong" : counts)
+            + (cluster.unasked.isEmpty ? "" : " in what could be asked")
     }
 
     package func writeFields(_ json: inout JSONWriter) {
         json.flag("healthy", isHealthy)
+        json.flag("conclusive", cluster.isConclusive)
         json.array("members", cluster.members) { json, member in
             json.object { json in
                 json.text("id", String(member.member.id, radix: 16))
@@ -64,6 +72,7 @@ package struct DoctorReport: Sendable {
                 json.number("dbSize", omitEmpty: member.status?.dbSize ?? 0)
                 json.number("dbSizeInUse", omitEmpty: member.status?.dbSizeInUse ?? 0)
                 json.number("dbSizeQuota", omitEmpty: whole(member.quota ?? 0))
+                json.number("quotaUsed", omitEmpty: member.quotaUsed ?? 0)
                 json.number("entriesBehind", omitEmpty: member.entriesBehind(cluster.leader))
                 json.text("busiestClient", omitEmpty: member.busiestClient?.text ?? "")
                 json.text("error", omitEmpty: member.failure ?? "")
@@ -76,6 +85,12 @@ package struct DoctorReport: Sendable {
                 json.text("member", omitEmpty: finding.member ?? "")
                 json.text("text", finding.text)
                 json.text("next", finding.next)
+            }
+        }
+        json.array("unasked", cluster.unasked) { json, question in
+            json.object { json in
+                json.text("text", question.text)
+                json.text("next", question.next)
             }
         }
     }

@@ -3,69 +3,59 @@ import Wire
 
 /// What is wrong with one member.
 extension Examination {
-    /// Above these its disk, files and quota are a member's weak point. The first two are etcd's own advice
+    /// Above these its disk and files are a member's weak point. The first two are etcd's own advice
     /// (tuning, "What does the etcd warning … mean").
     private static let syncSecondsMax = 0.016
     private static let commitSecondsMax = 0.032
     private static let filesMax = 0.8
-    private static let quotaMax = 0.8
     /// Fewer entries behind is the usual delay.
     private static let entriesBehindMax: UInt64 = 5000
     private static let daysLeftMin = 30.0
     /// A client with more watches has probably forgotten to cancel them.
     private static let watchesMax: Int64 = 50_000
-    /// Below this size free pages are no matter.
-    private static let sizeMin: Int64 = 100_000_000
     private static let archiveLagMax = 3.0
     /// For so long a gap in the archive is mentioned.
     private static let gapSecondsMax = 86400.0
 
-    func findings(leader: Examination?, _ etcdctl: SuggestedCommand) -> [Finding] {
-        if endpoint.isEmpty || member.name.isEmpty && status == nil {
-            return [
-                .problem(
-                    name, "was added to the cluster and has never started",
-                    next: "systemctl start etcd  # on its machine; or: "
-                        + etcdctl("member remove \(String(member.id, radix: 16))"))
-            ]
-        }
+    /// Why it serves no clients, if that is known.
+    func absence(_ etcdctl: SuggestedCommand) -> Finding? {
         if isHealing {
-            return [
-                .problem(name, "is healing from damage, and answers no clients until then", next: healingLog)
-            ]
+            return .problem(
+                name, "is healing from damage, and answers no clients until then", next: healingLog)
         }
-        guard let status else {
-            return [
-                .problem(
-                    name, "does not answer at \(endpoint): \(failure ?? "no answer")",
-                    next: "systemctl status etcd  # on its machine")
-            ]
-        }
+        if hasStarted { return nil }
+        return .problem(
+            name, "was added to the cluster and has never started",
+            next: Supervisor.local.start(name) + "; or: "
+                + etcdctl("member remove \(String(member.id, radix: 16))"))
+    }
+
+    /// The finding about a member that is silent.
+    var silence: Finding {
+        .problem(
+            name,
+            "does not answer\(member.name == endpoint ? "" : " at \(endpoint)"): \(failure ?? "no answer")",
+            next: Supervisor.local.status(of: name))
+    }
+
+    /// The weak points of a member that runs.
+    func findings(leader: Examination?, _ etcdctl: SuggestedCommand) -> [Finding] {
+        if isHealing || isSilent { return [] }
         var findings: [Finding] = []
-        if let complaint {
-            findings.append(.problem(name, "says that it is not healthy: \(complaint)", next: journal))
-        }
-        if status.leader == 0 {
-            findings.append(
-                .problem(name, "knows of no leader", next: etcdctl("endpoint status --cluster -w table")))
-        }
         if case let behind = entriesBehind(leader), behind > Self.entriesBehindMax {
             findings.append(.warning(name, "is \(behind) entries behind the leader", next: journal))
-        } else if member.isLearner {
+        } else if member.isLearner, status != nil, leader != nil {
             findings.append(
                 .warning(
                     name, "is a learner that has caught up, and has no vote",
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
-        return findings + space(etcdctl) + disk() + files() + certificates() + elections()
+        return findings + disk() + files() + certificates() + elections()
             + carelessClients(etcdctl) + archive() + damage()
     }
 
-    private var journal: String { "journalctl -u etcd -n 50  # on the machine of \(name)" }
-
-    private var healingLog: String {
-        "journalctl -u etcd --grep 'damage|heal' -n 20  # on the machine of \(name)"
-    }
+    private var journal: String { Supervisor.local.log(of: name) }
+    private var healingLog: String { Supervisor.local.log(of: name, matching: "damage|heal") }
 
     private func damage() -> [Finding] {
         var texts: [String] = []
@@ -94,46 +84,20 @@ extension Examination {
         return texts.map { .warning(name, $0, next: etcdctl("top", at: endpoint)) }
     }
 
-    private func space(_ etcdctl: SuggestedCommand) -> [Finding] {
-        guard let status else { return [] }
-        let (size, used) = (Double(status.dbSize), Double(status.dbSizeInUse))
-        let defragment = etcdctl("defrag", at: endpoint)
-        if let quota, quota > 0, size > quota * Self.quotaMax {
-            let share = Int(size / quota * 100)
-            let hasFreePages = used < quota * Self.quotaMax
-            return [
-                .warning(
-                    name,
-                    "has filled \(share) % of its quota of \(sizeText(UInt64(quota)))"
-                        + (hasFreePages ? ", much of it with free pages" : ""),
-                    next: hasFreePages
-                        ? defragment
-                        : etcdctl("compact \(status.header.revision) --physical") + "; \(defragment)")
-            ]
-        }
-        if status.dbSize > Self.sizeMin, used < size / 2 {
-            return [
-                .warning(
-                    name, "keeps \(sizeText(UInt64(size - used))) of free pages in its database",
-                    next: defragment)
-            ]
-        }
-        return []
-    }
-
     private func disk() -> [Finding] {
         let kinds = [
             ("etcd_disk_wal_fsync_duration_seconds", Self.syncSecondsMax, "syncing its log"),
             ("etcd_disk_backend_commit_duration_seconds", Self.commitSecondsMax, "writing its database"),
         ]
-        return kinds.compactMap { metric, limit, work in
+        let delays: [String] = kinds.compactMap { metric, limit, work in
             guard let slow = metrics.quantile(metric, 0.99), slow > limit else { return nil }
             let text = slow.isFinite ? "\(Int(slow * 1000)) ms" : "seconds"
-            return .warning(
-                name,
-                "has a slow disk: \(work) takes up to \(text); \(Int(limit * 1000)) ms are fine",
-                next: "iostat -x 1 5  # on the machine of \(name)")
+            return "\(work) takes up to \(text); \(Int(limit * 1000)) ms are fine"
         }
+        guard let delay = delays.first else { return [] }
+        return [
+            .warning(name, "has a slow disk: \(delay)", next: "iostat -x 1 5  # on the machine of \(name)")
+        ]
     }
 
     private func files() -> [Finding] {
@@ -143,7 +107,7 @@ extension Examination {
         return [
             .warning(
                 name, "has \(Int(open)) of at most \(Int(limit)) files and connections open",
-                next: "systemctl edit etcd  # LimitNOFILE=65536, on the machine of \(name)")
+                next: Supervisor.local.raiseFileLimit(of: name))
         ]
     }
 
@@ -159,7 +123,7 @@ extension Examination {
 
     private func archive() -> [Finding] {
         guard let lag = metrics.value("etcd_archive_lag_seconds") else { return [] }
-        let next = "journalctl -u etcd --grep archive -n 20  # on the machine of \(name)"
+        let next = Supervisor.local.log(of: name, matching: "archive")
         var findings: [Finding] = []
         if metrics.value("etcd_archive_failing") == 1 {
             findings.append(.problem(name, "cannot write its archive", next: next))

@@ -1,21 +1,26 @@
 import EtcdAPI
 import EtcdClient
 import Glibc
+import Store
 import Wire
 
 /// What one member says of itself.
 struct Examination: Sendable {
+    /// What the page `/health` says.
+    enum Health: Equatable {
+        case well
+        case unwell(reason: String)
+    }
+
     /// From the cluster's list; of an endpoint that is in no list, what it says.
-    let member: EtcdAPI.Member
+    var member: EtcdAPI.Member
     /// Where it was asked; empty: the cluster knows no address for its clients.
     let endpoint: String
     var status: StatusResponse?
-    /// Why it did not answer.
+    /// Why there is no status, and the text of that error.
+    var obstacle: Obstacle?
     var failure: String?
-    /// Whether it took the connection and did not answer in time. It may only be overloaded then.
-    var isSlow = false
-    /// The page `/health`, where that does not say that all is well.
-    var complaint: String?
+    var health: Health?
     var metrics = Metrics("")
     /// The busiest first. Empty for a member of etcd, and for a user who is not root.
     var clients: [ClientRow] = []
@@ -25,7 +30,21 @@ struct Examination: Sendable {
     /// How people call it. Anybody may have chosen the name, so it is quoted where a shell would act on it.
     var name: String { member.name.isEmpty ? String(member.id, radix: 16) : member.name.oneLine.shellWord }
     var isVoter: Bool { !member.isLearner }
-    var isHealing: Bool { status == nil && metrics.value("etcd_server_is_healing") == 1 }
+    var isHealing: Bool { status == nil && metrics.isHealing }
+    var hasStarted: Bool { status != nil || !endpoint.isEmpty && !member.name.isEmpty }
+    /// Whether it gave no answer, and nothing but a fault of its own explains that.
+    var isSilent: Bool { obstacle?.isSilence == true && !isHealing && hasStarted }
+    /// Whether something kept this client from asking it, which is no fault of the member.
+    var isUnasked: Bool { obstacle?.isSilence == false && !isHealing }
+    var hasLeader: Bool? { status.map { $0.leader != 0 } ?? metrics.hasLeader }
+
+    /// The bytes that count against the quota. etcd counts its file, and this server what is in use of it.
+    var quotaUsed: Int64? { program == .etcd ? status?.dbSize : status?.dbSizeInUse }
+
+    var quotaShare: Double? {
+        guard let quotaUsed, let quota, quota > 0 else { return nil }
+        return Double(quotaUsed) / quota
+    }
 
     /// In bytes. Before 3.6 only the metrics tell it.
     var quota: Double? {
@@ -45,106 +64,65 @@ struct Examination: Sendable {
     }
 }
 
-/// Everything that is known about a cluster.
-struct ClusterExamination: Sendable {
-    let etcdctl: SuggestedCommand
-    var members: [Examination] = []
-    var alarms: [AlarmMember] = []
-    /// Why a read that needs a majority got no answer; nil: it got one.
-    var readFailure: String?
-    /// The hash of the keys of each member at one revision, by the member's name.
-    var hashes: [(name: String, hash: UInt32)] = []
-    var hashRevision: Int64 = 0
-
-    var answering: [Examination] { members.filter { $0.status != nil } }
-    var leader: Examination? { answering.first { $0.status?.leader == $0.member.id } }
-
-    /// Asks every member, all at a time.
-    static func make(
-        _ configuration: Configuration, _ etcdctl: SuggestedCommand, comparesData: Bool
-    ) async throws(EtcdError) -> ClusterExamination {
-        let client = try Client(configuration)
-        var cluster = ClusterExamination(etcdctl: etcdctl)
-        let known: [(EtcdAPI.Member, String)]
-        do throws(EtcdError) {
-            // Each member knows the list, also without a majority.
-            let list: MemberListResponse = try await client.ask(.memberList, MemberListRequest())
-            known = list.members.map { ($0, $0.clientUrls.first ?? "") }
-        } catch {
-            known = configuration.endpoints.map { endpoint in
-                var member = EtcdAPI.Member()
-                member.name = endpoint
-                return (member, endpoint)
-            }
-        }
-        cluster.members = await withTaskGroup(of: (Int, Examination).self) { group in
-            for (place, (member, endpoint)) in known.enumerated() {
-                group.addTask { (place, await examine(member, endpoint, configuration)) }
-            }
-            var examined: [(place: Int, Examination)] = []
-            for await each in group { examined.append(each) }
-            return examined.sorted { $0.place < $1.place }.map(\.1)
-        }
-        if cluster.answering.isEmpty { return cluster }
-        do throws(EtcdError) { _ = try await client.get("health") } catch {
-            if error.code != .permissionDenied { cluster.readFailure = "\(error)" }
-        }
-        if let response: AlarmResponse = try? await client.ask(.alarm, AlarmRequest()) {
-            cluster.alarms = response.alarms
-        }
-        if comparesData { await cluster.compareHashes(configuration) }
-        return cluster
+extension Examination {
+    /// Stands for whichever member answers at an endpoint.
+    init(_ endpoint: String) {
+        self.init(member: EtcdAPI.Member(), endpoint: endpoint)
+        member.name = endpoint
     }
 
-    private static func examine(
-        _ member: EtcdAPI.Member, _ endpoint: String, _ configuration: Configuration
-    ) async -> Examination {
-        var examination = Examination(member: member, endpoint: endpoint)
-        if endpoint.isEmpty { return examination }
-        var single = configuration
-        single.endpoints = [endpoint]
-        let own = single
-        // Beside the status, because a member that is healing refuses all calls and says why in its metrics.
+    /// Returns a copy with the member's answers.
+    func asked(_ configuration: Configuration) async -> Examination {
+        if endpoint.isEmpty { return self }
+        let own = configuration.at([endpoint])
+        // The pages need no login and no majority, and a member that is healing serves them too.
         async let metrics = try? await Client(own).page("/metrics")
-        do throws(EtcdError) {
-            let client = try Client(own)
-            examination.status = try await client.ask(.status, StatusRequest())
-            if let usage: ClientsResponse = try? await client.ask(.clients, ClientsRequest()) {
-                examination.clients = usage.clients
+        async let health = try? await Client(own).page("/health")
+        let began = ContinuousClock.wallSeconds
+        var result = self
+        await result.askStatus(own)
+        if result.obstacle == .noRoute { return result }
+        if let page = await metrics, page.status == 200 { result.metrics = Metrics(page.text) }
+        if let page = await health, let json = JSONValue(parsing: page.body), json["health"] != nil {
+            result.health =
+                page.status == 200 ? .well : .unwell(reason: json["reason"]?.text ?? "no reason given")
+            // A page that was long under way does not tell the clock.
+            if ContinuousClock.wallSeconds - began <= 1 {
+                result.clock = page.date.flatMap(Self.seconds).map { $0 - began }
             }
-            let asked = ContinuousClock.wallSeconds
-            if let page = try? await client.page("/health") {
-                if page.status != 200 { examination.complaint = page.text }
-                examination.clock = page.date.flatMap(seconds).map { $0 - asked }
-            }
-        } catch {
-            examination.failure = error.connectionFailure ?? "\(error)"
-            examination.isSlow = error.code == .deadlineExceeded && error.connectionFailure == nil
         }
-        if let page = await metrics, page.status == 200 { examination.metrics = Metrics(page.text) }
-        if examination.isHealing { examination.isSlow = false }
-        return examination
+        if result.obstacle == .slow, own.credentials != nil, result.hasLeader == false {
+            result.obstacle = .loginWaits
+        }
+        return result
     }
 
-    /// Compares the keys of the members at the newest revision that all have.
-    private mutating func compareHashes(_ configuration: Configuration) async {
-        let revision = answering.compactMap { $0.status?.header.revision }.min() ?? 0
-        if answering.count < 2 || revision < 1 { return }
-        var request = HashKVRequest()
-        request.revision = revision
-        let asked = request
-        let answers = await answering.map(\.endpoint).askEach(configuration) {
-            client async throws(EtcdError) -> HashKVResponse in
-            try await client.ask(.hashKV, asked)
+    /// A load balancer may lead each connection to another member.
+    var withoutPagesOfOthers: Examination {
+        guard member.id != 0, let id = metrics.memberID, id != member.id else { return self }
+        var copy = self
+        (copy.metrics, copy.health, copy.clock) = (Metrics(""), nil, nil)
+        return copy
+    }
+
+    private mutating func askStatus(_ configuration: Configuration) async {
+        do throws(EtcdError) {
+            let client = try Client(configuration)
+            let answer: StatusResponse = try await client.ask(.status, StatusRequest())
+            if member.id == 0 { (member.id, member.isLearner) = (answer.header.memberID, answer.isLearner) }
+            guard member.id == answer.header.memberID else {
+                return (obstacle, failure) = (.noRoute, "another member answers there")
+            }
+            status = answer
+            if let usage: ClientsResponse = try? await client.ask(.clients, ClientsRequest()) {
+                clients = usage.clients
+            }
+        } catch {
+            (obstacle, failure) = (Obstacle(error), error.cause)
+            if obstacle == .unreachable, !error.cause.hasPrefix("dial ") {
+                obstacle = await .probing(endpoint, configuration)
+            }
         }
-        // Members that have compacted up to different revisions hash different histories.
-        var found: [(name: String, answer: HashKVResponse)] = []
-        for (examination, answer) in zip(answering, answers) {
-            if case .success(let hash) = answer.result { found.append((examination.name, hash)) }
-        }
-        guard Set(found.map(\.answer.compactRevision)).count == 1 else { return }
-        hashes = found.map { ($0.name, $0.answer.hash) }
-        hashRevision = revision
     }
 
     private static let months = [

@@ -36,3 +36,18 @@ package struct Metrics: Sendable {
         return buckets.sorted { $0.bound < $1.bound }.first { $0.count >= total * share }?.bound ?? .infinity
     }
 }
+
+/// What the page of a member tells of its place in the cluster.
+extension Metrics {
+    var memberID: UInt64? { ids("etcd_server_id", by: "server_id").first }
+    var isHealing: Bool { value("etcd_server_is_healing") == 1 }
+    /// Nil if the page does not tell, or the member is healing and so takes no part yet.
+    var hasLeader: Bool? { isHealing ? nil : value("etcd_server_has_leader").map { $0 == 1 } }
+    var connectedPeers: Set<UInt64> { ids("etcd_network_active_peers", by: "Remote") }
+    /// The other members of its cluster. Older releases of etcd do not tell them.
+    var knownPeers: Set<UInt64> { ids("etcd_network_known_peers", by: "Remote").filter { $0 != memberID } }
+
+    private func ids(_ name: String, by label: String) -> Set<UInt64> {
+        Set(values(name, by: label).compactMap { $0.value >= 1 ? UInt64($0.label, radix: 16) : nil })
+    }
+}

@@ -10,7 +10,10 @@ extension Etcdctl {
             Asks every member of the cluster how it is, compares what they say, and prints in plain words
             what is wrong or will be, each with the next command to type.
 
-            Ends with status 1 if anything is wrong now. `--write-out=json` is for programs.
+            What it cannot ask is listed as unknown, with the reason and the flag that helps.
+
+            Ends with status 1 if anything is wrong now, or a member could not be asked.
+            `--write-out=json` is for programs.
             """,
         group: .utility
     ) { invocation in
@@ -32,12 +35,22 @@ extension DoctorReport: Tabular {
 
 extension SuggestedCommand {
     /// Has to be called before the environment is read, which the next command reads by itself.
-    fileprivate init(_ invocation: Invocation) {
-        let files = [GlobalFlags.cacert, GlobalFlags.cert, GlobalFlags.key].filter { invocation.isGiven($0) }
-        let endpoints = GlobalFlags.endpoints
+    init(_ invocation: Invocation) {
+        func given(_ texts: [Flag<[UInt8]>], _ switches: [Flag<Bool>]) -> [(String, String)] {
+            texts.filter { invocation.isGiven($0) }.map { ($0.name, invocation.text($0)) }
+                + switches.filter { invocation.isGiven($0) }.map { ($0.name, "\(invocation[$0])") }
+        }
+        let endpoints = invocation[GlobalFlags.endpoints].texts.map(Secrets.hidden(inURLsOf:))
+        let user = String(
+            decoding: invocation[GlobalFlags.user].prefix { $0 != UInt8(ascii: ":") }, as: UTF8.self)
         self.init(
-            endpoints: invocation.isGiven(endpoints) ? invocation[endpoints].texts : nil,
-            tls: files.map { (flag: $0.name, file: invocation.text($0)) },
+            endpoints: invocation.isGiven(GlobalFlags.endpoints) ? endpoints : nil,
+            tls: given(
+                [GlobalFlags.cacert, GlobalFlags.cert, GlobalFlags.key],
+                [GlobalFlags.insecureTransport, GlobalFlags.insecureSkipVerify]),
+            user: user.isEmpty ? nil : user,
+            discovery: given(
+                [GlobalFlags.discoveryDomain, GlobalFlags.discoveryName], [GlobalFlags.insecureDiscovery]),
             hasEndpointsVariable: !(environmentValue("ETCDCTL_ENDPOINTS") ?? []).isEmpty)
     }
 }

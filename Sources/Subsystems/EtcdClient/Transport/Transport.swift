@@ -128,6 +128,11 @@ actor Transport {
             guard isLost, !outcome.wasSent || method.isRepeatable, !isClosed, !Task.isCancelled else {
                 return outcome
             }
+            // A port that closes each connection, as one of TLS does to plain text, must not look slow.
+            if !outcome.status.message.hasPrefix("etcdserver: ") {
+                connectionFailure = outcome.status.message
+                outcome.connectionFailure = connectionFailure
+            }
             if outcome.wasSent { leaveEndpoint(of: outcome.dial) }
             await rest(pause, until: deadline)
             if let deadline, .now() >= deadline {
