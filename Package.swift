@@ -134,6 +134,9 @@ let package = Package(
                 "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
                 logging,
             ]),
+        module(
+            "Undo",
+            ["EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Store", "Wire", heap, protobuf]),
         module("Doctor", ["EtcdClient", "EtcdAPI", "Store", "Telemetry", "Wire"]),
         .target(
             name: "Console",
@@ -201,7 +204,7 @@ let package = Package(
             name: "etcdctl",
             dependencies: [
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", protobuf,
+                "Doctor", "Undo", "Archive", protobuf,
             ],
             swiftSettings: strict),
         .executableTarget(
@@ -304,7 +307,7 @@ let floors = [
     "Core": "Raft MVCC",
     "Components": "Replication Journal Store HTTP",
     "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",
-    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Console",
+    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Undo Console",
     "Runtimes": "Server Simulation",
     "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy",
     "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",

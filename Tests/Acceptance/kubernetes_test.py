@@ -15,6 +15,7 @@ from certificates import LOCAL, make
 from moving import MovingCluster
 from servers import OURS, REAL, REPOSITORY, eventually, free_ports
 from shipped import KUBERNETES, running, shell
+from tools import run
 
 pytestmark = pytest.mark.release
 
@@ -161,6 +162,35 @@ def test_a_new_cluster_serves_through_a_killed_leader_and_takes_the_stateful_set
         eventually(lambda: [each["spec"]["hostname"] for each in plane.items("/api/v1/namespaces/store/pods")] == [
             "etcd-0", "etcd-1", "etcd-2"], 120)
         plane.kubectl("delete namespace store --timeout 5m")
+
+
+def test_a_deleted_namespace_is_brought_back_from_behind_a_compaction(tmp_path):
+    archive = tmp_path / "archive"
+    with (MovingCluster(tmp_path, OURS, *FLAGS, f"--archive-dir={archive}") as cluster,
+          ControlPlane(cluster, tmp_path).started() as plane):
+        def objects():
+            listed = plane.kubectl("get configmaps,secrets,deployments --namespace shop --output json")
+            return {each["metadata"]["name"]: (each["metadata"]["uid"], each.get("data"))
+                    for each in json.loads(listed)["items"] if each["metadata"]["name"] != "kube-root-ca.crt"}
+
+        def undo(*words):
+            return run("etcdctl", f"--endpoints={cluster.endpoints}", *cluster.credentials, "--command-timeout=60s",
+                       "undo", f"--to-revision={revision}", *words)
+
+        for made in ("namespace shop", "configmap prices --from-literal tea=3", "deployment till --image till",
+                     "secret generic safe --from-literal code=42"):
+            plane.kubectl(f"--namespace shop create {made}")
+        before, revision = objects(), max(each.status().header.revision for each in cluster.members)
+        plane.kubectl("delete namespace shop --timeout 5m")
+        assert len(before) == 3 and not objects()
+        eventually(lambda: "is compacted" in undo("/registry/namespaces/shop")[2], 120)
+        kinds = [[f"/registry/{each}/shop/", "--prefix"] for each in ("configmaps", "secrets", "deployments")]
+        for keys in (["/registry/namespaces/shop"], *kinds):
+            # A controller may be quicker with kube-root-ca.crt, which the next plan then keeps.
+            eventually(lambda keys=keys: undo(*keys, "--keep-newer", f"--archive={archive}", "--yes")[0] == 0, 120)
+        eventually(lambda: objects() == before)
+        assert "Active" in plane.kubectl("get namespace shop")
+        eventually(lambda: plane.items("/api/v1/namespaces/shop/pods"), 300)
 
 
 def test_a_cluster_moves_over_from_etcd_under_kubernetes(tmp_path):

@@ -61,7 +61,7 @@ import Store
     private static let compactionKeys = ["scheduledCompactRev", "finishedCompactRev"].map { Array($0.utf8) }
 
     /// The revision of a database is the highest of its records and its compactions.
-    private static func count(
+    static func count(
         _ bucket: Bucket, _ key: borrowing RawSpan, _ value: borrowing RawSpan, into moment: inout Moment
     ) {
         if bucket == .key {

@@ -137,14 +137,7 @@ package struct Restore {
             if source.kind == .bbolt, !plan.skipsHashCheck {
                 try SnapshotTrailer.verify(plan.source, progress: progress)
             }
-            if source.kind == .snapshot {
-                do throws(JournalError) {
-                    var reader = try SnapshotReader(path: plan.source)
-                    try reader.verify()
-                } catch {
-                    throw .journal(error)
-                }
-            }
+            if source.kind == .snapshot { try source.verify(progress: progress) }
             return source
         }
         let (source, wal) = (

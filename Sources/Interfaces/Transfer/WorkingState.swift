@@ -1,3 +1,4 @@
+import Archive
 import Backend
 import Glibc
 
@@ -29,6 +30,18 @@ package final class WorkingState {
         let environment = try backend { () throws(BackendError) in try Environment(path: temporary.database) }
         let count = try LogCatchUp.run(environment, wal: log)
         return WorkingState(StateSource(environment), caughtUp: count, temporary: temporary)
+    }
+
+    /// Makes the state of a moment of an archive, and returns it with its time. Its files lie in `scratch`
+    /// until it is complete, and have no names from then on.
+    package static func replay(
+        _ route: Route, to target: Target, scratch: String, progress: (UInt64) -> Void
+    ) throws(TransferError) -> (WorkingState, Timestamp) {
+        let temporary = try TemporaryDirectory(in: scratch)
+        defer { withExtendedLifetime(temporary) {} }
+        let (environment, time) = try ArchiveReplay.run(
+            route, to: target, path: temporary.database, progress: progress)
+        return (WorkingState(StateSource(environment)), time)
     }
 }
 

@@ -9,7 +9,7 @@ enum Etcdctl {
         use: "etcdctl", short: "A simple command line client for etcd3.", sharedFlags: GlobalFlags.all,
         commands: [
             get, put, delete, transaction, compaction, watch, lease, member, endpoint, alarm, defragment,
-            snapshot,
+            snapshot, history, undo,
             moveLeader, downgrade, raiseVersion, lock, elect, auth, user, role, makeMirror, check, doctor,
             top, completion, complete, help, version, options,
         ])

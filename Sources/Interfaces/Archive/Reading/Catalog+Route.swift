@@ -8,6 +8,8 @@ package struct Route {
     package var last: Moment
 
     package var folder: String { run.folder }
+    /// The id of the cluster that wrote it.
+    package var cluster: UInt64? { run.origin?.cluster }
 
     /// Calls `body` with each record of the base, until it returns false.
     package func forEachRecord(

@@ -21,6 +21,8 @@ struct Command: Sendable {
     /// For the command's own help; the short one where there is none.
     var long: String?
     var group: Group?
+    /// Whether it leaves an abbreviation to the command of etcd that has it too: `u` stays `user`.
+    var isAddition = false
     var aliases: [String] = []
     /// Understood, and no part of the help: what older releases had.
     var isHidden = false
@@ -42,7 +44,8 @@ struct Command: Sendable {
         let longer = commands.filter { command in
             ([command.name] + command.aliases).contains { $0.hasPrefix(typed) }
         }
-        return longer.count == 1 ? longer[0] : nil
+        let meant = longer.count == 1 ? longer : longer.filter { !$0.isAddition }
+        return meant.count == 1 ? meant[0] : nil
     }
 }
 

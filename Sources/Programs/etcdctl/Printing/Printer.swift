@@ -77,6 +77,14 @@ final class Printer {
         bytes(pair.value)
     }
 
+    /// Returns a key as one word of a line. It is quoted if it has blanks, or bytes that are not printable.
+    func word(_ key: some Collection<UInt8>) -> String {
+        if isHex { return String(decoding: Self.escaped(key), as: UTF8.self) }
+        let quoted = goQuoted(key)
+        let isPlain = quoted.utf8.count == key.count + 2 && !key.contains(0x20)
+        return isPlain ? String(decoding: key, as: UTF8.self) : quoted
+    }
+
     private func bytes(_ bytes: some Collection<UInt8>) {
         if isHex { output.write(Self.escaped(bytes)) } else { output.write(Array(bytes)) }
         output.write("\n")

@@ -119,7 +119,8 @@ package actor Watcher {
             return false
         }
         if let last = response.events.last {
-            request.startRevision = last.kv.modRevision + 1
+            // A watch that is lost between fragments repeats their revision, so that none of it is missed.
+            request.startRevision = last.kv.modRevision + (response.fragment ? 0 : 1)
         } else {
             request.startRevision = max(request.startRevision, next)
         }
