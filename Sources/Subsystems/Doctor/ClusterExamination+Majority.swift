@@ -21,7 +21,7 @@ extension ClusterExamination {
         if isServing { return nil }
         let lastResort = "; if they are lost for good, see docs/operating/members.md"
         guard roster == .members else {
-            guard let page = bestConnected, page.hasLeader == false else { return nil }
+            guard let page = bestConnected, page.hasLeader == false || readFailure != nil else { return nil }
             let (reached, all) = (page.connectedPeers.count + 1, page.knownPeers.count + 1)
             if reached > all / 2 { return nil }
             return .problem(

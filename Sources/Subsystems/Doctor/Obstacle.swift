@@ -38,7 +38,7 @@ enum Obstacle: CaseIterable, Sendable {
     /// a public page in both ways, so no password or token is sent without the encryption that was asked for.
     static func probing(_ endpoint: String, _ configuration: Configuration) async -> Obstacle {
         guard let address = try? Endpoint(endpoint), address.port != 0 else { return .unreachable }
-        func obstacle(_ scheme: String) async -> Obstacle? {
+        func obstacle(_ scheme: String, _ configuration: Configuration) async -> Obstacle? {
             do throws(EtcdError) {
                 let client = try Client(configuration.at(["\(scheme)://\(address.authority)"]))
                 return try await client.page("/version").status == 200 ? nil : .unreachable
@@ -46,13 +46,20 @@ enum Obstacle: CaseIterable, Sendable {
                 return Obstacle(error)
             }
         }
-        let secure = await obstacle("https")
-        let refusal = secure == .untrusted || secure == .wantsCertificate ? secure : nil
         if address.security == .plain || address.security == .asGiven && configuration.tls == nil {
-            return secure == nil || refusal != nil ? .wantsTLS : .unreachable
+            // Only the protocol is in question, and a container may have no authorities to read.
+            var trusting = configuration
+            trusting.tls = Configuration.TLS()
+            trusting.tls?.skipsVerification = true
+            for each in [trusting, configuration] {
+                if [nil, .untrusted, .wantsCertificate].contains(await obstacle("https", each)) {
+                    return .wantsTLS
+                }
+            }
+            return .unreachable
         }
-        if let refusal { return refusal }
-        return await obstacle("http") == nil ? .wantsNoTLS : .unreachable
+        if await obstacle("https", configuration) == .wantsCertificate { return .wantsCertificate }
+        return await obstacle("http", configuration) == nil ? .wantsNoTLS : .unreachable
     }
 
     var isSilence: Bool { self == .unreachable || self == .slow }
