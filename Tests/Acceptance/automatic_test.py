@@ -297,5 +297,6 @@ def test_no_client_is_served_before_the_root_password_counts(tmp_path):
 def test_flags_that_cannot_work_are_refused_by_a_start_and_by_the_check(flags, text, tmp_path):
     with Server(OURS, "--initial-cluster-state=auto", *flags) as server:
         for more in ([], ["--check"]):
-            done = subprocess.run(server.command() + more, cwd=tmp_path, capture_output=True, text=True, timeout=60)
+            done = subprocess.run(
+                server.command() + more, check=False, cwd=tmp_path, capture_output=True, text=True, timeout=60)
             assert done.returncode == 1 and text in done.stdout + done.stderr
