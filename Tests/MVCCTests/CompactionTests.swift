@@ -148,8 +148,7 @@ import Testing
         #expect(try flusher.flush().deleted == 0)
         #expect(try !flusher.compact().isFlushDue, "a flush would be for nothing")
         keyspace.endDump()
-        let floor = WatchFloor(50, succession: 0)
-        keyspace.watchFloors.withLock { $0.add(floor) }
+        let floor = WatchFloor(50, succession: 0, in: keyspace.needed)
         #expect(try flusher.flush().deleted == 0)
         floor.move(to: 101)
         #expect(try flusher.flush().deleted == 98)

@@ -100,8 +100,8 @@ extension Keyspace {
     func compactionHash(at revision: Int64) throws(MVCCError) -> KeyspaceHash? {
         guard hashes.withLock({ $0.traces(from: revision) }) != nil else { return nil }
         // Later compactions do not go on while this walk lasts.
-        walks.withLock { $0.begin(revision) }
-        defer { walks.withLock { $0.end(revision) } }
+        let hold = needed.hold(revision)
+        defer { needed.release(hold) }
         var seen: (traces: ArraySlice<CompactionHashes.Trace>?, index: KeyIndex)? = nil
         let view = try viewInTurn { seen = (hashes.withLock { $0.traces(from: revision) }, index) }
         guard let (traces, index) = seen, let traces, let trace = traces.first else { return nil }

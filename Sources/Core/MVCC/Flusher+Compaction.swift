@@ -16,10 +16,10 @@ struct CompactionScan {
     /// On the monotonic clock.
     let began: Int64
 
-    init(_ compaction: Compaction, _ due: [[SupersededRecords.Item]]) {
+    init(_ compaction: Compaction, _ due: [[SupersededRecords.Item]], began: Int64) {
         self.compaction = compaction
         self.due = due.reversed()
-        began = platform_monotonic_ns()
+        self.began = began
     }
 
     /// True when the compaction has found every record that it deletes.
@@ -79,7 +79,7 @@ extension Flusher {
     /// records, which the next flush deletes.
     mutating func lookForDeletions(_ report: inout FlushReport) throws(BackendError) {
         guard let compaction = compactions.first, mayDelete(compaction) else { return }
-        let began = platform_monotonic_ns()
+        let began = clock()
         if scan == nil { scan = begin(compaction) }
         guard var scan, !scan.isFull else { return }
         let items = scan.next(compactionBatch)
@@ -89,7 +89,7 @@ extension Flusher {
         scan.doom(count)
         report.sliceShare = Double(count) / Double(compactionBatch)
         self.scan = scan
-        report.compactionTime = platform_monotonic_ns() - began
+        report.compactionTime = clock() - began
     }
 
     /// The records that the next transaction deletes.
@@ -99,14 +99,9 @@ extension Flusher {
         return scan
     }
 
-    /// Whether nobody needs the records that the compaction would delete: no dump, no watch, no long walk,
-    /// and no slow reader within its time.
+    /// Whether nobody needs the records that the compaction would delete.
     func mayDelete(_ compaction: Compaction) -> Bool {
-        if isHeld || keyspace.parked.withLock({ $0.isNeeded(below: compaction.revision) }) { return false }
-        // No new read begins below the revision, because such reads are refused.
-        if let oldest = keyspace.walks.withLock({ $0.oldest }), oldest < compaction.revision { return false }
-        guard let floor = keyspace.watchFloors.withLock({ $0.lowest }) else { return true }
-        return floor > compaction.revision
+        !isHeld && keyspace.needed.allowsCompaction(at: compaction.revision, now: clock())
     }
 
     /// The deletions have become durable.
@@ -115,7 +110,7 @@ extension Flusher {
         scan?.flushed()
         guard deletions.isAtEnd else { return }
         scan = nil
-        report.endedCompaction = platform_monotonic_ns() - deletions.began
+        report.endedCompaction = clock() - deletions.began
         let compaction = compactions.removeFirst()
         keyspace.hashes.withLock { $0.finish() }
         compaction.completion?()
@@ -131,7 +126,7 @@ extension Flusher {
         let rule = keyspace.hashRule(
             at: compaction.revision, compacted: compaction.previous, index, blank: blank)
         keyspace.hashes.withLock { if compaction.isWhole { $0.begin(rule) } else { $0.forgetAll() } }
-        return CompactionScan(compaction, due)
+        return CompactionScan(compaction, due, began: clock())
     }
 
     /// Reads the keys of the records, and notes the records for the hashes before they are deleted.
@@ -169,9 +164,9 @@ extension Flusher {
             platform_thread_yield()
             let some = keys[first..<min(first + Limits.pruneKeysMax, keys.count)]
             let held = keyspace.lock.writeAfterOthers {
-                let began = platform_monotonic_ns()
+                let began = clock()
                 keyspace.index.prune(some, through: revision)
-                return platform_monotonic_ns() - began
+                return clock() - began
             }
             report.pruneHold = max(report.pruneHold ?? 0, held)
         }

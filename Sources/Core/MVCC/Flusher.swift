@@ -1,5 +1,4 @@
 import Backend
-import CPlatform
 import Invariants
 import Synchronization
 
@@ -39,17 +38,21 @@ package struct Flusher: ~Copyable {
 
     let keyspace: Keyspace
     let compactionBatch: Int
+    let clock: @Sendable () -> Int64
     private var flushedThrough: Int64
     private var position: UInt64? = nil
     var compactions: [Compaction] = []
     var scan: CompactionScan? = nil
 
     /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
-    /// records that a slice may find.
-    package init(_ keyspace: Keyspace, compactionBatch: Int = 1000) {
+    /// records that a slice may find. `clock` gives the time of `NeededRevisions`; without one no pin lapses.
+    package init(
+        _ keyspace: Keyspace, compactionBatch: Int = 1000, clock: @escaping @Sendable () -> Int64 = { 0 }
+    ) {
         invariant(compactionBatch > 0, "a compaction moves on")
         self.keyspace = keyspace
         self.compactionBatch = compactionBatch
+        self.clock = clock
         flushedThrough = keyspace.currentRevision
         compactions = keyspace.pending.withLock { pending in
             defer { pending.compactions = [] }
@@ -115,6 +118,14 @@ package struct Flusher: ~Copyable {
         keyspace.writerLock.lock()
         defer { keyspace.writerLock.unlock() }
         _ = try flushInTurn()
+        // Compactions that stalled readers have held back are finished first, or no space would be freed.
+        let compacted = keyspace.compactedRevision
+        keyspace.needed.makeUrgent(through: compacted)
+        if keyspace.needed.isOperatorWaiting {
+            while let next = compactions.first, next.revision <= compacted, mayDelete(next) {
+                _ = try flushInTurn()
+            }
+        }
         do throws(BackendError) {
             try keyspace.environment.defragment()
         } catch {
@@ -135,14 +146,14 @@ package struct Flusher: ~Copyable {
         }
         let deletions = dueDeletions
         if work.through == nil, deletions == nil { return }
-        let (began, size) = (platform_monotonic_ns(), keyspace.environment.sizeOnDisk)
+        let (began, size) = (clock(), keyspace.environment.sizeOnDisk)
         do throws(BackendError) {
             try write(work, deletions, &report)
         } catch {
             giveBack(work)
             throw error
         }
-        report.writeTime = platform_monotonic_ns() - began
+        report.writeTime = clock() - began
         if let through = work.through { flushed(work, through: through, report) }
         guard let deletions else { return }
         // Writes would have made the file grow in any case.

@@ -88,20 +88,21 @@ extension Keyspace {
     package func hashKV(revision: Int64) throws(MVCCError) -> KeyspaceHash {
         if revision > 0, let hash = try compactionHash(at: revision) { return hash }
         var begun: (revision: Int64, compacted: Int64, index: KeyIndex, blank: Int64?)? = nil
+        var hold: NeededRevisions.Ticket?
         let view = try lock.read { () throws(MVCCError) -> View in
             let (current, compacted) = (currentRevision, compactedRevision)
             if revision > 0, revision < compacted { throw .compacted(compacted) }
             if revision > current { throw .futureRevision }
             let revision = revision > 0 ? revision : current
             let view = try View(self)
-            walks.withLock { $0.begin(revision) }
+            hold = needed.hold(revision)
             begun = (revision, compacted, index, blankRevision)
             return view
         }
-        guard let (revision, compacted, index, blank) = begun else {
+        guard let (revision, compacted, index, blank) = begun, let hold else {
             fatalError("The revision of a hash was not set while the keyspace was locked.")
         }
-        defer { walks.withLock { $0.end(revision) } }
+        defer { needed.release(hold) }
         let rule = hashRule(at: revision, compacted: compacted, index, blank: blank)
         return try hash(view, index, rule, with: [])
     }
@@ -113,7 +114,7 @@ extension Keyspace {
     }
 
     /// Feeds the records that `rule` includes. `deleted` are, in order, those of them that are gone since;
-    /// some of these may still show in `view`. A walk at the rule's revision must be under way.
+    /// some of these may still show in `view`. The rule's revision must be held.
     func hash(
         _ view: consuming View, _ index: KeyIndex, _ rule: HashRule, with deleted: [DeletedRecord]
     ) throws(MVCCError) -> KeyspaceHash {

@@ -1,6 +1,5 @@
 import Backend
 import Invariants
-import Synchronization
 
 extension Keyspace {
     /// The number of keys that a walk visits before it releases the lock and takes it again, after some 50
@@ -14,7 +13,7 @@ extension Keyspace {
         invariant(!range.start.isEmpty, "A range was asked for without a first key.")
         var walk: RangeWalk? = nil
         var top: Int64 = 0
-        var walked: KeyIndex? = nil
+        var walked: (index: KeyIndex, hold: NeededRevisions.Ticket)? = nil
         let view = try lock.read { () throws(MVCCError) -> View in
             top = visible ?? currentRevision
             if revision > top { throw .futureRevision }
@@ -24,10 +23,7 @@ extension Keyspace {
             // Within a write the apply thread asks. It gets one of the views that are kept for threads which
             // must go on.
             let view = try View(self, isStored: needsDatabase(started), visible == nil ? .ordinary : .vital)
-            if !started.isDone, options.keysMax == 0 {
-                walks.withLock { $0.begin(started.revision) }
-                walked = index
-            }
+            if !started.isDone, options.keysMax == 0 { walked = (index, needed.hold(started.revision)) }
             walk = started
             return view
         }
@@ -35,15 +31,17 @@ extension Keyspace {
             fatalError("The walk of a range was not begun while the keyspace was locked.")
         }
         // The walk goes on in the index that it began with, even if that was replaced meanwhile.
-        if let index = walked {
-            defer { walks.withLock { $0.end(walk.revision) } }
+        if let (index, hold) = walked {
+            defer { needed.release(hold) }
             let total = lock.read { index.keyCount }
             while !walk.isDone {
                 walk.makeRoom(for: Keyspace.walkKeysMax, of: total)
                 lock.read { index.advance(&walk, keysMax: Keyspace.walkKeysMax) }
             }
         }
-        return Selection(walk, currentRevision: top, view: view, of: self)
+        var records = RecordCursor(self)
+        records.open(view, isForMany: walk.matches.count > 1)
+        return Selection(walk, currentRevision: top, records)
     }
 
     /// Whether the caller may ask for a record that only the database has. A key that is missing or was

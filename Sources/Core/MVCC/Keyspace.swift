@@ -25,8 +25,7 @@ package final class Keyspace: @unchecked Sendable {
     /// `LoadedKeys.blank`.
     var blankRevision: Int64?
     let writerLock = WriterLock()
-    let walks = Mutex(ActiveWalks())
-    let parked = Mutex(ParkedReads())
+    package let needed = NeededRevisions()
     let pending = Mutex(PendingFlush())
     let hashes = Mutex(CompactionHashes())
     private let current = Atomic<Int64>(1)
@@ -36,7 +35,6 @@ package final class Keyspace: @unchecked Sendable {
     /// True from the moment a compaction is enqueued until a flush takes it.
     let isCompactionEnqueued = Atomic(false)
     let dumps = Mutex(Dumps())
-    let watchFloors = Mutex(WatchFloors())
     let audience = WatchAudience()
     let room = Gate()
 
@@ -111,23 +109,4 @@ package final class Keyspace: @unchecked Sendable {
 
     /// Ends the process when the index contradicts itself. For tests.
     package func checkInvariants() { lock.read { index.checkInvariants() } }
-}
-
-/// The revisions at which long walks and hashes are under way: pruning stops below them.
-struct ActiveWalks {
-    private var revisions: [Int64] = []
-
-    var oldest: Int64? { revisions.min() }
-
-    mutating func begin(_ revision: Int64) { revisions.append(revision) }
-
-    mutating func end(_ revision: Int64) {
-        guard let place = revisions.firstIndex(of: revision) else {
-            fatalError(
-                "A walk at revision \(revision) was ended that had not begun, so a compaction may have "
-                    + "taken its records.")
-        }
-        revisions.swapAt(place, revisions.count - 1)
-        revisions.removeLast()
-    }
 }

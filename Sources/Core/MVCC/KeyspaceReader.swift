@@ -1,12 +1,39 @@
 import Backend
-import Synchronization
 import Wire
 
 /// Reads the keys for one thread, which may have several selections open at a time.
 package final class KeyspaceReader {
-    private let keyspace: Keyspace
+    package let keyspace: Keyspace
+    /// The view that the selections of all pins share on this thread.
+    var records: RecordCursor
+    /// The current revision when that view was opened; 0 while it is closed.
+    private var viewRevision: Int64 = 0
 
-    init(_ keyspace: Keyspace) { self.keyspace = keyspace }
+    init(_ keyspace: Keyspace) {
+        self.keyspace = keyspace
+        records = RecordCursor(keyspace)
+    }
+
+    deinit { records.close() }
+
+    /// Prepares `records` for matches of these revisions. A record never changes, so any view will do that is
+    /// not older than they are.
+    func openView(for revisions: ClosedRange<Int64>) throws(MVCCError) {
+        records.matchedAt = revisions.lowerBound
+        if viewRevision >= revisions.upperBound { return }
+        closeView()
+        let current = currentRevision
+        let view = try keyspace.lock.read { () throws(MVCCError) -> View in try View(keyspace) }
+        records.open(view, isForMany: true)
+        viewRevision = current
+    }
+
+    /// Closes the shared view until a record is read again. An event loop does so in each pass, so that freed
+    /// pages of the database are reused however slow its clients are.
+    package func closeView() {
+        if viewRevision > 0 { records.close() }
+        viewRevision = 0
+    }
 
     /// Returns the matches of a range at a revision (<= 0: the current one). The selection keeps their
     /// records readable.
@@ -70,12 +97,8 @@ package final class KeyspaceReader {
     /// A floor at the revision after the current one, for a hub that gets its first watcher.
     func makeFloor(hub: Int) -> WatchFloor {
         keyspace.audience.join(hub)
-        return keyspace.watchFloors.withLock { floors in
-            let floor = keyspace.lock.read {
-                WatchFloor(keyspace.currentRevision + 1, succession: keyspace.succession.number)
-            }
-            floors.add(floor)
-            return floor
+        return keyspace.lock.read {
+            WatchFloor(currentRevision + 1, succession: keyspace.succession.number, in: keyspace.needed)
         }
     }
 
@@ -91,7 +114,7 @@ package final class KeyspaceReader {
     /// The hub has no watcher any more.
     func remove(_ floor: WatchFloor, hub: Int) {
         keyspace.audience.leave(hub)
-        keyspace.watchFloors.withLock { $0.remove(floor) }
+        floor.release()
     }
 
     /// The stored KeyValue of `key` as of `revision`, or nil when it does not live there or the revision is

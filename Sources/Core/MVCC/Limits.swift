@@ -20,11 +20,6 @@ enum Limits {
     static let yieldComparisons = 1 << 15
     /// Bytes by which compactions may let the file of a small database grow while a dump reads it.
     static let growthBesideDumpsMin = 64 << 20
-    /// Nanoseconds for which compaction leaves alone what a slow reader (`Selection.park`) has still to get.
-    /// One that takes longer is cut off when it comes to a record that is gone.
-    static let parkedTime: Int64 = 30_000_000_000
-    /// Nanoseconds for which compaction leaves alone what a read in portions needs (`ReadPin`).
-    static let pinnedTime: Int64 = 300_000_000_000
     /// Keys that a deletion selects at a time, and the bytes of their records.
     static let deletionPortion = (keys: 4096, bytes: 4 << 20)
     /// Keys that it deletes under one hold of the write lock: some 50 us.

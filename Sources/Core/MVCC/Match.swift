@@ -59,6 +59,8 @@ package struct SelectionOptions: Sendable {
     package var keysMax = 0
     /// With `keysMax`, the walk also stops when the records of its matches have this many bytes.
     package var bytesMax = Int.max
+    /// With `keysMax` and `wantsKeys`, the walk also stops when the copied keys have this many bytes.
+    package var keyBytesMax = Int.max
     /// With `keysMax` and `isCountOnly`, the walk also stops before the key that would exceed this count.
     package var countMax = Int.max
 

@@ -16,6 +16,7 @@ package struct MatchList: RandomAccessCollection, Sendable {
     package var endIndex: Int { pairs.count &>> shift }
     package var count: Int { endIndex }
     package var isEmpty: Bool { pairs.isEmpty }
+    var footprint: Int { pairs.capacity * MemoryLayout<(Int64, Int64)>.stride }
     var capacity: Int { pairs.capacity &>> shift }
 
     package subscript(index: Int) -> Match {
@@ -61,6 +62,6 @@ package struct MatchList: RandomAccessCollection, Sendable {
 
     mutating func reserveCapacity(_ count: Int) { pairs.reserveCapacity(count << shift) }
 
-    /// The sum of `Match.fieldSize` of the matches from `start` on.
-    package func fieldBytes(from start: Int) -> Int { (start..<count).reduce(0) { $0 + self[$1].fieldSize } }
+    /// The sum of `Match.fieldSize` of the matches at these positions.
+    package func fieldBytes(of range: Range<Int>) -> Int { range.reduce(0) { $0 + self[$1].fieldSize } }
 }

@@ -133,9 +133,9 @@ extension Keyspace {
     /// flushes, `completion` is called on the flush thread when the last deletion is durable.
     ///
     /// Apply thread, inside no write. Throws `compacted` when the revision is not above the compacted one,
-    /// `futureRevision` when it is above the current one.
+    /// `futureRevision` when it is above the current one. `isUrgent` says that an operator waits for it.
     package func compact(
-        at revision: Int64, completion: (@Sendable () -> Void)? = nil
+        at revision: Int64, isUrgent: Bool = false, completion: (@Sendable () -> Void)? = nil
     ) throws(MVCCError) {
         let previous = compactedRevision
         if revision <= previous { throw .compacted(previous) }
@@ -144,6 +144,7 @@ extension Keyspace {
             $0.staged.append(Compaction(revision: revision, previous: previous, completion: completion))
         }
         lock.write { setCompacted(revision) }
+        if isUrgent { needed.makeUrgent(through: revision) }
     }
 
     func add(unflushedBytes: Int, records: Int) {

@@ -1,14 +1,9 @@
-import Backend
-import CPlatform
-import Synchronization
+import Invariants
 
-/// Keeps old revisions readable for a read that is done in portions: compactions are accepted meanwhile, but
-/// remove nothing that it needs. It holds no view of the database.
-///
-/// A compaction does not wait for ever: `Limits.parkedTime` for a client that takes nothing more, and
-/// `Limits.pinnedTime` in any case. After that `select` may miss keys, see `isIntact`.
+/// The state that a client's read sees, held in `NeededRevisions`. It has no view of the database, and may
+/// pass from one thread to another.
 package final class ReadPin: @unchecked Sendable {
-    // Sendable: the index is read under the lock of the keyspace, and all that changes is in `parked`.
+    // Sendable: the index is read under the lock of the keyspace, and nothing else changes.
     /// The current and the compacted revision when the pin was made.
     package let currentRevision: Int64
     package let compactedRevision: Int64
@@ -16,7 +11,7 @@ package final class ReadPin: @unchecked Sendable {
     /// Reads go on in this index, even if a snapshot replaces it.
     private let index: KeyIndex
     private let oldest: Int64
-    private let ticket: ParkedReads.Ticket
+    private let ticket: NeededRevisions.Ticket
 
     /// Called under the lock of the keyspace, so that no compaction comes in between.
     fileprivate init(_ keyspace: Keyspace, from revision: Int64) {
@@ -24,57 +19,55 @@ package final class ReadPin: @unchecked Sendable {
         index = keyspace.index
         currentRevision = keyspace.currentRevision
         compactedRevision = keyspace.compactedRevision
-        let oldest = max(min(revision, currentRevision), compactedRevision)
-        self.oldest = oldest
-        ticket = keyspace.parked.withLock { $0.pin(revision: oldest, now: platform_monotonic_ns()) }
+        oldest = max(min(revision, currentRevision), compactedRevision)
+        ticket = keyspace.needed.hold(oldest, mayLapse: true)
     }
 
     deinit { release() }
 
     /// Lets compactions go on.
-    package func release() { keyspace.parked.withLock { $0.remove(ticket) } }
+    package func release() { keyspace.needed.release(ticket) }
 
-    /// Says whether the read waits for its client from now on.
-    package func setWaiting(_ isWaiting: Bool) {
-        keyspace.parked.withLock { $0.setWaiting(isWaiting, ticket, now: platform_monotonic_ns()) }
+    /// Says since when the read waits for its client; nil while the member works on it.
+    package func setStalled(since nanoseconds: Int64?) {
+        keyspace.needed.setStalled(ticket, since: nanoseconds)
     }
 
-    /// True if all selections so far were complete.
-    package var isIntact: Bool {
-        keyspace.compactedRevision <= oldest
-            || keyspace.parked.withLock { $0.holds(ticket, now: platform_monotonic_ns()) }
-    }
+    /// True if all selections so far were complete. After the pin has lapsed they may miss keys.
+    package var isIntact: Bool { keyspace.compactedRevision <= oldest || keyspace.needed.isHeld(ticket) }
 
-    /// Selects one portion (`SelectionOptions.keysMax`) of a range. It sees all changes up to `revision`,
-    /// which the pin must cover, and the first `changes` of the write after that.
+    /// Selects one portion (`SelectionOptions.keysMax`) of a range. It sees all changes up to `revision`, and
+    /// the first `changes` of the write after that. Its records are read through the view of `reader`.
     package func select(
-        _ range: KeyRange, revision: Int64, changes: Int64 = 0, options: SelectionOptions
-    ) throws(MVCCError) -> Selection {
+        _ range: KeyRange, revision: Int64, changes: Int64 = 0, options: SelectionOptions,
+        through reader: KeyspaceReader
+    ) -> Selection {
+        invariant(
+            revision >= oldest && revision + changes.signum() <= currentRevision,
+            "Revision \(revision) was read through a pin that does not cover it.")
         var walk = RangeWalk(range: range, revision: revision, changes: changes, options: options)
         keyspace.lock.read { index.step(&walk, range, keysMax: options.keysMax) }
-        return selection(walk)
+        return Selection(walk, currentRevision: currentRevision, RecordCursor(keyspace), sharing: reader)
     }
 
-    /// A selection of matches that earlier ones have found, in any order.
-    package func select(_ matches: some Sequence<Match>, wantsKeys: Bool) throws(MVCCError) -> Selection {
-        var walk = RangeWalk(range: .all, revision: oldest, options: SelectionOptions())
+    /// A selection of matches that earlier ones have found, in any order. With `wantsKeys` it may have only the
+    /// first ones (`SelectionOptions.keyBytesMax`).
+    package func select(
+        _ matches: [Match], options: SelectionOptions, through reader: KeyspaceReader
+    ) throws(MVCCError) -> Selection {
+        var walk = RangeWalk(range: .all, revision: oldest, options: options)
         walk.isDone = true
-        for match in matches { walk.add(match) }
-        guard wantsKeys else { return selection(walk) }
-        let records = selection(walk)
-        defer { records.release() }
-        for (position, match) in walk.matches.enumerated() {
-            // The key is copied while `records` has its view.
-            guard let head = unsafe RecordHead(try records.find(at: position)) else {
+        if options.wantsKeys { try reader.openView(for: oldest...currentRevision) }
+        for match in matches where walk.keys.count < options.keyBytesMax {
+            walk.add(match)
+            guard options.wantsKeys else { continue }
+            // The key is copied while the view is open.
+            guard let head = unsafe RecordHead(try reader.records.find(match)) else {
                 throw .damagedRecord(match.revision)
             }
             unsafe walk.addKey(head.key)
         }
-        return selection(walk)
-    }
-
-    private func selection(_ walk: RangeWalk) -> Selection {
-        Selection(pinned: walk, currentRevision: currentRevision, of: keyspace)
+        return Selection(walk, currentRevision: currentRevision, RecordCursor(keyspace), sharing: reader)
     }
 }
 

@@ -17,11 +17,5 @@ struct View: ~Copyable {
         }
     }
 
-    /// A view of nothing.
-    init() {
-        tail = PendingTail()
-        transaction = nil
-    }
-
     mutating func takeTransaction() -> ReadTransaction? { transaction.take() }
 }

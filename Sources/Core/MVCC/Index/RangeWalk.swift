@@ -44,6 +44,11 @@ struct RangeWalk {
         var stop = slots.upperBound
         if room >= slots.count, !options.wantsKeys, !options.isFiltered {
             let before = matches.count
+            // The list of a portion reaches its size in few steps.
+            if before > 0, options.keysMax > 0, matches.capacity < before + slots.count {
+                let left = min(room, options.keysMax - visited + slots.count)
+                matches.reserveCapacity(before + min(left, 8 * (before + slots.count)))
+            }
             var bytesLeft = options.bytesMax - fieldBytes
             fieldBytes += matches.append(slots) { slot in
                 guard bytesLeft > 0 else {
@@ -57,7 +62,7 @@ struct RangeWalk {
             count += matches.count - before
         } else {
             for slot in slots where !isSatisfied {
-                if fieldBytes >= options.bytesMax, room > 0 {
+                if fieldBytes >= options.bytesMax || keys.count >= options.keyBytesMax, room > 0 {
                     stop = slot
                     break
                 }

@@ -6,27 +6,30 @@ import Synchronization
 /// 2. Its synced watchers have seen everything up to 9. The change at 10 may be superseded now.
 /// 3. If it were deleted, the watchers would miss it. If the read were refused, they would be cancelled,
 ///    which etcd never does to a watcher that keeps up.
-/// So records are deleted only below every floor. Hubs move on within a pass of their loop; one without
-/// watchers has no floor.
-package final class WatchFloor: Sendable {
-    private let next: Atomic<Int64>
-    /// The hub's thread alone changes and reads it.
-    private let joined: Atomic<Int>
+/// So the hub holds the revision before its floor in `NeededRevisions`. Hubs move on within a pass of their
+/// loop; one without watchers has no floor.
+package final class WatchFloor {
+    /// The first revision still to be read.
+    private(set) var revision: Int64
+    /// The replacement of the state (`Succession`) that the hub knows of.
+    private(set) var succession: Int
+    private let register: NeededRevisions
+    private let ticket: NeededRevisions.Ticket
 
-    init(_ revision: Int64, succession: Int) {
-        next = Atomic(revision)
-        joined = Atomic(succession)
+    init(_ revision: Int64, succession: Int, in register: NeededRevisions) {
+        (self.revision, self.succession, self.register) = (revision, succession, register)
+        ticket = register.hold(revision - 1)
     }
 
-    /// The replacement of the state (`Succession`) that the hub knows of.
-    var succession: Int { joined.load(ordering: .relaxed) }
-    func join(_ succession: Int) { joined.store(succession, ordering: .relaxed) }
-
-    /// The first revision still to be read.
-    var revision: Int64 { next.load(ordering: .acquiring) }
+    func join(_ succession: Int) { self.succession = succession }
 
     /// The hub needs nothing below `revision`. A floor that falls does not bring back what is compacted.
-    func move(to revision: Int64) { next.store(revision, ordering: .releasing) }
+    func move(to revision: Int64) {
+        if revision != self.revision { register.move(ticket, to: revision - 1) }
+        self.revision = revision
+    }
+
+    func release() { register.release(ticket) }
 }
 
 /// The numbers of the hubs that have watchers. Only these have to be told of new revisions.
@@ -52,15 +55,4 @@ struct WatchAudience: ~Copyable {
         atomicMemoryFence(ordering: .sequentiallyConsistent)
         return hubs.load(ordering: .relaxed)
     }
-}
-
-/// The floors of all hubs that have watchers.
-struct WatchFloors {
-    private var floors: [WatchFloor] = []
-
-    /// Nil when no hub has watchers.
-    var lowest: Int64? { floors.map(\.revision).min() }
-
-    mutating func add(_ floor: WatchFloor) { floors.append(floor) }
-    mutating func remove(_ floor: WatchFloor) { floors.removeAll { $0 === floor } }
 }
