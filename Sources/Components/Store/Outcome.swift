@@ -7,12 +7,9 @@ package enum Outcome: Sendable, Equatable {
     case put(revision: Int64, previous: [UInt8]?)
     /// `previous` contains the deleted KeyValues in the order of their keys, if the request asked for them.
     case deleteRange(revision: Int64, deleted: Int64, previous: [[UInt8]])
-    /// `response` is a RangeResponse without its header. Only a Range that came through the log has this
-    /// outcome.
-    case range(revision: Int64, response: [UInt8])
     /// `response` is a TxnResponse without its header.
     case txn(revision: Int64, response: [UInt8])
-    /// A Txn or DeleteRange whose answer has too many pairs to be read while it is applied. Whoever gets this
+    /// A write whose answer lists pairs, other than one small previous pair outside a Txn. Whoever gets this
     /// reads or releases it.
     case deferred(DeferredAnswer)
     /// Reads below `compacted` fail from now on. The records are deleted later. A request with `physical` is

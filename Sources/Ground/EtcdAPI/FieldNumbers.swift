@@ -165,6 +165,7 @@ extension LeaseStatus {
 extension CompactionRequest {
     package enum Field {
         package static let revision = 1
+        package static let physical = 2
     }
 }
 

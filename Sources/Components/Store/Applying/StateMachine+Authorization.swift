@@ -11,8 +11,9 @@ extension StateMachine {
             switch request.kind {
             case .leaseRevoke: try checkRevocation(request, in: bytes, by: asker)
             case .authStatus where membership.servedVersion >= .v3_7: break
-            case .put, .txn, .deleteRange, .range:
-                try checkKeys(of: request, in: bytes, by: asker)
+            case .put, .deleteRange: try checkKeys(of: request, in: bytes, by: asker)
+            // A Txn is checked while it is decoded, and a Range is never applied.
+            case .txn, .range: break
             case .authEnable, .authDisable, .authStatus, .authUserAdd, .authUserDelete,
                 .authUserChangePassword, .authUserGrantRole, .authUserRevokeRole, .authUserList,
                 .authRoleList, .authRoleAdd, .authRoleDelete, .authRoleGrantPermission,
@@ -35,32 +36,37 @@ extension StateMachine {
     private func checkKeys(
         of request: EntryRequest, in bytes: borrowing RawSpan, by asker: AuthIdentity
     ) throws(StoreError) {
-        let at = request.at
+        let permissions = try auth.permissions(of: asker)
+        if request.kind == .put {
+            guard let put = try? PutCommand(decoding: bytes, at: request.at) else { return }
+            try permissions.check(put, in: bytes, follows(.leasePermission) ? nil : lessor)
+        } else if let command = try? DeleteRangeCommand(decoding: bytes, at: request.at) {
+            try permissions.check(command)
+        }
+    }
+
+    /// Decodes a Txn without the Ranges that cannot refuse it, and checks the permissions for the rest. Returns
+    /// nil if it cannot be decoded.
+    func permittedTransaction(_ request: EntryRequest, in bytes: borrowing RawSpan) throws(StoreError)
+        -> Transaction?
+    {
+        guard auth.isEnabled else {
+            return try? Transaction(decoding: bytes, at: request.at, omitsRanges: true)
+        }
+        let asker = AuthIdentity(user: bytes.copied(request.username), revision: request.authRevision)
         let permissions: UserPermissions
         do { permissions = try auth.permissions(of: asker) } catch {
-            guard request.kind == .txn, (try? Transaction(decoding: bytes, at: at))?.namesNoKey == true else {
-                throw error
-            }
-            return
+            let transaction = try? Transaction(decoding: bytes, at: request.at, omitsRanges: true)
+            guard transaction?.namesNoKey == true else { throw error }
+            return transaction
         }
-        let lessor = follows(.leasePermission) ? nil : lessor
-        switch request.kind {
-        case .put:
-            let put = decode { () throws(WireError) in try PutCommand(decoding: bytes, at: at) }
-            if let put { try permissions.check(put, in: bytes, lessor) }
-        case .txn:
-            let transaction = decode { () throws(WireError) in try Transaction(decoding: bytes, at: at) }
-            if let transaction { try permissions.check(transaction, in: bytes, lessor) }
-            if membership.hasEtcd, !permissions.isRoot, transaction?.hasReversedRange == true {
-                doubtfulEntries.add()
-            }
-        case .deleteRange:
-            let command = decode { () throws(WireError) in try DeleteRangeCommand(decoding: bytes, at: at) }
-            if let command { try permissions.check(command) }
-        default:
-            let query = decode { () throws(WireError) in try RangeQuery(decoding: bytes, at: at) }
-            if let query { try permissions.check(.read, query.key, query.rangeEnd) }
-        }
+        guard
+            let transaction = try? Transaction(
+                decoding: bytes, at: request.at, omitsRanges: true, for: permissions)
+        else { return nil }
+        try permissions.check(transaction, in: bytes, follows(.leasePermission) ? nil : lessor)
+        if membership.hasEtcd, !permissions.isRoot, transaction.hasReversedRange { doubtfulEntries.add() }
+        return transaction
     }
 
     /// For etcd a lease without keys needs no user, and the role root is enough at any auth revision. The

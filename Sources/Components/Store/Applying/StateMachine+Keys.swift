@@ -2,9 +2,11 @@ import EtcdAPI
 import MVCC
 import Wire
 
-/// Put, DeleteRange, Range and Compaction (docs/protocol/requests.md).
+/// Put, DeleteRange and Compaction (docs/protocol/requests.md).
 extension StateMachine {
-    func applyPut(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
+    func applyPut(in bytes: borrowing RawSpan, _ at: Range<Int>, isAwaited: Bool) throws(MVCCError)
+        -> Outcome?
+    {
         guard let command = decode({ () throws(WireError) in try PutCommand(decoding: bytes, at: at) })
         else { return nil }
         if command.key.isEmpty { return .failure(.keyNotProvided) }
@@ -17,6 +19,9 @@ extension StateMachine {
         put(command, in: bytes, over: previous, to: &write)
         let revision = write.revision
         write.commit()
+        if let previous, previous.count > previousBytesMax, command.wantsPrevious, isAwaited {
+            return deferred(command.previous(in: bytes, at: revision - 1), after: [])
+        }
         return .put(revision: revision, previous: command.wantsPrevious ? previous : nil)
     }
 
@@ -59,62 +64,42 @@ extension StateMachine {
         else { return nil }
         if command.key.isEmpty { return .failure(.keyNotProvided) }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
-        return try write { (write) throws(MVCCError) in
-            var draft = AnswerDraft(isAwaited: isAwaited)
-            let (deleted, previous) = try delete(command, &draft, in: &write)
-            func outline() -> [UInt8] {
-                var outline: [UInt8] = []
-                outline.appendField(DeleteRangeResponse.Field.deleted, deleted)
-                return outline
-            }
-            let revision = write.revision
-            return draft.deferred(revision: revision, outline: outline(), isTransaction: false, in: keyspace)
-                ?? .deleteRange(revision: revision, deleted: deleted, previous: previous)
+        let wantsPrevious = command.wantsPrevious && isAwaited
+        let deletion = try write { (write) throws(MVCCError) in
+            try delete(command, wantsRecords: wantsPrevious && command.rangeEnd.isEmpty, in: &write)
         }
+        let (revision, deleted) = (keyspace.currentRevision, Int64(deletion.count))
+        guard wantsPrevious, deleted > 0, deletion.records.first?.count ?? .max > previousBytesMax else {
+            return .deleteRange(revision: revision, deleted: deleted, previous: deletion.records)
+        }
+        var outline: [UInt8] = []
+        outline.appendField(DeleteRangeResponse.Field.deleted, deleted)
+        return deferred(command.previous(at: revision - 1), after: outline)
     }
 
-    /// Returns the number of deleted keys, and their pairs if they are asked for and `draft` lists them now.
     func delete(
-        _ command: DeleteRangeCommand, _ draft: inout AnswerDraft, in write: inout KeyspaceWrite
-    ) throws(MVCCError) -> (deleted: Int64, previous: [[UInt8]]) {
+        _ command: DeleteRangeCommand, wantsRecords: Bool = false, in write: inout KeyspaceWrite
+    ) throws(MVCCError) -> Deletion {
         counts.deletes += 1
-        let (key, end, field) = (command.key, command.rangeEnd, DeleteRangeResponse.Field.prevKvs)
-        let previous = try command.wantsPrevious ? draft.previous(key, end, field: field, in: write) : []
-        let deletion = try write.delete(KeyRange(key: key, rangeEnd: end))
+        let range = KeyRange(key: command.key, rangeEnd: command.rangeEnd)
+        let deletion = try write.delete(range, DeletionRequest(wantsRecords: wantsRecords))
         for key in deletion.leasedKeys { lessor.detach(key) }
-        return (Int64(deletion.count), previous)
+        return deletion
     }
 
-    /// Answers a Range in the log. This server never proposes one, but the log of an etcd may contain some.
-    func applyRange(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
-        guard let query = decode({ () throws(WireError) in try RangeQuery(decoding: bytes, at: at) })
-        else { return nil }
-        if query.key.isEmpty { return .failure(.keyNotProvided) }
-        if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
-        counts.ranges += 1
-        // Nothing is written: it reads as a write does, whose reader slot nobody can take.
-        let before = keyspace.beginWrite()
-        do throws(MVCCError) {
-            let answer = try RangeAnswer(query) { (range, revision, options) throws(MVCCError) in
-                try before.select(range, revision: revision, options: options)
-            }
-            defer { answer.release() }
-            var response: [UInt8] = []
-            try answer.append(to: &response)
-            return .range(revision: answer.revision, response: response)
-        } catch {
-            guard let refusal = StoreError(error) else { throw error }
-            return .failure(refusal)
-        }
+    private func deferred(_ previous: Listing, after outline: [UInt8]) -> Outcome {
+        let pin = keyspace.pin(from: previous.query.revision)
+        return .deferred(DeferredAnswer(outline: outline, .previous(previous), pin))
     }
 
     func applyCompaction(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
         guard let numbers = numbers(in: bytes, at) else { return nil }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         let revision = numbers[CompactionRequest.Field.revision] ?? 0
+        let isPhysical = numbers[CompactionRequest.Field.physical] ?? 0 != 0
         let compacted = self.compacted
         do {
-            try keyspace.compact(at: revision, completion: { compacted(revision) })
+            try keyspace.compact(at: revision, isUrgent: isPhysical, completion: { compacted(revision) })
         } catch {
             guard let refusal = StoreError(error) else { throw error }
             return .failure(refusal)

@@ -2,15 +2,13 @@ import EtcdAPI
 import MVCC
 import Wire
 
-/// Txns that may write (docs/protocol/requests.md).
+/// Txns that may write (docs/protocol/requests.md). No pair is read for the answer here.
 extension StateMachine {
     func applyTransaction(
-        in bytes: borrowing RawSpan, _ at: Range<Int>, isAwaited: Bool
+        _ request: EntryRequest, in bytes: borrowing RawSpan, isAwaited: Bool
     ) throws(MVCCError) -> Outcome? {
-        let isLong = RequestSchema.transaction.hasManyFields(bytes.extracting(at))
-        let decoded = decode { () throws(WireError) in
-            try Transaction(decoding: bytes, at: at, omitsRanges: isLong)
-        }
+        let decoded: Transaction?
+        do { decoded = try permittedTransaction(request, in: bytes) } catch { return .failure(error) }
         guard var transaction = decoded else { return nil }
         if transaction.compares.contains(where: { !$0.hasOperand }), follows(.missingOperand) {
             transaction.compares = transaction.compares.map(\.equalWithoutOperand)
@@ -19,26 +17,27 @@ extension StateMachine {
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         if alarms.isActive(.noSpace), transaction.quotaCost > 0 { return .failure(.noSpace) }
         let before = keyspace.beginWrite()
-        var path = try TransactionPath(of: transaction) { (range, revision, options) throws(MVCCError) in
-            try before.select(range, revision: revision, options: options)
+        var path = try TransactionPath(of: transaction) { (range, options) throws(MVCCError) in
+            try before.select(range, options: options)
         }
         if let refusal = try refusal(of: path.operations(of: transaction), in: bytes, before) {
             return .failure(refusal)
         }
+        let (begin, earlier) = (before.beginRevision, counts.operations)
         before.commit()
-        return try write { (write) throws(MVCCError) in
-            var response: [UInt8] = []
-            response.reserveCapacity(64)
-            let earlier = counts.operations
-            var draft = AnswerDraft(isAwaited: isAwaited)
-            if isLong, isAwaited { draft.omission = OmittedRanges(before: write.beginRevision, path) }
-            try execute(transaction, &path, in: bytes, &draft, &write, into: &response)
-            if counts.operations > earlier + 1 { counts.txns += 1 }
-            if draft.omission?.count ?? 0 > 0 { draft.omission?.request = bytes.copied(at) }
-            let revision = write.revision
-            return draft.deferred(revision: revision, outline: response, isTransaction: true, in: keyspace)
-                ?? .txn(revision: revision, response: response)
+        var response: [UInt8] = []
+        response.reserveCapacity(64)
+        var changeCounts: [Int64]? = isAwaited && path.listsPairs ? [] : nil
+        try write { (write) throws(MVCCError) in
+            try execute(transaction, &path, in: bytes, &write, &changeCounts, into: &response)
         }
+        if isAwaited { counts.ranges += path.rangeCount }
+        if counts.operations > earlier + 1 { counts.txns += 1 }
+        guard let changeCounts else { return .txn(revision: keyspace.currentRevision, response: response) }
+        let steps = TransactionSteps(
+            bytes.copied(request.at), before: begin, choices: path.choices, changeCounts: changeCounts)
+        let pin = keyspace.pin(from: min(begin, path.oldestRevision))
+        return .deferred(DeferredAnswer(outline: response, .transaction(steps), pin))
     }
 
     /// Finds the first reason for a refusal, before the first change. Up to 3.5 those of all puts come before
@@ -66,76 +65,35 @@ extension StateMachine {
         return ofRange
     }
 
-    /// Executes the chosen branch and appends the TxnResponse from field 2 on, without the pairs that `draft`
-    /// leaves out.
+    /// Executes the writes of the chosen branch, and appends the TxnResponse from field 2 on, without Ranges
+    /// and previous pairs. `changeCounts` gets the number of changes after each write.
     private func execute(
         _ transaction: Transaction, _ path: inout TransactionPath, in bytes: borrowing RawSpan,
-        _ draft: inout AnswerDraft, _ write: inout KeyspaceWrite, into response: inout [UInt8]
+        _ write: inout KeyspaceWrite, _ changeCounts: inout [Int64]?, into response: inout [UInt8]
     ) throws(MVCCError) {
-        let holds = path.take()
+        let holds = path.nextChoice()
         response.appendField(TxnResponse.Field.succeeded, holds)
-        if draft.omission != nil {
-            let omitted = holds ? transaction.omittedOfSuccess : transaction.omittedOfFailure
-            counts.ranges += omitted
-            draft.omission?.count += omitted
-        }
         for operation in transaction.operations(ifHolds: holds) {
+            var message: [UInt8] = []
             switch operation {
-            case .range(let query):
-                guard draft.isAwaited else { continue }
-                counts.ranges += 1
-                if draft.omission != nil {
-                    draft.omission?.add(query)
-                    continue
-                }
-                let answer = try draft.list(query, in: write)
-                defer { answer?.release() }
-                try response.appendOperation(answer, revision: write.revision)
             case .put(let command):
-                try put(command, in: bytes, &draft, &write, into: &response)
+                let keepsSome = command.ignoreValue || command.ignoreLease
+                let stored = try keepsSome ? record(of: bytes.copied(command.key), in: write) : nil
+                put(command, in: bytes, over: stored, to: &write)
+                changeCounts?.append(write.changeCount)
+                message.appendOperationStart(revision: write.revision)
+                response.appendOperation(ResponseOp.Field.responsePut, message)
             case .deleteRange(let command):
-                try delete(command, &draft, &write, into: &response)
+                let deleted = try delete(command, in: &write).count
+                changeCounts?.append(write.changeCount)
+                message.appendOperationStart(revision: write.revision, deleted: Int64(deleted))
+                response.appendOperation(ResponseOp.Field.responseDeleteRange, message)
             case .transaction(let nested):
-                // The header is there and empty, unlike those of the operations in it.
-                var message: [UInt8] = []
-                message.appendRevisionHeader(0)
-                try execute(nested, &path, in: bytes, &draft, &write, into: &message)
+                message.appendOperationStart()
+                try execute(nested, &path, in: bytes, &write, &changeCounts, into: &message)
                 response.appendOperation(ResponseOp.Field.responseTxn, message)
-                continue
-            case .empty:
-                continue
+            case .range, .empty: break
             }
-            draft.operations += 1
-            draft.omission?.changeCounts.append(write.changeCount)
         }
-    }
-
-    private func put(
-        _ command: PutCommand, in bytes: borrowing RawSpan, _ draft: inout AnswerDraft,
-        _ write: inout KeyspaceWrite, into response: inout [UInt8]
-    ) throws(MVCCError) {
-        let field = PutResponse.Field.prevKv
-        let previous =
-            try command.wantsPrevious
-            ? draft.previous(bytes.copied(command.key), field: field, in: write) : []
-        let keepsSome = command.ignoreValue || command.ignoreLease
-        let stored = try keepsSome ? record(of: bytes.copied(command.key), in: write) : nil
-        put(command, in: bytes, over: stored, to: &write)
-        var message: [UInt8] = []
-        message.appendRevisionHeader(write.revision)
-        for record in previous { message.appendField(field, always: record) }
-        response.appendOperation(ResponseOp.Field.responsePut, message)
-    }
-
-    private func delete(
-        _ command: DeleteRangeCommand, _ draft: inout AnswerDraft, _ write: inout KeyspaceWrite,
-        into response: inout [UInt8]
-    ) throws(MVCCError) {
-        let (deleted, previous) = try delete(command, &draft, in: &write)
-        var message: [UInt8] = []
-        message.appendRevisionHeader(write.revision)
-        message.appendField(DeleteRangeResponse.Field.deleted, deleted)
-        for record in previous { message.appendField(DeleteRangeResponse.Field.prevKvs, always: record) }
-        response.appendOperation(ResponseOp.Field.responseDeleteRange, message)
     }
 }

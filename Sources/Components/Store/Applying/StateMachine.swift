@@ -52,6 +52,8 @@ package final class StateMachine {
     private var stamp: HistoryStamp?
     /// Counts of the applied requests since `counts.removeAll()`.
     package var counts = ApplyCounts()
+    /// The largest previous pair that the outcome of a write to one key holds. A larger one is deferred.
+    package var previousBytesMax = 4096
     /// Changes of other buckets since the last batch for the flush.
     var changes: [BucketChange] = []
     /// What `apply` has to tell besides its answers.
@@ -141,8 +143,8 @@ package final class StateMachine {
             return applyV2(bare, into: &results)
         }
         let isAwaited = boot.issued(request.id)
-        // Neither changes anything. The second exists for the tests of etcd.
-        if (kind == .range && !isAwaited) || kind == .downgradeVersionTest { return nil }
+        // Neither changes anything. Only etcd proposes them, the second for its tests.
+        if kind == .range || kind == .downgradeVersionTest { return nil }
         var outcome = try apply(request, in: bytes, of: entry.index, isAwaited: isAwaited, at: now)
         if outcome == nil, let plain = request.inPlainForm(bytes) {
             // The span does not outlive `plain`.
@@ -163,10 +165,9 @@ package final class StateMachine {
     ) throws(MVCCError) -> Outcome? {
         if auth.isEnabled, let refusal = refusal(of: request, in: bytes) { return .failure(refusal) }
         return switch request.kind {
-        case .put: try applyPut(in: bytes, request.at)
-        case .txn: try applyTransaction(in: bytes, request.at, isAwaited: isAwaited)
+        case .put: try applyPut(in: bytes, request.at, isAwaited: isAwaited)
+        case .txn: try applyTransaction(request, in: bytes, isAwaited: isAwaited)
         case .deleteRange: try applyDeleteRange(in: bytes, request.at, isAwaited: isAwaited)
-        case .range: try applyRange(in: bytes, request.at)
         case .compaction: try applyCompaction(in: bytes, request.at)
         case .leaseGrant: applyLeaseGrant(in: bytes, request.at, at: now)
         case .leaseRevoke: applyLeaseRevoke(in: bytes, request.at)
@@ -180,7 +181,7 @@ package final class StateMachine {
             .authRoleList, .authRoleAdd, .authRoleDelete, .authRoleGet, .authRoleGrantPermission,
             .authRoleRevokePermission:
             applyAuth(request, in: bytes, entry: index.rawValue, at: now)
-        case .v2, .downgradeVersionTest, nil:
+        case .v2, .range, .downgradeVersionTest, nil:
             fatalError("An entry without a request of the v3 API was applied as one.")
         }
     }

@@ -1,7 +1,15 @@
+import MVCC
+
 /// Keys from `start` up to, and without, `end`; nil: all that follow.
 struct KeyInterval: Sendable, Equatable {
     /// The range_end that means every key from `key` on.
     static let openEnd: [UInt8] = [0]
+
+    static func isOpenEnd(_ end: borrowing RawSpan) -> Bool {
+        // The byte is there.
+        guard end.byteCount == 1 else { return false }
+        return unsafe end.unsafeLoad(as: UInt8.self) == 0
+    }
 
     var start: [UInt8]
     var end: [UInt8]?
@@ -40,23 +48,24 @@ struct KeyIntervals: Sendable, Equatable {
         }
     }
 
-    func contain(key: [UInt8]) -> Bool { contain(KeyInterval(key: key, rangeEnd: [])) }
+    func contain(key: [UInt8], rangeEnd: [UInt8] = []) -> Bool {
+        // Bytes have no padding.
+        unsafe contain(key: key.span.bytes, rangeEnd: rangeEnd.span.bytes)
+    }
 
     /// Whether every key of the range is in the set. Of a range that can hold no key, its start must be.
-    func contain(_ wanted: KeyInterval) -> Bool {
+    func contain(key: borrowing RawSpan, rangeEnd: borrowing RawSpan) -> Bool {
+        // Bytes have no padding.
+        func order(_ a: borrowing RawSpan, _ b: [UInt8]) -> Int { unsafe KeyRange.compare(a, b.span.bytes) }
         // The last interval that does not begin behind the wanted one.
         var (low, high) = (0, intervals.count)
         while low < high {
             let middle = (low + high) / 2
-            if wanted.start.lexicographicallyPrecedes(intervals[middle].start) {
-                high = middle
-            } else {
-                low = middle + 1
-            }
+            if order(key, intervals[middle].start) < 0 { high = middle } else { low = middle + 1 }
         }
         guard low > 0 else { return false }
         guard let end = intervals[low - 1].end else { return true }
-        guard wanted.start.lexicographicallyPrecedes(end), let wantedEnd = wanted.end else { return false }
-        return !end.lexicographicallyPrecedes(wantedEnd)
+        if order(key, end) >= 0 || KeyInterval.isOpenEnd(rangeEnd) { return false }
+        return order(rangeEnd, end) <= 0
     }
 }

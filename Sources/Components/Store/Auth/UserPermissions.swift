@@ -30,7 +30,7 @@ package struct UserPermissions: Sendable, Equatable {
     package func check(_ access: Access, _ key: [UInt8], _ rangeEnd: [UInt8] = []) throws(StoreError) {
         if isRoot { return }
         let allowed = access == .read ? readable : writable
-        guard allowed.contain(KeyInterval(key: key, rangeEnd: rangeEnd)) else { throw .permissionDenied }
+        guard allowed.contain(key: key, rangeEnd: rangeEnd) else { throw .permissionDenied }
     }
 
     /// A lease whose keys the user may not write cannot be revoked by it, and takes no keys from it either
@@ -81,10 +81,6 @@ package struct UserPermissions: Sendable, Equatable {
 
     /// What a Txn that only reads needs.
     package func check(reading transaction: Transaction) throws(StoreError) {
-        for comparison in transaction.compares { try check(.read, comparison.key, comparison.rangeEnd) }
-        for operation in transaction.success + transaction.failure {
-            if case .range(let query) = operation { try check(.read, query.key, query.rangeEnd) }
-            if case .transaction(let nested) = operation { try check(reading: nested) }
-        }
+        try check(transaction, in: RawSpan(), nil)
     }
 }

@@ -37,7 +37,7 @@ struct LeaseKeys {
         /// Whether every key lies in `intervals`, or nil if only a look at each can tell.
         func isKnownToLie(within intervals: KeyIntervals) -> Bool? {
             guard let (lowest, highest) = bounds, !keys.isEmpty else { return true }
-            if intervals.contain(KeyInterval(key: lowest, rangeEnd: highest + [0])) { return true }
+            if intervals.contain(key: lowest, rangeEnd: highest + [0]) { return true }
             if let outlier, keys.contains(outlier), !intervals.contain(key: outlier.bytes) { return false }
             return covers.contains(intervals) ? true : nil
         }

@@ -1,40 +1,38 @@
 import MVCC
 import Wire
 
-/// Finds out, a portion at a time, whether all comparisons of a Txn hold.
+/// Selects in the state on which a Txn is evaluated.
+typealias Selecting = (KeyRange, SelectionOptions) throws(MVCCError) -> Selection
+
+/// Finds out, a portion at a time, whether a comparison holds.
 ///
-/// One holds if every key of its range satisfies it; where there is no key, if a pair of zeros does, and for
+/// It holds if every key of its range satisfies it; where there is no key, if a pair of zeros does, and for
 /// values never.
 struct ConditionCheck {
-    private var comparisons: ArraySlice<Comparison>
-    /// What is left of the range of the first comparison, once it is begun.
-    private var rest: KeyRange?
+    private let comparison: Comparison
+    private var rest: KeyRange
     private var hasKeys = false
     /// Nil until it is known.
     private(set) var verdict: Bool?
 
-    init(_ comparisons: ArraySlice<Comparison>) {
-        self.comparisons = comparisons
-        if comparisons.isEmpty { verdict = true }
+    init(_ comparison: Comparison) {
+        self.comparison = comparison
+        rest = KeyRange(key: comparison.key, rangeEnd: comparison.rangeEnd)
     }
 
     /// Checks one portion in the state that `select` sees, and returns its units of work.
-    @discardableResult
-    mutating func advance(by work: Int = ReadWork.portion, _ select: Selecting) throws(MVCCError) -> Int {
-        guard let comparison = comparisons.first else { return 0 }
-        let range = rest ?? KeyRange(key: comparison.key, rangeEnd: comparison.rangeEnd)
-        let selection = try select(range, 0, comparison.options.bounded(by: work))
+    mutating func advance(_ limits: ReadLimits, _ select: Selecting) throws(MVCCError) -> Int {
+        let selection = try select(rest, limits.bounding(comparison.options))
         defer { selection.release() }
-        rest = selection.rest
         hasKeys = hasKeys || !selection.matches.isEmpty
-        if try !comparison.holds(for: selection) || (rest == nil && !hasKeys && !comparison.holdsWithoutKeys)
-        {
+        if try !comparison.holds(for: selection) {
             verdict = false
-        } else if rest == nil {
-            (comparisons, hasKeys) = (comparisons.dropFirst(), false)
-            if comparisons.isEmpty { verdict = true }
+        } else if let rest = selection.rest {
+            self.rest = rest
+        } else {
+            verdict = hasKeys || comparison.holdsWithoutKeys
         }
-        return selection.work
+        return limits.work(of: selection)
     }
 }
 

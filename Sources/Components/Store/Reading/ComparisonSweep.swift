@@ -59,12 +59,12 @@ struct ComparisonSweep {
 
     private mutating func walk(_ segment: Int, _ select: Selecting) throws(MVCCError) {
         let sample = comparisons[0]
-        var options = SelectionOptions().bounded()
+        var options = ReadLimits().bounding(SelectionOptions())
         options.wantsRecords = sample.needsRecords
         let end = segment + 1 < starts.count ? starts[segment + 1] : KeyInterval.openEnd
         var rest: KeyRange? = KeyRange(key: starts[segment], rangeEnd: end)
         while let range = rest {
-            let selection = try select(range, 0, options)
+            let selection = try select(range, options)
             defer { selection.release() }
             rest = selection.rest
             for position in 0..<selection.matches.count {

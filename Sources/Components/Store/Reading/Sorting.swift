@@ -5,8 +5,7 @@ import MVCC
 /// Ties keep the order of the keys, also when descending. (etcd's sort is not stable; for the few pairs
 /// for which it is, the result is the same.)
 struct Sorting: Equatable {
-    /// What a pair is sorted by. A value is not copied, so a key is valid only while the selection from which
-    /// it was made has its view.
+    /// What a pair is sorted by. A value is not copied, so a key is valid only within one step.
     @safe struct Key {
         fileprivate var number: Int64 = 0
         fileprivate var value = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
@@ -26,7 +25,7 @@ struct Sorting: Equatable {
     init?(_ query: borrowing RangeQuery) {
         let target = query.sortTarget ?? .key
         let order = query.sortOrder ?? .none
-        if target == .key && order != .descend { return nil }
+        if target == .key && order != .descend || query.rangeEnd.isEmpty || query.countOnly { return nil }
         self.target = target
         isDescending = order == .descend
     }
@@ -39,7 +38,7 @@ struct Sorting: Equatable {
         case .create: key.number = match.createRevision
         case .mod: key.number = match.modRevision
         case .value:
-            let record = try unsafe selection.find(other: match)
+            let record = try unsafe selection.find(match)
             let value = unsafe StoredPair(RawSpan(_unsafeBytes: record))?.value ?? 0..<0
             unsafe key.value = UnsafeRawBufferPointer(rebasing: record[value])
         }
@@ -53,29 +52,5 @@ struct Sorting: Equatable {
         }
         if order == 0 { return a.ordinal < b.ordinal }
         return isDescending ? order > 0 : order < 0
-    }
-
-    /// The first `limit` in this order of the matches at `positions` that lie between the two bounds. It
-    /// holds at most twice as many. The ordinal of a match is its position plus `offset`.
-    func first(
-        _ limit: Int, of positions: Range<Int>, in selection: Selection, offset: Int = 0,
-        between bounds: (low: Key?, high: Key?) = (nil, nil)
-    ) throws(MVCCError) -> [Key] {
-        var (keys, high): ([Key], Key?) = ([], bounds.high)
-        func cut() {
-            keys.sort(by: precedes)
-            if keys.count > limit { keys.removeLast(keys.count - limit) }
-        }
-        for position in positions {
-            let key = try key(of: selection.matches[position], ordinal: offset + position, in: selection)
-            if let high, !precedes(key, high) { continue }
-            if let low = bounds.low, !precedes(low, key) { continue }
-            keys.append(key)
-            guard keys.count / 2 >= limit else { continue }
-            cut()
-            high = keys.last
-        }
-        cut()
-        return keys
     }
 }

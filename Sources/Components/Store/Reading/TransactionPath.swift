@@ -5,6 +5,10 @@ import MVCC
 struct TransactionPath {
     /// In the order the transactions are met when the chosen operations are walked.
     private(set) var choices: [Bool] = []
+    /// The Ranges in the chosen branches, and the lowest revision that one of them names.
+    private(set) var rangeCount = 0
+    private(set) var oldestRevision = Int64.max
+    private var wantsPrevious = false
     private var position = 0
 
     init(of transaction: Transaction, _ select: Selecting) throws(MVCCError) {
@@ -17,13 +21,26 @@ struct TransactionPath {
     ) throws(MVCCError) {
         let holds = try conditions.hold(transaction.compares, select)
         choices.append(holds)
-        for case .transaction(let nested) in transaction.operations(ifHolds: holds) {
-            try decide(nested, &conditions, select)
+        rangeCount += holds ? transaction.omittedOfSuccess : transaction.omittedOfFailure
+        for operation in transaction.operations(ifHolds: holds) {
+            switch operation {
+            case .range(let query):
+                rangeCount += 1
+                // A negative revision counts too, because omitted Ranges may have any above it.
+                if query.revision != 0 { oldestRevision = min(oldestRevision, query.revision) }
+            case .put(let put): wantsPrevious = wantsPrevious || put.wantsPrevious
+            case .deleteRange(let command): wantsPrevious = wantsPrevious || command.wantsPrevious
+            case .transaction(let nested): try decide(nested, &conditions, select)
+            case .empty: break
+            }
         }
     }
 
+    /// Whether the answer may have pairs.
+    var listsPairs: Bool { rangeCount > 0 || wantsPrevious }
+
     /// The branch of the next transaction met.
-    mutating func take() -> Bool {
+    mutating func nextChoice() -> Bool {
         defer { position += 1 }
         return choices[position]
     }
@@ -32,7 +49,7 @@ struct TransactionPath {
     func operations(of transaction: Transaction) -> [Transaction.Operation] {
         var path = self
         path.position = 0
-        let chosen = transaction.operations(ifHolds: path.take())
+        let chosen = transaction.operations(ifHolds: path.nextChoice())
         let hasNested = chosen.contains { if case .transaction = $0 { true } else { false } }
         if !hasNested { return chosen }
         var collected: [Transaction.Operation] = []
@@ -47,7 +64,7 @@ struct TransactionPath {
     ) {
         for operation in operations {
             if case .transaction(let nested) = operation {
-                collect(nested.operations(ifHolds: take()), into: &collected)
+                collect(nested.operations(ifHolds: nextChoice()), into: &collected)
             } else {
                 collected.append(operation)
             }

@@ -5,7 +5,7 @@ import MVCC
 /// All later entries wait for this, so its work must not be the product of comparisons and keys. Ranges are
 /// compared one by one until that has become expensive. Then all are decided together (`ComparisonSweep`).
 struct WriteConditions {
-    private static let separateWorkMax = 16 * ReadWork.portion
+    private static let separateWorkMax = 16 * ReadLimits().portionWork
 
     private let transaction: Transaction
     /// The units that comparisons of ranges have taken.
@@ -23,9 +23,9 @@ struct WriteConditions {
                 if failing?.contains(comparisons[place]) == true { return false }
                 continue
             }
-            var check = ConditionCheck(comparisons[place...place])
+            var check = ConditionCheck(comparisons[place])
             while check.verdict == nil {
-                let units = try check.advance(select)
+                let units = try check.advance(ReadLimits(), select)
                 if isRange { work += units }
             }
             if check.verdict == false { return false }

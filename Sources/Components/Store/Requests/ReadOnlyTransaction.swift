@@ -1,6 +1,6 @@
 /// A valid Txn that only reads, and is answered without the log.
 package struct ReadOnlyTransaction: Sendable {
-    /// Only one with few fields is kept decoded. Another one is always a `LongRead`.
+    /// Only one with few fields is kept decoded, for the log.
     package enum Form: Sendable {
         case decoded(Transaction)
         case long(text: String)

@@ -54,7 +54,10 @@ package enum RequestText {
             guard let command = try? DeleteRangeCommand(decoding: bytes, at: at) else { break }
             return "delete_range:<\(keys(command.key, command.rangeEnd))>"
         case .txn:
-            guard let transaction = try? Transaction(decoding: bytes, at: at) else { break }
+            let isLong = RequestSchema.transaction.hasManyFields(bytes.extracting(at))
+            guard let transaction = try? Transaction(decoding: bytes, at: at, omitsRanges: isLong) else {
+                break
+            }
             return "txn:<\(text(of: transaction, in: bytes))>"
         case .leaseRevoke, .compaction:
             guard let fields = try? Fields(decoding: bytes, at: at) else { break }
@@ -128,7 +131,7 @@ extension Outcome {
         case .put(_, let previous): "size:\(previous?.count ?? 0)"
         case .deleteRange(_, let deleted, let previous):
             "deleted:\(deleted) size:\(previous.reduce(0) { $0 + $1.count })"
-        case .range(_, let response), .txn(_, let response): "size:\(response.count)"
+        case .txn(_, let response): "size:\(response.count)"
         case .deferred(let answer): "size:\(answer.outline.count)"
         case .failure(let error): "error:\(error)"
         default: "size:0"

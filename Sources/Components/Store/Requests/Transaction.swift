@@ -1,3 +1,4 @@
+import MVCC
 import Wire
 
 /// A TxnRequest. It contains copies of the keys. Puts are positions in the bytes from which the transaction
@@ -27,33 +28,34 @@ package struct Transaction: Sendable, Equatable {
 
     /// Decodes the message in `bytes`.
     package init(decoding bytes: borrowing RawSpan) throws(WireError) {
-        try self.init(decoding: bytes, at: 0..<bytes.byteCount, depth: 0, false)
+        try self.init(decoding: bytes, at: 0..<bytes.byteCount, depth: 0, nil)
     }
 
     /// Decodes the message at `range` of `bytes`. The positions are those in `bytes`.
     ///
     /// `omitsRanges` only counts the Ranges that cannot be the first reason for a refusal. The result then
-    /// changes the store alike, and is much quicker to apply.
+    /// changes the store alike, and is much quicker to apply. It is also judged alike by `permissions`.
     package init(
-        decoding bytes: borrowing RawSpan, at range: Range<Int>, omitsRanges: Bool = false
+        decoding bytes: borrowing RawSpan, at range: Range<Int>, omitsRanges: Bool = false,
+        for permissions: UserPermissions? = nil
     ) throws(WireError) {
-        try self.init(decoding: bytes, at: range, depth: 0, omitsRanges)
+        try self.init(decoding: bytes, at: range, depth: 0, omitsRanges ? RangeOmission(permissions) : nil)
     }
 
     private init(
-        decoding bytes: borrowing RawSpan, at range: Range<Int>, depth: Int, _ omitsRanges: Bool
+        decoding bytes: borrowing RawSpan, at range: Range<Int>, depth: Int, _ omission: RangeOmission?
     ) throws(WireError) {
         guard depth < Transaction.depthMax else { throw .malformed(offset: range.lowerBound) }
         var cursor = WireCursor(range: range)
-        var (ofSuccess, ofFailure) = (RangeOmission(), RangeOmission())
+        var (ofSuccess, ofFailure) = (omission, omission)
         while let field = try cursor.nextInlined(in: bytes) {
             guard case .bytes(let at) = field.value else { continue }
             switch field.number {
             case 1: compares.append(try Comparison(decoding: bytes, at: at))
-            case 2 where omitsRanges && ofSuccess.omits(bytes, at): omittedOfSuccess += 1
-            case 3 where omitsRanges && ofFailure.omits(bytes, at): omittedOfFailure += 1
-            case 2: success.append(try Transaction.operation(in: bytes, at: at, depth: depth, omitsRanges))
-            case 3: failure.append(try Transaction.operation(in: bytes, at: at, depth: depth, omitsRanges))
+            case 2 where ofSuccess?.omits(bytes, at) == true: omittedOfSuccess += 1
+            case 3 where ofFailure?.omits(bytes, at) == true: omittedOfFailure += 1
+            case 2: success.append(try Transaction.operation(in: bytes, at: at, depth: depth, omission))
+            case 3: failure.append(try Transaction.operation(in: bytes, at: at, depth: depth, omission))
             default: break
             }
         }
@@ -61,7 +63,7 @@ package struct Transaction: Sendable, Equatable {
 
     /// Decodes a RequestOp. If it has several of the alternative fields, the last one counts.
     private static func operation(
-        in bytes: borrowing RawSpan, at range: Range<Int>, depth: Int, _ omitsRanges: Bool
+        in bytes: borrowing RawSpan, at range: Range<Int>, depth: Int, _ omission: RangeOmission?
     ) throws(WireError) -> Operation {
         var operation = Operation.empty
         var cursor = WireCursor(range: range)
@@ -73,7 +75,7 @@ package struct Transaction: Sendable, Equatable {
             case 3: operation = .deleteRange(try DeleteRangeCommand(decoding: bytes, at: at))
             case 4:
                 operation = .transaction(
-                    try Transaction(decoding: bytes, at: at, depth: depth + 1, omitsRanges))
+                    try Transaction(decoding: bytes, at: at, depth: depth + 1, omission))
             default: break
             }
         }
@@ -98,7 +100,7 @@ package struct Transaction: Sendable, Equatable {
 
     /// Whether nothing in it needs a permission. etcd then asks for no user.
     package var namesNoKey: Bool {
-        compares.isEmpty
+        compares.isEmpty && omittedOfSuccess + omittedOfFailure == 0
             && (success + failure).allSatisfy { operation in
                 switch operation {
                 case .transaction(let nested): nested.namesNoKey
@@ -170,10 +172,18 @@ package struct Transaction: Sendable, Equatable {
 }
 
 /// Finds the Ranges of one branch that no refusal can begin with. Those have a key, and a revision that is 0
-/// or lies between those of earlier ones.
+/// or lies between those of earlier ones. The first that its user may not read is kept too, and the
+/// first reversed one (`hasReversedRange`).
 private struct RangeOmission {
     private var lowest = Int64.max
     private var highest = Int64.min
+    /// Nil if no more permissions have to be checked.
+    private var readable: KeyIntervals?
+    private var hasReversed = false
+
+    init(_ permissions: UserPermissions?) {
+        readable = permissions?.isRoot == false ? permissions?.readable : nil
+    }
 
     /// Takes the RequestOp at `range`. One that is malformed or unusual is not omitted.
     mutating func omits(_ bytes: borrowing RawSpan, _ range: Range<Int>) -> Bool {
@@ -182,21 +192,33 @@ private struct RangeOmission {
             case .bytes(let at) = only.value,
             at.upperBound == range.upperBound
         else { return false }
-        var (hasKey, revision) = (false, Int64(0))
+        var (key, end, revision) = (0..<0, 0..<0, Int64(0))
         cursor = WireCursor(range: at)
         do {
             while let field = try cursor.nextInlined(in: bytes) {
                 switch (field.number, field.value) {
-                case (1, .bytes(let key)): hasKey = !key.isEmpty
+                case (1, .bytes(let at)): key = at
+                case (2, .bytes(let at)): end = at
                 case (4, .varint(let number)): revision = Int64(bitPattern: number)
                 default: break
                 }
             }
         } catch { return false }
-        guard hasKey else { return false }
+        guard !key.isEmpty, isPermitted(bytes.extracting(key), bytes.extracting(end)) else { return false }
         if revision == 0 || (lowest <= revision && revision <= highest) { return true }
         (lowest, highest) = (min(lowest, revision), max(highest, revision))
         return false
+    }
+
+    private mutating func isPermitted(_ key: borrowing RawSpan, _ end: borrowing RawSpan) -> Bool {
+        guard let intervals = readable else { return true }
+        guard intervals.contain(key: key, rangeEnd: end) else {
+            readable = nil
+            return false
+        }
+        if hasReversed || end.isEmpty || KeyInterval.isOpenEnd(end) { return true }
+        hasReversed = KeyRange.compare(key, end) >= 0
+        return !hasReversed
     }
 }
 

@@ -9,10 +9,7 @@ import TestSupport
 import Testing
 
 /// Answers that are read in portions, and the work and memory of each portion.
-@Suite struct LongReadTests {
-    /// A portion may end with a whole leaf, and has keys and bytes.
-    private static let workMax = 3 * ReadWork.portion
-
+@Suite struct AnswerReaderTests {
     /// 3,000 keys with many equal values, versions and revisions, some with a lease, some not flushed.
     private func filled() throws -> Machine {
         let machine = try Machine()
@@ -40,36 +37,17 @@ import Testing
         return query
     }
 
-    /// The message of a read. `between` is called after each portion.
-    private func message(
-        _ read: LongRead, of machine: Machine, between: () throws -> Void = {}
-    ) throws -> [UInt8] {
-        defer { read.release() }
-        func step(_ body: (inout Int) throws -> Void) throws {
-            var work = 0
-            try body(&work)
-            #expect(work <= Self.workMax && machine.environment.openReads == 0)
-            try between()
-        }
-        while !read.isMeasured { try step { try read.measure(&$0) } }
-        let body = read.body(header: [])
-        var message: [UInt8] = []
-        while message.count < body.size {
-            while body.canPrepare { try step { try body.prepare(&$0) } }
-            var piece = [UInt8](repeating: 0, count: min(body.readyBytes, 10_000))
-            let count = try unsafe piece.withUnsafeMutableBytes { try unsafe body.fill($0) }
-            try #require(count > 0)
-            message += piece[..<count]
-        }
-        #expect(body.readyBytes == 0)
-        return message
+    /// The answer in small portions, and in two walks unless it is short.
+    private func read(_ query: RangeQuery, _ machine: Machine) throws -> RangeResponse {
+        let answer = try AnswerReader(query, machine.reads.reduced(to: 8000)) { _ in [] }
+        return try RangeResponse(serializedBytes: machine.drain(answer))
     }
 
-    private func read(_ query: RangeQuery, _ machine: Machine, room: SortRoom = SortRoom()) throws
-        -> RangeResponse
-    {
-        try RangeResponse(
-            serializedBytes: message(LongRead(query, in: machine.keyspace, room: room), of: machine))
+    /// Does the first walk, and returns its work.
+    @discardableResult private func measure(_ answer: AnswerReader) throws -> Int {
+        var work = 0
+        while answer.messageSize == nil { work += try answer.advance(workMax: .max) }
+        return work
     }
 
     @Test func `portions add up to what is read at once`() throws {
@@ -80,7 +58,13 @@ import Testing
             { ($0.maxCreateRevision, $0.limit) = (9, 1200) }, { $0.rangeEnd = bytes("a") },
             { ($0.key, $0.rangeEnd) = (bytes("k10007"), []) }, { ($0.sortTarget, $0.limit) = (.mod, 1500) },
         ]
-        for edit in edits { #expect(try read(query(edit), machine) == machine.range(query(edit))) }
+        for edit in edits {
+            let chunks = try ChunkReader(query(edit), machine.reads, targetBytes: 20_000) { _ in [] }
+            // Protobuf merges messages that follow each other.
+            let merged = try RangeStreamResponse(serializedBytes: machine.drain(chunks)).rangeResponse
+            let isEqual = try read(query(edit), machine) == merged && machine.range(query(edit)) == merged
+            #expect(isEqual, "\(query(edit))")
+        }
     }
 
     @Test(arguments: [RangeQuery.SortTarget.key, .version, .create, .mod, .value])
@@ -100,19 +84,19 @@ import Testing
         }
         let (ascending, descending) = (all.sorted(by: precedes), all.sorted { precedes($1, $0) })
         for (limit, pairs, isDescending) in [
-            (0, 0, true), (10, 9000, false), (1500, 0, false), (0, 9000, true),
+            (0, 0, true), (10, 9000, false), (1500, 0, false), (0, 1500, true), (0, 9000, true),
         ] {
-            let room = SortRoom(pairs: pairs)
+            machine.room = SortRoom(pairs: pairs)
             let sorted = query {
                 ($0.sortTarget, $0.sortOrder) = (target, isDescending ? .descend : .ascend)
                 ($0.limit, $0.keysOnly) = (Int64(limit), limit > 0)
             }
             var expected = Array((isDescending ? descending : ascending).prefix(limit > 0 ? limit : .max))
             if limit > 0 { expected = expected.map { $0.with { $0.value = .init() } } }
-            let response = try read(sorted, machine, room: room)
+            let response = try machine.range(sorted)
             let isEqual = response.kvs == expected
             #expect(isEqual && response.more == (limit > 0) && response.count == 3000)
-            #expect(room.freePairs == pairs)
+            #expect(machine.room.freePairs == pairs)
         }
     }
 
@@ -122,7 +106,11 @@ import Testing
         for (limit, revision) in [(1, 0), (20, 0), (700, 9), (2508, 0), (2509, 0), (2510, 0), (Int64.max, 3)]
         {
             let page = query { ($0.sortOrder, $0.limit, $0.revision) = (.descend, limit, Int64(revision)) }
-            let isEqual = try read(page, machine) == machine.range(page)
+            let (all, found) = (
+                try machine.range(query { $0.revision = page.revision }), try read(page, machine)
+            )
+            #expect(found.count == all.count && found.more == (all.count > limit))
+            let isEqual = found.kvs == all.kvs.suffix(Int(limit)).reversed()
             #expect(isEqual, "\(limit) at \(revision)")
         }
     }
@@ -130,31 +118,33 @@ import Testing
     @Test func `a descending page costs what it returns`() throws {
         let machine = try filled()
         let page = query { ($0.sortOrder, $0.limit) = (.descend, 10) }
-        let read = try LongRead(page, in: machine.keyspace, room: SortRoom())
-        var work = 0
-        while !read.isMeasured { try read.measure(&work) }
-        #expect(read.pairCount == 10 && work < 400)
+        let answer = try machine.answer(page)
+        #expect(try measure(answer) < 400 && answer.pairCount == 10)
     }
 
-    @Test func `a sort with a limit holds a few times the limit`() throws {
+    @Test func `a page of 500 is complete after one step`() throws {
         let machine = try filled()
-        let sorted = query { ($0.sortTarget, $0.sortOrder) = (.key, .descend) }
-        let sort = RangeSort(
-            Listing(sorted, current: machine.revision), by: try #require(Sorting(sorted)), pairs: 10,
-            machine.keyspace.pin(), SortRoom())
-        var (work, held, given) = (0, 0, 0)
-        while !sort.isDone {
-            given += try sort.next(&work)?.length ?? 0
-            held = max(held, sort.heldCount)
+        machine.limits.copiedBytesMax = 10_000
+        let answer = try machine.answer(query { $0.limit = 500 })
+        _ = try answer.advance(workMax: .max)
+        #expect(answer.readyBytes == answer.messageSize && answer.workingBytes < answer.readyBytes / 2)
+    }
+
+    @Test func `a read holds no more than it has announced, and a sort a few times its limit`() throws {
+        let machine = try filled()
+        let sorted = query { ($0.sortTarget, $0.sortOrder, $0.limit) = (.mod, .descend, 10) }
+        for (query, bytes) in [(sorted, 2000), (query(), 16_000), (query { $0.keysOnly = true }, 16_000)] {
+            let answer = try AnswerReader(query, machine.reads.reduced(to: 16_000)) { _ in [] }
+            _ = try machine.drain(answer) { #expect(answer.footprint <= bytes) }
         }
-        #expect(given == 10 && held <= 30)
     }
 
     @Test func `writes and compactions between the portions change nothing`() throws {
         let machine = try filled()
         let expected = try machine.range(query())
         var round = 0
-        let message = try message(LongRead(query(), in: machine.keyspace, room: SortRoom()), of: machine) {
+        machine.limits.copiedBytesMax = 1000
+        let message = try machine.drain(machine.answer(query())) {
             round += 1
             try machine.put("k\(12_999 - round)", "new")
             try machine.delete("k\(12_000 + round)")
@@ -166,17 +156,25 @@ import Testing
         try machine.flush()
     }
 
-    @Test func `an answer that has lost pairs to a compaction is not completed`() throws {
+    @Test(arguments: ["a", "k10001", "k12000"], [false, true])
+    func `an answer whose pin has lapsed is completed only if it has lost nothing`(key: String, isTxn: Bool)
+        throws
+    {
         let machine = try filled()
-        let read = try LongRead(query { $0.limit = 2500 }, in: machine.keyspace, room: SortRoom())
-        var work = 0
-        while !read.isMeasured { try read.measure(&work) }
-        read.release()
-        try machine.delete("k12000")
+        machine.limits.copiedBytesMax = 1000
+        let request = txn(then: [nested(then: [get("k10001"), get("k11", "l")])])
+        func begin() throws -> AnswerReader {
+            try isTxn ? read(request, machine) : machine.answer(query { $0.limit = 2500 })
+        }
+        let (expected, answer) = (try machine.drain(begin()), try begin())
+        try measure(answer)
+        answer.pin.release()
+        try machine.delete(key)
         try machine.put("z", "v")
         try machine.compact(machine.revision)
         try machine.flush()
-        #expect(throws: MVCCError.self) { try read.body(header: []).readAll() }
+        let isRight = (try? machine.drain(answer)) == (key == "a" ? expected : nil)
+        #expect(isRight)
     }
 
     @Test func `a read-only Txn compares and lists in portions`() throws {
@@ -192,15 +190,15 @@ import Testing
         }
         let future = txn(then: [get("k", "l"), get("k", revision: 99)])
         #expect(throws: ReadError.refused(.futureRevision)) {
-            try message(read(future, machine), of: machine)
+            try machine.drain(read(future, machine))
         }
     }
 
-    private func read(_ request: TxnRequest, _ machine: Machine) throws -> LongRead {
+    private func read(_ request: TxnRequest, _ machine: Machine) throws -> AnswerReader {
         let encoded: [UInt8] = try request.serializedBytes()
         let transaction = try unsafe Transaction(decoding: encoded.span.bytes)
         let reading = ReadOnlyTransaction(transaction, request: encoded, isLong: true)
-        return LongRead(reading, in: machine.keyspace, room: SortRoom())
+        return AnswerReader(reading, machine.reads) { _ in [] }
     }
 
     @Test(arguments: 1...20 as ClosedRange<UInt64>)
@@ -225,49 +223,32 @@ import Testing
             return txn(compares, then: operations(depth: depth), else: operations(depth: depth))
         }
         let whole = txn(then: (0..<3).map { _ in .with { $0.requestTxn = request(depth: 1) } })
-        let answer = try TxnResponse(serializedBytes: message(read(whole, machine), of: machine))
+        machine.limits.copiedBytesMax = 100
+        let answer = try TxnResponse(serializedBytes: machine.drain(read(whole, machine)))
+        machine.limits = ReadLimits()
         let isEqual = try answer == machine.txn(whole).response
         #expect(isEqual && answer.responses.count == 3)
     }
 
-    /// Writes, and Ranges that see them, beside 4,500 fields in a branch that is taken or not.
-    private func mixed(_ reads: [RequestOp], isLong: Bool) -> TxnRequest {
-        var remove = del("k105", "l")
-        remove.requestDeleteRange.prevKv = true
-        let padding = Array(
-            repeating: nested(then: Array(repeating: get("a"), count: 50)), count: isLong ? 30 : 0)
-        let never = [compare("a", .version, .less, .version(0))]
-        let inner = txn(never, then: padding, else: [get("k10001"), del("none"), remove] + reads)
-        return txn(then: [
-            get("k10001"), del("nothing"), get("a"), put("k10001", "new"), .with { $0.requestTxn = inner },
-            nested(then: []), get("k1", "k2"), put("z", "last"),
-        ])
-    }
-
-    @Test func `the Ranges of a long Txn that writes are answered as if they were applied`() throws {
-        let reads = [get("k10001", revision: 9), get("k10002", revision: 3), get("k10001", revision: 5)]
-        let (short, long) = (try filled(), try filled())
-        let expected = try short.txn(mixed(reads, isLong: false)).response
-        guard case .deferred(let deferred) = try long.perform(.txn, mixed(reads, isLong: true)) else {
-            Issue.record("the apply step has built the answer")
-            return
-        }
-        #expect(deferred.omitted?.count == 7 && deferred.listings.count == 1)
-        try long.compact(long.revision)
-        _ = try long.flusher.flush()
-        let answer = try TxnResponse(serializedBytes: message(LongRead(deferred, room: SortRoom()), of: long))
-        let isEqual = answer == expected
-        #expect(isEqual)
+    @Test func `a Txn that writes keeps the oldest revision that it reads`() throws {
+        let machine = try filled()
+        let expected = try machine.range(query { $0.revision = 3 }).kvs
+        let reads = [get("a", revision: -1), get("a", revision: 9), get("k", "l", revision: 3)]
+        let outcome = try machine.perform(.txn, txn(then: [del("k", "l")] + reads))
+        try machine.compact(machine.revision)
+        for _ in 0..<3 { _ = try machine.flusher.flush() }
+        let answer: TxnResponse = try machine.read(deferred: outcome)
+        #expect(answer.responses.last?.responseRange.kvs == expected)
     }
 
     @Test(arguments: [([9, 7, 99, 8, 2], StoreError.futureRevision), ([9, 7, 8, 2, 99], .compacted)])
-    func `the first Range that cannot be read refuses a long Txn`(revisions: [Int64], error: StoreError)
+    func `the first Range that cannot be read refuses a Txn`(revisions: [Int64], error: StoreError)
         throws
     {
         let machine = try filled()
         try machine.compact(5)
         let (before, reads) = (machine.revision, revisions.map { get("a", revision: $0) })
-        #expect(throws: error) { try machine.txn(mixed(reads, isLong: true)) }
+        #expect(throws: error) { try machine.txn(txn(then: [put("z"), nested(then: reads)])) }
         #expect(machine.revision == before)
     }
 
@@ -276,10 +257,9 @@ import Testing
         try machine.put("k", String(repeating: "v", count: 300))
         let flat = txn(then: Array(repeating: get("k"), count: 4096))
         let measured = try read(flat, machine)
-        var work = 0
-        while !measured.isMeasured { try measured.measure(&work) }
-        #expect(measured.body(header: []).bytes == nil && measured.listingCount == 4096)
-        let answer = try TxnResponse(serializedBytes: message(read(flat, machine), of: machine))
+        try measure(measured)
+        #expect(measured.footprint < 100 && measured.listingCount == 4096)
+        let answer = try TxnResponse(serializedBytes: machine.drain(measured))
         #expect(answer.responses.count { $0.responseRange.kvs.first?.value.count == 300 } == 4096)
     }
 
@@ -291,17 +271,10 @@ import Testing
         let request = txn(then: [
             get("k", "l"), replace, nested(then: [remove, get("k", "l")]), del("k12", "l"), get("k", "l"),
         ])
-        guard case .deferred(let deferred) = try machine.perform(.txn, request) else {
-            Issue.record("the apply step has built the answer")
-            return
-        }
-        #expect(deferred.outline.count < 100)
+        let outcome = try machine.perform(.txn, request)
         try machine.compact(machine.revision)
         _ = try machine.flusher.flush()
-        let responses = try TxnResponse(
-            serializedBytes: message(LongRead(deferred, room: SortRoom()), of: machine)
-        )
-        .responses
+        let responses = try (machine.read(deferred: outcome) as TxnResponse).responses
         let inner = responses[2].responseTxn.responses
         let listed = [
             responses[0].responseRange.kvs, [responses[1].responsePut.prevKv],
@@ -314,43 +287,26 @@ import Testing
         #expect(isEqual && text(left[1].value) == "new" && responses[3].responseDeleteRange.deleted == 1000)
     }
 
-    @Test func `the previous pairs of a large delete are read after it`() throws {
-        let machine = try filled()
-        let before = try machine.range(query()).kvs
-        guard case .deferred(let deferred) = try machine.delete("k", "l"),
-            case .deleteRange(machine.revision, 3000, let previous) = try deferred.whole()
-        else {
-            Issue.record("the apply step has built the answer")
-            return
+    @Test func `a large previous pair is read after its write`() throws {
+        let machine = try Machine()
+        try machine.put("k", String(repeating: "v", count: 5000))
+        let request = PutRequest.with {
+            ($0.key, $0.value, $0.prevKv) = (Data("k".utf8), Data(count: 6000), true)
         }
-        let isEqual = try previous.map { try KeyValue(serializedBytes: $0) } == before
-        #expect(isEqual)
+        let outcomes = (try machine.perform(.put, request), try machine.delete("k"))
+        #expect(try (machine.read(deferred: outcomes.0) as PutResponse).prevKv.value.count == 5000)
+        let deletion: DeleteRangeResponse = try machine.read(deferred: outcomes.1)
+        #expect(deletion.deleted == 1 && deletion.prevKvs.map(\.value) == [request.value])
+        #expect(machine.keyspace.needed.readCount == 0)
     }
 
     @Test func `64 times 64 Ranges of a large value are measured without a copy`() throws {
         let machine = try Machine()
         try machine.put("k", String(repeating: "v", count: 1_000_000))
         let inner = nested(then: Array(repeating: get("k"), count: 64))
-        guard
-            case .deferred(let deferred) = try machine.perform(
-                .txn, txn(then: Array(repeating: inner, count: 64)))
-        else {
-            Issue.record("the apply step has built the answer")
-            return
-        }
-        let read = LongRead(deferred, room: SortRoom())
-        var work = 0
-        while !read.isMeasured { try read.measure(&work) }
-        #expect(deferred.outline.count < 50_000 && read.body(header: []).size > 4_096_000_000)
-    }
-
-    @Test func `a member on which no call waits reads nothing for an answer`() throws {
-        let machine = try filled()
-        var draft = AnswerDraft(isAwaited: false)
-        let write = machine.keyspace.beginWrite()
-        let previous = try draft.previous(bytes("a"), field: 3, in: write)
-        let range = try draft.list(query(), in: write)
-        #expect(previous.isEmpty && range == nil)
-        #expect(draft.deferred(revision: 1, outline: [], isTransaction: true, in: machine.keyspace) == nil)
+        let answer = try machine.answer(
+            deferred: machine.perform(.txn, txn(then: Array(repeating: inner, count: 64))))
+        try measure(answer)
+        #expect(answer.footprint < 2000 && answer.messageSize ?? 0 > 4_096_000_000)
     }
 }
