@@ -254,7 +254,7 @@ private final class TestStream {
         let stream = TestStream(member)
         try stream.create("k") { ($0.rangeEnd, $0.prevKv) = (data("l"), true) }
         try deleteAll(member)
-        member.advance(WatchStream.keepingTime + .seconds(1))
+        member.advance(.seconds(31))
         let _: CompactionResponse = try member.call(.compact, CompactionRequest.with { $0.revision = 32 })
         for _ in 0..<30 { member.allow(stream.id, 64 * 1024) }
         #expect(member.status(stream.id)?.code == 14 && member.watcherCount == 0)

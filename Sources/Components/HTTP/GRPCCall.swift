@@ -43,6 +43,8 @@ package final class GRPCCall: HTTP2Stream {
     package var placeInLog: Reservation?
     /// What its answer holds besides the queued bytes (`reserveAnswer`).
     var answerMemory: Reservation?
+    /// If true, its client may leave a `MessageSource` unread for longer than `HTTPLimits.stallTimeout`.
+    package var mayStall = false
     /// Nil unless messages wait for the handler.
     var backlog: InputBacklog?
     /// True while its messages wait because the connection had too much unread when the call began.

@@ -336,7 +336,7 @@ import Synchronization
     /// Resets a stream whose client has read nothing of a message source for too long, because the source
     /// keeps a view of the database open. Otherwise returns when that time ends.
     private func cutOff(_ call: GRPCCall, _ now: MonotonicTime) -> MonotonicTime? {
-        guard call.outbound.sourceCount > 0 else { return nil }
+        guard call.outbound.sourceCount > 0, !call.mayStall else { return nil }
         if call.outbound.readyCount == 0 { call.lastProgress = now }  // the client waits for the server
         // The client would take more of this stream, which waits for its turn among many.
         if call.sendWindow > 0 { call.lastProgress = max(call.lastProgress, lastProgress) }

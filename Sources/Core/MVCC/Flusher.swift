@@ -122,8 +122,9 @@ package struct Flusher: ~Copyable {
         let compacted = keyspace.compactedRevision
         keyspace.needed.makeUrgent(through: compacted)
         if keyspace.needed.isOperatorWaiting {
-            while let next = compactions.first, next.revision <= compacted, mayDelete(next) {
-                _ = try flushInTurn()
+            while let next = compactions.first, next.revision <= compacted {
+                let report = try flushInTurn()
+                if report.deleted == 0, report.endedCompaction == nil { break }
             }
         }
         do throws(BackendError) {

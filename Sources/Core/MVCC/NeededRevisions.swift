@@ -56,8 +56,16 @@ package final class NeededRevisions: Sendable {
     /// The reads that compactions have passed.
     package var lapsedCount: Int { state.withLock { $0.lapsedCount } }
 
+    /// Applies `patience` to a watcher in the middle of a response. Its hub holds one revision for all its
+    /// watchers, and gives up each by itself.
+    package func isOverdue(stalled: Duration, total: Duration) -> Bool {
+        let patience = patience
+        return total >= patience.total || stalled >= patience.stalled
+            || stalled >= patience.stalledIfUrgent && isOperatorWaiting
+    }
+
     /// Whether an urgent compaction is held back.
-    package var isOperatorWaiting: Bool {
+    var isOperatorWaiting: Bool {
         state.withLock { state in state.holds.values.contains { $0.revision < state.urgentThrough } }
     }
 

@@ -31,7 +31,7 @@ package struct ServingLimits: Sendable {
     package var readAnswerBytes = 64 << 10
     /// The same for the pairs in the answer to a write.
     package var writeAnswerBytes = 16 << 10
-    /// For a message that has to be made whole, such as a chunk of a RangeStream.
+    /// For a message that has to be made whole, such as a list of leases.
     package var wholeAnswerBytes = 1 << 20
 
     // The log.

@@ -136,6 +136,7 @@ extension LoopServices {
         for read in requests.reads.removeExpired(now: now) { requests.fail(read, requests.timeoutStatus()) }
         requests.retryReads()
         responder.clients.tick()
+        kv.tick()
         loops.tick()
         auth.tick()
         expiry?.tick()
@@ -150,7 +151,7 @@ extension LoopServices {
     private func perform(_ read: PendingRead, isAdmitted: Bool = false) {
         if let (call, method) = read.call {
             guard call.isOpen else { return }
-            let room = answerBytes(of: method)
+            let room = requests.scheduler.limits.readAnswerBytes
             if !isAdmitted, !call.admitsAnswer(bytes: room), let size = read.listingBytes {
                 return requests.awaitRoom(for: call, method, bytes: room, holding: size) { [self] in
                     perform(read, isAdmitted: true)
@@ -176,6 +177,7 @@ extension LoopServices {
 
     private func answer(_ waiter: Waiter, _ deferred: DeferredAnswer) {
         switch waiter {
+        case .put(let call): kv.respond(call, .put, deferred)
         case .txn(let call): kv.respond(call, .txn, deferred)
         case .deleteRange(let call): kv.respond(call, .deleteRange, deferred)
         case .step(let step): step.replied(.deferred(deferred))

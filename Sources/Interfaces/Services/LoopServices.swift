@@ -202,26 +202,20 @@ package final class LoopServices: GRPCApplication {
         dispatch(call, method, bytes)
     }
 
-    /// The memory for which a read has to be admitted.
-    func answerBytes(of method: Method) -> Int {
-        let scheduler = requests.scheduler
-        return method == .rangeStream ? scheduler.limits.wholeAnswerBytes : scheduler.limits.readAnswerBytes
-    }
-
     /// Starts a call, once there is room for its answer if that is a list. Writes and Txns ask for room when
     /// they are decoded.
     private func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
         // The spans do not outlive `request`.
         switch method {
         case .range, .rangeStream:
-            let room = answerBytes(of: method)
+            let room = requests.scheduler.limits.readAnswerBytes
             if call.admitsAnswer(bytes: room) { return start(call, method, bytes) }
             let request = bytes.copied()
             requests.awaitRoom(for: call, method, bytes: room, holding: request.count) { [self] in
                 unsafe start(call, method, request.span.bytes)
             }
         case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList, .clients, .prefixes:
-            let (request, room) = (bytes.copied(), answerBytes(of: method))
+            let (request, room) = (bytes.copied(), requests.scheduler.limits.readAnswerBytes)
             requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) { [self] in
                 unsafe start(call, method, request.span.bytes)
             }

@@ -21,6 +21,7 @@ package struct ServicesLimits: Sendable {
     /// --watch-progress-notify-interval.
     package var progressInterval: Duration = .seconds(600)
     package var membershipRules = MembershipRules(isStrict: true, learnersMax: 1)
+    package var reads = ReadLimits()
     /// --bcrypt-cost.
     package var bcryptCost = 10
     /// Whether leases' remaining time is written to the log (feature LeaseCheckpoint, off by default).
@@ -80,7 +81,7 @@ package struct ServicesContext: Sendable {
     package var isHealing: (@Sendable () -> Bool)?
     /// While it returns a status, only the calls of an operator are served.
     package var refusal: @Sendable () -> GRPCStatus? = { nil }
-    let sortRoom = SortRoom()
+    let sortRoom: SortRoom
 
     var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }
 
@@ -97,6 +98,7 @@ package struct ServicesContext: Sendable {
         self.member = member
         self.clusterID = clusterID
         self.limits = limits
+        sortRoom = SortRoom(pairs: limits.reads.sortedPairsMax)
         self.engine = engine
         self.keyspace = keyspace
         self.lessor = lessor

@@ -11,6 +11,12 @@ extension GRPCCall {
         return account.share
     }
 
+    /// When the client last took bytes from the connection. Nil if it has closed the window of this call, which
+    /// then does not merely wait behind others.
+    package var progressAhead: MonotonicTime? {
+        isInner || sendWindow > 0 ? account?.session?.lastProgress : nil
+    }
+
     /// Queues a task in the lane of this call's connection.
     package func schedule(_ task: any ScheduledTask, needing amount: Int = 0, of resource: Resource = .time) {
         share.scheduler.submit(task, for: share, needing: amount, of: resource)

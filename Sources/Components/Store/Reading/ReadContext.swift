@@ -24,7 +24,8 @@ package struct ReadContext {
     /// The direct path, which needs no pin. Returns nil unless the Range is of one key, whose pair may be copied.
     /// `header` gets the revision, and the size of the rest of the message.
     package func answerDirectly(
-        _ query: borrowing RangeQuery, header: (_ revision: Int64, _ size: Int) -> [UInt8]
+        _ query: borrowing RangeQuery, bytesMax: Int = .max,
+        header: (_ revision: Int64, _ size: Int) -> [UInt8]
     ) throws(ReadError) -> (message: [UInt8], pairs: Int)? {
         guard query.rangeEnd.isEmpty else { return nil }
         do throws(MVCCError) {
@@ -32,7 +33,7 @@ package struct ReadContext {
             defer { selection.release() }
             let pairs = PairPortion(selection, count: selection.matches.count, isKeysOnly: query.keysOnly)
             let size = try pairs.size() + 2 * selection.count
-            guard size <= limits.copiedBytesMax else { return nil }
+            guard size <= min(bytesMax, limits.copiedBytesMax) else { return nil }
             var message = header(selection.currentRevision, size)
             try pairs.append(to: &message)
             message.appendTotals(more: false, count: Int64(selection.count))

@@ -58,20 +58,6 @@ final class ConcurrencyService {
         }
     }
 
-    /// As `findPair`, after the memory for an answer with the leader's value is reserved.
-    func findLeader(
-        of queue: Queue, for step: any QueueStep, _ call: GRPCCall, _ method: Method,
-        found: @escaping (_ leader: KeyValue?, _ revision: Int64) -> Void
-    ) {
-        let room = context.limits.serving.wholeAnswerBytes
-        requests.reserveAnswer(for: call, method, bytes: room, refused: step.failed) { [self] in
-            findPair(queue.oldest, for: step, call) { leader, revision in
-                call.reserveAnswer(bytes: 0)
-                found(leader, revision)
-            }
-        }
-    }
-
     func endAll(_ status: GRPCStatus) {
         for call in open.values { call.end(status) }
         open.removeAll()
@@ -81,48 +67,45 @@ final class ConcurrencyService {
     /// may do so in a later pass, if the call is still open then. `step` fails if the call may not read the
     /// range.
     func findPair(
-        _ query: RangeQuery, for step: any QueueStep, _ call: GRPCCall,
+        _ query: RangeQuery, for step: any QueueStep, _ call: GRPCCall, _ method: Method,
         found: @escaping (_ pair: KeyValue?, _ revision: Int64) -> Void
     ) {
-        if context.auth.isEnabled, let refusal = access.refusalOfReading(call, query.key, query.rangeEnd) {
-            return step.failed(refusal)
-        }
-        var message: [UInt8] = []
-        let revision: Int64
-        do throws(ReadError) {
-            var allowance = kv.takeAllowance()
-            let answer = try allowance.answer(query, from: kv.reader)
-            kv.immediateWork = allowance.work
-            guard let answer else {
-                let read = try LongRead(query, in: context.keyspace, room: context.sortRoom)
-                return complete(read, for: step, call) { (answer: RangeResponse) in
-                    found(answer.kvs.first, read.revision)
-                }
+        let limits = context.limits.serving
+        let room = query.keysOnly ? limits.writeAnswerBytes : limits.wholeAnswerBytes
+        requests.reserveAnswer(for: call, method, bytes: room, holding: query.keyBytes, refused: step.failed)
+        { [self] in
+            if context.auth.isEnabled, let refusal = access.refusalOfReading(call, query.key, query.rangeEnd)
+            {
+                return step.failed(refusal)
             }
-            defer { answer.release() }
-            revision = answer.revision
-            do throws(MVCCError) { try answer.append(to: &message) } catch { throw .failed(error) }
-        } catch {
-            return fail(step, error)
+            do throws(ReadError) {
+                let reader = try AnswerReader(query, readContext(for: call), header: kv.header)
+                collect(reader, for: step, call) { (answer: RangeResponse) in
+                    found(answer.kvs.first, answer.header.revision)
+                }
+            } catch {
+                fail(step, error)
+            }
         }
-        guard let answer = try? RangeResponse(serializedBytes: message) else {
-            return step.failed(.readFailed)
-        }
-        found(answer.kvs.first, revision)
     }
 
-    /// Lets a read take turns with those of other clients, and calls `done` with its answer.
-    func complete<Response: SwiftProtobuf.Message>(
-        _ read: LongRead, for step: any QueueStep, _ call: GRPCCall, done: @escaping (Response) -> Void
+    func readContext(for call: GRPCCall) -> ReadContext {
+        kv.readContext(for: call, admitted: context.limits.serving.writeAnswerBytes)
+    }
+
+    /// Calls `done` with the answer, at once or after turns, and ends the reservation that the call has for it.
+    func collect<Response: SwiftProtobuf.Message>(
+        _ reader: AnswerReader, for step: any QueueStep, _ call: GRPCCall, done: @escaping (Response) -> Void
     ) {
-        let task = InnerRead(read, for: call) { [self] result in
+        let request = ReadTask.Request.lookup { [self] result in
+            call.reserveAnswer(bytes: 0)
             switch result.map({ try? Response(serializedBytes: $0) }) {
             case .success(let response?): done(response)
             case .success(nil): step.failed(.readFailed)
             case .failure(let error): fail(step, error)
             }
         }
-        call.schedule(task)
+        ReadTask(kv, call, request, reader, holding: 0).start()
     }
 
     private func fail(_ step: any QueueStep, _ error: ReadError) {

@@ -54,7 +54,7 @@ final class ObserveStream: InnerCall {
 
     func readable() {
         guard case .finding = state else { return }
-        service.findLeader(of: queue, for: self, call, .observe) { [self] leader, revision in
+        service.findPair(queue.oldest, for: self, call, .observe) { [self] leader, revision in
             guard let leader else {
                 state = .awaiting(watch(queue.range, from: revision, wantsDeletes: false))
                 return

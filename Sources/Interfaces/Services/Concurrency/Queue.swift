@@ -21,20 +21,20 @@ struct Queue {
     /// Finds the pair that was created first: the holder of the lock, or the leader.
     var oldest: RangeQuery { first(.ascend) }
 
-    /// The same as an operation of a Txn.
+    /// The same as an operation of a Txn, without the value.
     var getOldest: RequestOp {
         .with {
             $0.requestRange = .with {
                 ($0.key, $0.rangeEnd, $0.limit) = (prefix, end, 1)
-                ($0.sortOrder, $0.sortTarget) = (.ascend, .create)
+                ($0.sortOrder, $0.sortTarget, $0.keysOnly) = (.ascend, .create, true)
             }
         }
     }
 
-    /// Finds the pair that was created last before `revision`.
+    /// Finds the key that was created last before `revision`.
     func newest(before revision: Int64) -> RangeQuery {
         var query = first(.descend)
-        query.maxCreateRevision = revision - 1
+        (query.maxCreateRevision, query.keysOnly) = (revision - 1, true)
         return query
     }
 

@@ -3,6 +3,7 @@ import FoundationEssentials
 import HTTP
 import MVCC
 import Scheduling
+import Scheduling
 import Store
 import SwiftProtobuf
 
@@ -68,7 +69,11 @@ final class QueueCall: InnerCall {
         let request = TxnRequest(
             if: key, wasCreatedAt: 0, then: [.put(key, value, lease: lease), queue.getOldest],
             else: [.get(key), queue.getOldest])
-        service.requests.propose(.txn, request.encoded, for: self)
+        let room = service.context.limits.serving.writeAnswerBytes
+        service.requests.reserveAnswer(for: call, method, bytes: room, holding: value.count, refused: failed)
+        {
+            self.service.requests.propose(.txn, request.encoded, for: self)
+        }
     }
 
     // Answers.
@@ -87,7 +92,7 @@ final class QueueCall: InnerCall {
         }
     }
 
-    /// Takes the answer to a Txn. With `deferred` some of its pairs are not read yet.
+    /// Takes the answer to a Txn. With `deferred` its Ranges are not read yet.
     private func answered(_ response: [UInt8], revision: Int64, deferred: DeferredAnswer?) {
         guard let answer = try? TxnResponse(serializedBytes: response) else { return failed(.readFailed) }
         switch state {
@@ -95,9 +100,9 @@ final class QueueCall: InnerCall {
             joinRevision = revision
             // From now on the key is removed if the call ends.
             if answer.succeeded { ownRevision = revision }
-            guard let deferred else { return joined(answer) }
-            let read = LongRead(deferred, room: service.context.sortRoom)
-            return service.complete(read, for: self, call) { [self] in joined($0) }
+            guard let deferred else { fatalError("The Ranges of a Txn were answered by the apply thread.") }
+            let reader = AnswerReader(deferred, service.readContext(for: call), header: service.kv.header)
+            return service.collect(reader, for: self, call) { [self] in joined($0) }
         case .proclaiming: if answer.succeeded { find() } else { failed(.electionNotLeader) }
         // Cancelled while the key was on its way into the queue.
         case .over: if answer.succeeded, ownRevision == 0 { leave() }
@@ -128,7 +133,8 @@ final class QueueCall: InnerCall {
 
     func readable() {
         guard case .finding = state else { return }
-        service.findPair(queue.newest(before: ownRevision), for: self, call) { [self] before, revision in
+        service.findPair(queue.newest(before: ownRevision), for: self, call, method) {
+            [self] before, revision in
             guard let before else { return isFirst() }
             var options = WatchOptions(range: KeyRange(key: Array(before.key)), startRevision: revision)
             options.wantsPuts = false
@@ -140,7 +146,9 @@ final class QueueCall: InnerCall {
     /// Nobody is before us, if we are still there ourselves.
     private func isFirst() {
         if method == .campaign { return succeed(revision: joinRevision) }
-        service.findPair(RangeQuery(key: Array(key)), for: self, call) { [self] own, revision in
+        var query = RangeQuery(key: Array(key))
+        query.keysOnly = true
+        service.findPair(query, for: self, call, method) { [self] own, revision in
             if own == nil { failed(.sessionExpired) } else { succeed(revision: revision) }
         }
     }

@@ -75,7 +75,7 @@ final class SingleStepCall: InnerCall {
 
     func readable() {
         guard !isOver, case .leader(let name) = step else { return }
-        service.findLeader(of: Queue(name: name), for: self, call, method) { [self] leader, revision in
+        service.findPair(Queue(name: name).oldest, for: self, call, method) { [self] leader, revision in
             guard let leader else { return failed(.electionNoLeader) }
             let header = service.responder.responses.begin(revision: revision)
             succeed(header + LeaderResponse.with { $0.kv = leader }.encoded)

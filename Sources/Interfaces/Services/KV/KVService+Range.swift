@@ -7,12 +7,33 @@ import Scheduling
 import Store
 import Wire
 
-/// Reads of the key space: Range and read-only Txns, evaluated on this loop.
+/// Reads of the key space: Range, RangeStream and read-only Txns, evaluated on this loop.
 extension KVService {
-    /// The units (`ReadWork`) that all reads of a pass may take at once. When they are spent, each read still
-    /// gets `immediateWorkMin`, so that small ones never wait for turns.
-    static let immediateWorkMax = 2 * ReadWork.portion
-    private static let immediateWorkMin = ReadWork.portion / 8
+    /// The units that a read may take at once. All reads of a pass share two portions. When these are spent,
+    /// each still gets a little, so that small ones never wait for turns.
+    var immediateWork: Int {
+        let portion = reads.limits.portionWork
+        return max(2 * portion - workOfPass, portion / 8, 1)
+    }
+
+    /// The context for a read that is admitted with so many bytes. Unless more is free, it keeps within them
+    /// by smaller portions.
+    func readContext(for call: GRPCCall, admitted bytes: Int? = nil) -> ReadContext {
+        let (wanted, scheduler) = (reads.limits.workingBytes, requests.scheduler)
+        if wanted <= scheduler.freeAnswerBytes, call.hasRoom(forAnswer: wanted) { return reads }
+        return reads.reduced(to: bytes ?? scheduler.limits.readAnswerBytes)
+    }
+
+    func header(revision: Int64) -> [UInt8] { responder.responses.begin(revision: revision) }
+
+    func endOfPass() {
+        workOfPass = 0
+        reader.closeView()
+    }
+
+    func tick() {
+        for read in pausedReads.values { read.followConnection() }
+    }
 
     func range(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         let query: RangeQuery
@@ -43,8 +64,8 @@ extension KVService {
 
     /// Answers the query, and counts the time since `began`, when this loop had finished its earlier work.
     func evaluate(_ call: GRPCCall, _ query: RangeQuery, since began: MonotonicTime) {
-        if let read = answer(call, query) {
-            call.schedule(LongReadCall(self, call, .range(query, since: began), read))
+        if let reader = answer(call, query) {
+            ReadTask(self, call, .range(query, since: began), reader, holding: query.keyBytes).start()
         } else {
             countRange(since: began)
         }
@@ -57,8 +78,8 @@ extension KVService {
             nanoseconds: max(0, responder.lastCall.ended.nanoseconds - began.nanoseconds))
     }
 
-    /// Ends the call, or returns the read that it needs turns for.
-    private func answer(_ call: GRPCCall, _ query: RangeQuery) -> LongRead? {
+    /// Ends the call, or returns the reader of its answer.
+    private func answer(_ call: GRPCCall, _ query: RangeQuery) -> AnswerReader? {
         let authRevision = context.auth.isEnabled ? context.auth.revision : nil
         if authRevision != nil, let refusal = access.refusalOfReading(call, query.key, query.rangeEnd) {
             responder.finish(call, .range, refusal)
@@ -66,25 +87,20 @@ extension KVService {
         }
         responder.counters.ranges += 1
         do throws(ReadError) {
-            var allowance = takeAllowance()
-            let answer = try allowance.answer(query, from: reader)
-            immediateWork = allowance.work
-            guard let answer else {
-                let read = try LongRead(query, in: context.keyspace, room: context.sortRoom)
+            let direct = try reads.answerDirectly(query, bytesMax: requests.scheduler.limits.readAnswerBytes)
+            { responder.responses.begin(revision: $0, reserving: $1) }
+            guard let (message, pairs) = direct else {
+                let reader = try AnswerReader(query, readContext(for: call)) { header(revision: $0) }
                 try checkPermissions(of: authRevision)
-                return read
+                return reader
             }
             try checkPermissions(of: authRevision)
-            do throws(MVCCError) { try respond(call, answer) } catch { throw .failed(error) }
-            noteRead(call, query, pairs: answer.length)
+            responder.respond(call, .range, message)
+            noteRead(call, query, pairs: pairs)
         } catch {
             responder.finish(call, .range, error)
         }
         return nil
-    }
-
-    func takeAllowance() -> ReadAllowance {
-        ReadAllowance(work: max(immediateWork, Self.immediateWorkMin))
     }
 
     /// Refuses a read whose state is chosen, if the permissions have changed since they were checked.
@@ -97,70 +113,65 @@ extension KVService {
             call, .range, "read-only range ", RequestText.text(of: query), "range_response_count:\(pairs)")
     }
 
-    private func respond(_ call: GRPCCall, _ answer: RangeAnswer) throws(MVCCError) {
-        let size = try answer.bodySize()
-        let isCopied = size <= ReadWork.copiedBytesMax
-        var message = responder.responses.begin(revision: answer.revision, reserving: isCopied ? size : 0)
-        if isCopied {
-            try answer.append(to: &message)
-            answer.release()
-            return responder.respond(call, .range, message)
+    func rangeStream(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        guard let query = try? RangeQuery(decoding: bytes) else {
+            return responder.finish(call, .rangeStream, .malformedRequest)
         }
-        guard size <= Responder.messageBytesMax else {
-            answer.release()
-            return responder.finish(call, .range, .answerTooLarge(size))
+        do { try query.validate() } catch { return responder.finish(call, .rangeStream, GRPCStatus(error)) }
+        let isByKey = query.sortTarget == .key && query.sortOrder != .descend
+        if !isByKey && query.sortOrder != RangeQuery.SortOrder.none {
+            return responder.finish(call, .rangeStream, .streamSortUnsupported)
         }
-        responder.respond(call, .range, from: RangeMessage(try RangeBody(answer, header: message), of: self))
+        if query.isFiltered { return responder.finish(call, .rangeStream, .streamFiltersUnsupported) }
+        if query.serializable {
+            startStreaming(call, query)
+        } else {
+            requests.reads.gather(.rangeStream(call, query))
+        }
     }
 
-    func endOfPass() {
-        immediateWork = Self.immediateWorkMax
-        if !pulled.isEmpty { parkPulled() }
-    }
-
-    /// Releases the resources of unfinished large answers at the end of a pass, because their clients may be
-    /// slow. Until a client goes on, its answer holds no reader slot and no page of the database, only the
-    /// list of what is left.
-    private func parkPulled() {
-        for message in pulled { message.park() }
-        pulled.removeAll(keepingCapacity: true)
+    func startStreaming(_ call: GRPCCall, _ query: RangeQuery) {
+        if context.auth.isEnabled, let refusal = access.refusalOfReading(call, query.key, query.rangeEnd) {
+            return responder.finish(call, .rangeStream, refusal)
+        }
+        responder.counters.ranges += 1
+        do {
+            let reader = try ChunkReader(
+                query, readContext(for: call), targetBytes: context.limits.requestBytesMax
+            ) {
+                header(revision: $0)
+            }
+            call.mayStall = true
+            ReadTask(self, call, .rangeStream, reader, holding: query.keyBytes).start()
+        } catch {
+            responder.finish(call, .rangeStream, error)
+        }
     }
 
     func evaluate(_ call: GRPCCall, _ transaction: ReadOnlyTransaction) {
-        let authRevision = context.auth.isEnabled ? context.auth.revision : nil
-        guard case .decoded(let decoded) = transaction.form else {
-            guard authRevision != nil else { return beginLongRead(call, transaction, nil) }
-            let check = access.checkOfReading(call)
-            return requests.offload(for: call, .txn, holding: transaction.request.count) {
-                let request = transaction.request
-                // The span does not outlive `request`.
-                return (try? unsafe Transaction(decoding: request.span.bytes)).flatMap(check)
-            } then: { [unowned self] refusal in
-                if let refusal { return responder.finish(call, .txn, refusal) }
-                beginLongRead(call, transaction, authRevision)
-            }
+        guard context.auth.isEnabled else { return read(call, transaction, checkedAt: nil) }
+        let (authRevision, check) = (context.auth.revision, access.checkOfReading(call))
+        if case .decoded(let decoded) = transaction.form {
+            if let refusal = check(decoded) { return responder.finish(call, .txn, refusal) }
+            return read(call, transaction, checkedAt: authRevision)
         }
-        if authRevision != nil, let refusal = access.checkOfReading(call)(decoded) {
-            return responder.finish(call, .txn, refusal)
-        }
-        do throws(ReadError) {
-            var allowance = takeAllowance()
-            let answer = try decoded.read(from: reader, within: &allowance)
-            immediateWork = allowance.work
-            guard let answer else { return beginLongRead(call, transaction, authRevision) }
-            try checkPermissions(of: authRevision)
-            respondTxn(call, revision: answer.revision, response: answer.response)
-            noteRead(call, transaction, ranges: answer.ranges, size: answer.response.count)
-        } catch {
-            responder.finish(call, .txn, error)
+        // The room for which it was admitted is kept while another thread checks the permissions.
+        call.reserveAnswer(bytes: requests.scheduler.limits.readAnswerBytes)
+        requests.offload(for: call, .txn, holding: transaction.request.count) {
+            let request = transaction.request
+            // The span does not outlive `request`.
+            return (try? unsafe Transaction(decoding: request.span.bytes)).flatMap(check)
+        } then: { [unowned self] refusal in
+            if let refusal { return responder.finish(call, .txn, refusal) }
+            call.reserveAnswer(bytes: 0)
+            read(call, transaction, checkedAt: authRevision)
         }
     }
 
-    private func beginLongRead(_ call: GRPCCall, _ transaction: ReadOnlyTransaction, _ authRevision: UInt64?)
-    {
-        let read = LongRead(transaction, in: context.keyspace, room: context.sortRoom)
+    private func read(_ call: GRPCCall, _ transaction: ReadOnlyTransaction, checkedAt authRevision: UInt64?) {
+        let reader = AnswerReader(transaction, readContext(for: call)) { header(revision: $0) }
         do { try checkPermissions(of: authRevision) } catch { return responder.finish(call, .txn, error) }
-        call.schedule(LongReadCall(self, call, .readOnly(transaction), read))
+        ReadTask(self, call, .readOnly(transaction), reader, holding: transaction.request.count).start()
     }
 
     /// Counts a read-only Txn that was answered just now.
@@ -169,47 +180,6 @@ extension KVService {
         if ranges > 1 { responder.counters.readTxns += 1 }
         responder.noteRead(call, .txn, "read-only txn ", transaction.text, "size:\(size)")
     }
-}
-
-/// A RangeResponse that is sent in pieces. It holds a view of the database within a pass only.
-final class RangeMessage: MessageSource {
-    /// Nil when the message is sent. It stays in `KVService.pulled` until the next pass ends, and must not
-    /// keep its list of matches while that pass makes the list for the client's next Range.
-    private var body: RangeBody?
-    private let service: KVService
-    /// True while this is in `KVService.pulled`.
-    private var isPulled = false
-    let size: Int
-
-    init(_ body: RangeBody, of service: KVService) {
-        self.body = body
-        self.service = service
-        size = body.size
-        notePulled()
-    }
-
-    private func notePulled() {
-        if isPulled { return }
-        isPulled = true
-        service.pulled.append(self)
-    }
-
-    func park() {
-        isPulled = false
-        body?.park()
-    }
-
-    /// Returns 0 when the database fails, or when the client was so slow that the rest of the answer is
-    /// compacted. The stream is then reset, because the size of the message was already sent.
-    func fill(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
-        notePulled()
-        do throws(MVCCError) { return unsafe try body?.fill(buffer) ?? 0 } catch {
-            if StoreError(error) == nil { service.responder.noteFailedRead(error, for: .range) }
-            return 0
-        }
-    }
-
-    func released() { body.take()?.release() }
 }
 
 extension GRPCStatus {

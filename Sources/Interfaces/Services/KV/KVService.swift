@@ -13,10 +13,11 @@ final class KVService {
     let access: Access
     let reader: KeyspaceReader
     private var compactions = PhysicalCompactions()
-    /// Large answers of which a part was sent in this pass.
-    var pulled: [RangeMessage] = []
-    /// The units that reads may still take in this pass without waiting for turns.
-    var immediateWork = KVService.immediateWorkMax
+    let reads: ReadContext
+    /// The reads that wait for their clients, by the ids of their calls.
+    var pausedReads: [UInt64: ReadTask] = [:]
+    /// The units that reads have taken in this pass without waiting for turns.
+    var workOfPass = 0
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
@@ -27,6 +28,7 @@ final class KVService {
         self.requests = requests
         self.access = access
         self.reader = reader
+        reads = ReadContext(reader, limits: context.limits.reads, room: context.sortRoom)
     }
 
     func put(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -78,7 +80,7 @@ final class KVService {
     private func keyCount(of command: DeleteRangeCommand) -> Int {
         if command.rangeEnd.isEmpty { return 1 }
         var options = SelectionOptions()
-        (options.isCountOnly, options.wantsRecords, options.keysMax) = (true, false, ReadWork.portion)
+        (options.isCountOnly, options.wantsRecords, options.keysMax) = (true, false, reads.limits.portionWork)
         let range = KeyRange(key: command.key, rangeEnd: command.rangeEnd)
         guard let selection = try? reader.select(range, options: options) else { return 1 }
         defer { selection.release() }
@@ -138,13 +140,16 @@ final class KVService {
         responder.respond(call, .txn, message)
     }
 
-    /// Answers a write whose pairs the apply thread has not read.
+    /// Answers a write whose pairs the apply thread has not read. The task takes over its reservation.
     func respond(_ call: GRPCCall, _ method: Method, _ answer: DeferredAnswer) {
         if context.audit != nil, call.isOpen {
             let outline = responder.responses.begin(revision: answer.revision) + answer.outline
             responder.endAudit(call, .ok, answer: outline)
         }
-        call.schedule(LongReadCall(self, call, .write(method), LongRead(answer, room: context.sortRoom)))
+        call.reserveAnswer(bytes: 0)
+        let reads = readContext(for: call, admitted: requests.scheduler.limits.writeAnswerBytes)
+        let reader = AnswerReader(answer, reads) { header(revision: $0) }
+        ReadTask(self, call, .write(method), reader, holding: answer.requestSize).start()
     }
 
     func compact(_ call: GRPCCall, _ bytes: borrowing RawSpan) {

@@ -8,7 +8,7 @@ import Wire
 /// LeaseTimeToLive and LeaseLeases. A long list of keys or leases is made by another thread.
 extension LeaseService {
     /// The most keys or leases that an event loop lists itself.
-    static let listedMax = ReadWork.portion
+    static let listedMax = ReadLimits().portionWork
 
     func leaseTimeToLive(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         guard let numbers = try? IntegerFields(decoding: bytes) else {

@@ -11,14 +11,13 @@ extension WatchStream {
     /// While memory is short, a stream gets little at a time, and only when less than this is queued. So a
     /// stream that is read goes on beside many that are not.
     static let drainedBytes = 1024
-    /// The time for which compactions leave alone what a long response has still to send.
-    static let keepingTime: Duration = .seconds(30)
 
     /// A response that is partly sent, and what waits for its end.
     struct Sending {
         let watcher: WatcherID
         var response: LongResponse
-        let keptUntil: MonotonicTime
+        let began: MonotonicTime
+        var lastPart: MonotonicTime
         var isBlocked = false
         var answers: [[UInt8]] = []
         var answerBytes = 0
@@ -110,6 +109,14 @@ extension WatchStream {
     /// More than the fields before the events of a response.
     private static let headBytesMax = 64
 
+    /// Whether compactions need no longer leave alone what a long response has still to send.
+    func isOverdue(_ sending: Sending) -> Bool {
+        let (now, progress) = (
+            service.requests.now, max(sending.lastPart, call.progressAhead ?? sending.lastPart)
+        )
+        return service.context.keyspace.needed.isOverdue(stalled: now - progress, total: now - sending.began)
+    }
+
     private func mustFragment(_ id: Int64, size: Int) -> Bool {
         size >= service.context.limits.fragmentBytes && watching[id]?.mayFragment == true
     }
@@ -129,11 +136,12 @@ extension WatchStream {
             sending = Sending(
                 watcher: watcher,
                 response: LongResponse(head: head, size: size, form, to: call, service.responder),
-                keptUntil: service.requests.now + Self.keepingTime)
+                began: service.requests.now, lastPart: service.requests.now)
         }
         guard var sending = sending.take() else { return }
         invariant(sending.watcher == watcher, "Events were put into the response of another watcher.")
         service.responder.counters.events += UInt64(part.count)
+        sending.lastPart = service.requests.now
         sending.response.add(part, to: call, service.responder)
         guard sending.response.isComplete else { return self.sending = sending }
         call.reserveAnswer(bytes: 0)

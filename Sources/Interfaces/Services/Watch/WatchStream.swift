@@ -259,7 +259,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         }
         call.resumeInput()
         grant = nil
-        if let sending, service.requests.now >= sending.keptUntil {
+        if let sending, isOverdue(sending) {
             service.watchers.hub.stopKeeping(for: sending.watcher)
         }
         looksLeft = Self.looksPerTick

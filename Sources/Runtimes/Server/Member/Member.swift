@@ -238,7 +238,9 @@ final class Member: Sendable {
             interval: configuration.storage.batchInterval,
             compactionPause: configuration.compaction.sleepInterval)
         let flusher = OwnershipTransfer(
-            Flusher(store.keyspace, compactionBatch: configuration.compaction.batchLimit))
+            Flusher(
+                store.keyspace, compactionBatch: configuration.compaction.batchLimit,
+                clock: { MonotonicTime.now().nanoseconds }))
         try threads.start("flush") { [environment, links, telemetry] in
             FlushThread(
                 flusher: flusher.take(), environment: environment, switchboard: links.switchboard,

@@ -82,7 +82,7 @@ final class ActionPages: WebApplication {
                     ? .text(404, "membership: ID not found") : .text(400, "error unmarshalling request"))
         }
         if case .timeToLive(let lease, wantsKeys: true) = wanted,
-            lessor.keyCount(of: lease) > ReadWork.portion
+            lessor.keyCount(of: lease) > ReadLimits().portionWork
         {
             return tellManyKeys(of: lease, responder)
         }

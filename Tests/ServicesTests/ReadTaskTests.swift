@@ -2,7 +2,7 @@ import Backend
 import EtcdAPI
 import FoundationEssentials
 import HTTP
-import MVCC
+import Net
 import Scheduling
 import Store
 import SwiftProtobuf
@@ -10,12 +10,13 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import MVCC
 @testable import Services
 
 /// How an event loop shares its time between long reads and other calls.
-@Suite struct ReadTurnsTests {
+@Suite struct ReadTaskTests {
     private func filled(window: UInt32 = 0x7000_0000) throws -> TestMember {
-        let member = try TestMember(window: window)
+        let member = try TestMember(window: window) { $0.reads.copiedBytesMax = 16 << 10 }
         var write = member.keyspace.beginWrite()
         for number in 0..<6000 {
             write.put(key: Array("k\(10_000 + number)".utf8), value: [1, 2, 3], lease: 0)
@@ -76,6 +77,54 @@ import Testing
         member.allow(stream, 1 << 20)
         #expect(turns.totalCost / Cost.key - before > 4000)
         #expect(try member.responses(stream, RangeResponse.self).first?.kvs.count == 6000)
+    }
+
+    /// Deletes all keys, and begins a physical compaction. The closure says whether it may delete now.
+    private func compactAll(_ member: TestMember) throws -> () -> Bool {
+        let all = DeleteRangeRequest.with { ($0.key, $0.rangeEnd) = (data("k"), data("l")) }
+        let _: DeleteRangeResponse = try member.call(.deleteRange, all)
+        let revision = try member.put("z", "v").header.revision
+        _ = try member.post(
+            .compact, CompactionRequest.with { ($0.revision, $0.physical) = (revision, true) })
+        member.run()
+        return { member.keyspace.needed.allowsCompaction(at: revision, now: member.now.nanoseconds) }
+    }
+
+    @Test(arguments: [EtcdAPI.Method.range, .rangeStream, .watch])
+    func `a physical compaction waits for a client that reads, and 2 s for one that stalls`(
+        method: EtcdAPI.Method
+    ) throws {
+        let member = try filled(window: 1000)
+        let stream = member.open(method)
+        if method == .watch {
+            for number in 0..<40 { try member.put("k0\(number)", String(repeating: "v", count: 100_000)) }
+            let watch = WatchCreateRequest.with {
+                ($0.key, $0.rangeEnd, $0.prevKv) = (data("k"), data("l"), true)
+            }
+            try member.send(stream, WatchRequest.with { $0.createRequest = watch })
+        } else {
+            try member.send(stream, list(), end: true)
+        }
+        let mayDelete = try compactAll(member)
+        for _ in 0..<5 {
+            member.allow(stream, method == .watch ? 500_000 : 100)
+            member.advance(.seconds(1))
+            #expect(!mayDelete())
+        }
+        member.advance(.milliseconds(1200))
+        #expect(mayDelete())
+    }
+
+    @Test func `a stream that is left unread for minutes goes on, and gives back all that it held`() throws {
+        let member = try filled(window: 1000)
+        let stream = try member.post(.rangeStream, list())
+        member.advance(.seconds(130))
+        let scheduler = member.services.requests.scheduler
+        #expect(scheduler.held[.answers] == member.services.kv.reads.limits.workingBytes + 2)
+        member.allow(stream, 1 << 20)
+        #expect(
+            try member.responses(stream, RangeStreamResponse.self).flatMap(\.rangeResponse.kvs).count == 6000)
+        #expect(scheduler.held.bytes == 0 && member.keyspace.needed.readCount == 0)
     }
 
     @Test func `the leader of an election with many keys is searched in turns`() throws {
