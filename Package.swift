@@ -135,7 +135,10 @@ let package = Package(
                 "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
                 logging,
             ]),
-        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
+        module(
+            "Undo",
+            ["EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Store", "Wire", heap, protobuf]),
+        module("Doctor", ["EtcdClient", "EtcdAPI", "Store", "Telemetry", "Wire"]),
         .target(
             name: "Console",
             dependencies: [
@@ -202,7 +205,7 @@ let package = Package(
             name: "etcdctl",
             dependencies: [
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", protobuf,
+                "Doctor", "Undo", "Archive", protobuf,
             ],
             swiftSettings: strict),
         .executableTarget(
@@ -307,7 +310,7 @@ let floors = [
     "Core": "Raft MVCC",
     "Components": "Replication Journal Store HTTP",
     "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",
-    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Console",
+    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Undo Console",
     "Runtimes": "Server Simulation",
     "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy",
     "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",
