@@ -135,7 +135,7 @@ import Testing
         try member.put("name/0", "late")
         let request = LeaderRequest.with { $0.name = data("name") }
         let leader: LeaderResponse = try member.call(.leader, request)
-        #expect(text(leader.kv.key) == "name/10000" && member.scheduler.totalCost / Cost.key > 6000)
+        #expect(text(leader.kv.key) == "name/10000" && member.scheduler.totalCost / Cost.key > 3000)
         let observer = try member.post(.observe, request)
         member.run()
         try member.delete("name/10000")

@@ -50,8 +50,8 @@ package final class ReadPin: @unchecked Sendable {
         return Selection(walk, currentRevision: currentRevision, RecordCursor(keyspace), sharing: reader)
     }
 
-    /// A selection of matches that earlier ones have found, in any order. With `wantsKeys` it may have only the
-    /// first ones (`SelectionOptions.keyBytesMax`).
+    /// A selection of matches that earlier ones have found, in any order. With `wantsKeys` it may have only
+    /// the first ones (`SelectionOptions.keyBytesMax`).
     package func select(
         _ matches: [Match], options: SelectionOptions, through reader: KeyspaceReader
     ) throws(MVCCError) -> Selection {

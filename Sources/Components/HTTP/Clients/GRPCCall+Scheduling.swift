@@ -11,8 +11,8 @@ extension GRPCCall {
         return account.share
     }
 
-    /// When the client last took bytes from the connection. Nil if it has closed the window of this call, which
-    /// then does not merely wait behind others.
+    /// When the client last took bytes from the connection. Nil if it has closed the window of this call,
+    /// which then does not merely wait behind others.
     package var progressAhead: MonotonicTime? {
         isInner || sendWindow > 0 ? account?.session?.lastProgress : nil
     }

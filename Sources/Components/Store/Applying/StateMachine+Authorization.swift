@@ -45,8 +45,8 @@ extension StateMachine {
         }
     }
 
-    /// Decodes a Txn without the Ranges that cannot refuse it, and checks the permissions for the rest. Returns
-    /// nil if it cannot be decoded.
+    /// Decodes a Txn without the Ranges that cannot refuse it, and checks the permissions for the rest.
+    /// Returns nil if it cannot be decoded.
     func permittedTransaction(_ request: EntryRequest, in bytes: borrowing RawSpan) throws(StoreError)
         -> Transaction?
     {

@@ -68,8 +68,8 @@ struct PairPortion {
         }
     }
 
-    /// Moves bytes from the database to the start of `buffer`, and returns how many: whole pairs, or a part of
-    /// one that does not fit.
+    /// Moves bytes from the database to the start of `buffer`, and returns how many: whole pairs, or a part
+    /// of one that does not fit.
     mutating func drain(into buffer: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
         invariant(!isKeysOnly, "Stored records were sent in an answer that must not have values.")
         if offset == 0 {

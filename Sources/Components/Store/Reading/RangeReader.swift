@@ -37,8 +37,8 @@ struct RangeReader {
         return nil
     }
 
-    /// For a caller that measures: a long listing without a limit starts again unsorted, because its size does
-    /// not depend on the order. Returns whether it did.
+    /// For a caller that measures: a long listing without a limit starts again unsorted, because its size
+    /// does not depend on the order. Returns whether it did.
     mutating func abandonLongSort() -> Bool {
         guard sort?.isLong == true, scan.listing.query.limit <= 0 else { return false }
         (sort, scan) = (nil, RangeScan(scan.listing, isForSort: false))

@@ -21,8 +21,8 @@ package struct ReadContext {
         return reduced
     }
 
-    /// The direct path, which needs no pin. Returns nil unless the Range is of one key, whose pair may be copied.
-    /// `header` gets the revision, and the size of the rest of the message.
+    /// The direct path, which needs no pin. Returns nil unless the Range is of one key, whose pair may be
+    /// copied. `header` gets the revision, and the size of the rest of the message.
     package func answerDirectly(
         _ query: borrowing RangeQuery, bytesMax: Int = .max,
         header: (_ revision: Int64, _ size: Int) -> [UInt8]

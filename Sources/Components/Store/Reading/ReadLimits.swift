@@ -16,8 +16,8 @@ package struct ReadLimits: Sendable {
 
     package init() {}
 
-    /// The memory that a read needs: for what it keeps, for the copy and the keys of one more portion, and for
-    /// the runs of a sort. Only a very long key, or a Txn of thousands of Ranges, takes more.
+    /// The memory that a read needs: for what it keeps, for the copy and the keys of one more portion, and
+    /// for the runs of a sort. Only a very long key, or a Txn of thousands of Ranges, takes more.
     package var workingBytes: Int { keptBytesMax + 2 * copiedBytesMax + 128 * portionWork }
     var portionBytes: Int { portionWork * unitBytes }
     /// The memory up to which an answer, or a chunk of one, is kept whole.

@@ -93,7 +93,8 @@ final class ConcurrencyService {
         kv.readContext(for: call, admitted: context.limits.serving.writeAnswerBytes)
     }
 
-    /// Calls `done` with the answer, at once or after turns, and ends the reservation that the call has for it.
+    /// Calls `done` with the answer, at once or after turns, and ends the reservation that the call has for
+    /// it.
     func collect<Response: SwiftProtobuf.Message>(
         _ reader: AnswerReader, for step: any QueueStep, _ call: GRPCCall, done: @escaping (Response) -> Void
     ) {
