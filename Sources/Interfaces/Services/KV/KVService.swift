@@ -1,6 +1,7 @@
 import EtcdAPI
 import HTTP
 import MVCC
+import Scheduling
 import Store
 import Wire
 
@@ -12,13 +13,11 @@ final class KVService {
     let access: Access
     let reader: KeyspaceReader
     private var compactions = PhysicalCompactions()
-    /// Large answers of which a part was sent in this pass.
-    var pulled: [RangeMessage] = []
-    let turns = ReadTurns()
-    let heldReads: HeldReads
-    let longRequests: LongRequests
-    /// The units that reads may still take in this pass without waiting for turns.
-    var immediateWork = KVService.immediateWorkMax
+    let reads: ReadContext
+    /// The reads that wait for their clients, by the ids of their calls.
+    var pausedReads: [UInt64: ReadTask] = [:]
+    /// The units that reads have taken in this pass without waiting for turns.
+    var workOfPass = 0
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
@@ -29,8 +28,7 @@ final class KVService {
         self.requests = requests
         self.access = access
         self.reader = reader
-        heldReads = HeldReads(requests)
-        longRequests = LongRequests(requests)
+        reads = ReadContext(reader, limits: context.limits.reads, room: context.sortRoom)
     }
 
     func put(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -39,7 +37,27 @@ final class KVService {
         }
         guard requests.fitsQuota(cost: command.quotaCost) else { return requests.refuseForSpace(call, .put) }
         do { try command.validate() } catch { return responder.finish(call, .put, GRPCStatus(error)) }
-        requests.proposeOrRefuse(call, .put, .put, bytes, .put(call), isBrief: true)
+        write(call, .put, .put, bytes, .put(call), listsPairs: command.wantsPrevious, isBrief: true)
+    }
+
+    /// Proposes a write. If its answer may list pairs, their memory is reserved first.
+    @inline(__always) private func write(
+        _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ bytes: borrowing RawSpan,
+        _ waiter: Waiter, listsPairs: Bool, isBrief: Bool = false, changes: Int = 1
+    ) {
+        if listsPairs {
+            let room = requests.scheduler.limits.writeAnswerBytes
+            guard call.admitsAnswer(bytes: room) else {
+                let request = bytes.copied()
+                return requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) {
+                    // The span does not outlive `request`.
+                    unsafe self.requests.proposeOrRefuse(
+                        call, method, kind, request.span.bytes, waiter, changes: changes)
+                }
+            }
+            call.reserveAnswer(bytes: room)
+        }
+        requests.proposeOrRefuse(call, method, kind, bytes, waiter, isBrief: isBrief, changes: changes)
     }
 
     func respondPut(_ call: GRPCCall, revision: Int64, previous: [UInt8]?) {
@@ -53,15 +71,16 @@ final class KVService {
             return responder.finish(call, .deleteRange, .malformedRequest)
         }
         do { try command.validate() } catch { return responder.finish(call, .deleteRange, GRPCStatus(error)) }
-        requests.proposeOrRefuse(
-            call, .deleteRange, .deleteRange, bytes, .deleteRange(call), changes: keyCount(of: command))
+        write(
+            call, .deleteRange, .deleteRange, bytes, .deleteRange(call), listsPairs: command.wantsPrevious,
+            changes: keyCount(of: command))
     }
 
     /// The number of keys that it would delete now. The index knows that without a walk.
     private func keyCount(of command: DeleteRangeCommand) -> Int {
         if command.rangeEnd.isEmpty { return 1 }
         var options = SelectionOptions()
-        (options.isCountOnly, options.wantsRecords, options.keysMax) = (true, false, ReadWork.portion)
+        (options.isCountOnly, options.wantsRecords, options.keysMax) = (true, false, reads.limits.portionWork)
         let range = KeyRange(key: command.key, rangeEnd: command.rangeEnd)
         guard let selection = try? reader.select(range, options: options) else { return 1 }
         defer { selection.release() }
@@ -80,12 +99,12 @@ final class KVService {
 
     func txn(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         let operationsMax = context.limits.txnOperationsMax
-        if RequestSchema.transaction.hasManyFields(bytes) {
+        if RequestSchema.transaction.hasManyFields(bytes, beyond: context.limits.serving.requestFieldsMax) {
             let request = bytes.copied()
             // The log has to refuse a nested Txn while this alarm is on.
             let forLog = context.alarms.isActive(.corrupt)
             // The spans do not outlive `request`.
-            return longRequests.add(for: call, .txn, holding: request.count) {
+            return requests.offload(for: call, .txn, holding: request.count) {
                 let request = request
                 return unsafe CheckedTransaction(
                     request.span.bytes, operationsMax: operationsMax, isLong: true, forLog: forLog)
@@ -102,13 +121,15 @@ final class KVService {
         switch checked.verdict {
         case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
         case .writes(let isBrief, let changes):
-            if checked.listsPairs, heldReads.hasRoomForWrites {
-                if heldReads.holds(.admission(call, .txn, bytes.copied()), of: call) { return }
-                call.reserveAnswer(bytes: ReadWork.copiedBytesMax)
-            }
-            requests.proposeOrRefuse(call, .txn, .txn, bytes, .txn(call), isBrief: isBrief, changes: changes)
+            write(
+                call, .txn, .txn, bytes, .txn(call), listsPairs: checked.listsPairs, isBrief: isBrief,
+                changes: changes)
         case .reads(let transaction) where transaction.isSerializable:
-            if !heldReads.holds(.txn(call, transaction), of: call) { evaluate(call, transaction) }
+            let room = requests.scheduler.limits.readAnswerBytes
+            if call.admitsAnswer(bytes: room) { return evaluate(call, transaction) }
+            requests.awaitRoom(for: call, .txn, bytes: room, holding: bytes.byteCount) { [self] in
+                evaluate(call, transaction)
+            }
         case .reads(let transaction): requests.reads.gather(.txn(call, transaction))
         }
     }
@@ -119,13 +140,16 @@ final class KVService {
         responder.respond(call, .txn, message)
     }
 
-    /// Answers a write whose pairs the apply thread has not read.
+    /// Answers a write whose pairs the apply thread has not read. The task takes over its reservation.
     func respond(_ call: GRPCCall, _ method: Method, _ answer: DeferredAnswer) {
         if context.audit != nil, call.isOpen {
             let outline = responder.responses.begin(revision: answer.revision) + answer.outline
             responder.endAudit(call, .ok, answer: outline)
         }
-        turns.add(LongReadCall(self, call, .write(method), LongRead(answer, room: context.sortRoom)))
+        call.reserveAnswer(bytes: 0)
+        let reads = readContext(for: call, admitted: requests.scheduler.limits.writeAnswerBytes)
+        let reader = AnswerReader(answer, reads) { header(revision: $0) }
+        ReadTask(self, call, .write(method), reader, holding: answer.requestSize).start()
     }
 
     func compact(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -159,9 +183,6 @@ final class KVService {
 
     func endAll(_ status: GRPCStatus) {
         for call in compactions.removeAll() { responder.finish(call, .compact, status) }
-        heldReads.endAll(status)
-        turns.endAll(status)
-        longRequests.endAll(status)
     }
 }
 

@@ -5,19 +5,22 @@ import MVCC
 import Net
 import Peers
 import Raft
+import Scheduling
 import Services
 import Store
 
 /// The pages of the peer port that make this member do something. `PeerPages` has those that only report
 /// local state. Belongs to the peers thread.
 final class ActionPages: WebApplication {
-    /// It has to be set before the first request.
+    /// These two have to be set before the first request.
     var vouchers: PromotionVouchers?
+    var upkeep: Upkeep?
     private let membership: Membership
     private let keyspace: Keyspace
     private let auth: AuthStore
     private let lessor: Lessor
-    private let errands: PeerErrands
+    /// Makes long answers, so that heartbeats do not wait for them.
+    let jobs: BackgroundJobs
     private let engine: any Engine
     private let queries: LeaderQueryHandler
     private let known: PeerPages
@@ -25,12 +28,12 @@ final class ActionPages: WebApplication {
 
     private static let bodyBytesMax = 64 * 1024
 
-    init(store: MemberStore, engine: any Engine, queries: LeaderQueryHandler, errands: PeerErrands) {
+    init(store: MemberStore, engine: any Engine, queries: LeaderQueryHandler) {
         membership = store.membership
         keyspace = store.keyspace
         auth = store.auth
         lessor = store.lessor
-        self.errands = errands
+        jobs = BackgroundJobs(engine)
         self.engine = engine
         self.queries = queries
         known = PeerPages(membership: membership)
@@ -40,12 +43,26 @@ final class ActionPages: WebApplication {
         switch request.path {
         case LeaderWire.keepAlivePath, LeaderWire.timeToLivePath, LeaderWire.changePath:
             ask(request, responder, allow: [])
+        case PeerReport.path: report(request, responder)
         case "/members/hashkv": hash(request, responder)
         case "/downgrade/enabled": tellDowngrade(request, responder)
         case let path where path.hasPrefix(LeaderWire.promotePath):
             ask(request, responder, allow: [WebHeader("Allow", "POST")])
         default: known.handle(request, responder)
         }
+    }
+
+    private func report(_ request: WebRequest, _ responder: WebResponder) {
+        guard let upkeep, let question = PeerReport.Question.of(request) else {
+            return known.handle(request, responder)
+        }
+        let respond = { [known, membership] (isConfirmed: Bool) in
+            var page = known.answer(method: request.method, path: request.path)
+            page.headers += upkeep.report(for: question, membership, isConfirmed: isConfirmed).headers
+            responder.respond(page)
+        }
+        guard question == .confirmation, engine.status.leader != nil else { return respond(false) }
+        queries.afterReadPoint(respond)
     }
 
     /// A joiner of etcd asks this. It cannot read the answer with a line feed behind it.
@@ -80,7 +97,7 @@ final class ActionPages: WebApplication {
                     ? .text(404, "membership: ID not found") : .text(400, "error unmarshalling request"))
         }
         if case .timeToLive(let lease, wantsKeys: true) = wanted,
-            lessor.keyCount(of: lease) > ReadWork.portion
+            lessor.keyCount(of: lease) > ReadLimits().portionWork
         {
             return tellManyKeys(of: lease, responder)
         }
@@ -99,13 +116,15 @@ final class ActionPages: WebApplication {
     /// Members of etcd and of release 1.0 ask for these. Later ones list their own.
     private func tellManyKeys(of lease: Int64, _ responder: WebResponder) {
         let query = LeaderQuery.timeToLive(lease: lease, wantsKeys: false)
-        queries.handle(query) { [errands, lessor] answer in
+        queries.handle(query) { [jobs, queries, lessor] answer in
             guard case .timeToLive(let found) = answer else {
                 return responder.respond(LeaderWire.encode(answer, to: query))
             }
-            errands.respond(responder) {
+            jobs.start(queries.drawID(), in: Lane(client: 0, part: 0)) {
                 let whole = lessor.addingKeys(of: lease, to: found)
                 return LeaderWire.encode(whole.map { .timeToLive($0) } ?? .failed(.leaseNotFound), to: query)
+            } then: {
+                responder.respond($0 ?? .text(408, "etcdserver: request timed out"))
             }
         }
     }
