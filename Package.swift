@@ -80,6 +80,7 @@ let package = Package(
         module("Backend", ["FileOwner", "CLMDB", "CPlatform"]),
         module("Bolt", ["CPlatform"]),
         module("HPACK", []),
+        module("Scheduling", [deque]),
         module("GoFlags", ["Wire"]),
         module("Net", ["CPlatform", heap]),
         module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform"]),
@@ -88,16 +89,16 @@ let package = Package(
 
         // Core.
         module("Raft", []),
-        module("MVCC", ["Backend", "Wire", "CPlatform", deque, heap]),
+        module("MVCC", ["Backend", "Wire", "CPlatform", "Scheduling", deque]),
 
         // Components.
         module("Replication", ["Raft"]),
         module("Journal", ["FileOwner", "Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
-        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", deque]),
+        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
 
-        module("Gateway", ["HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
+        module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
 
         module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
 
@@ -109,7 +110,7 @@ let package = Package(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", deque, protobuf, logging,
+                "Telemetry", "Scheduling", deque, protobuf, logging,
             ]),
         module(
             "Peers",
@@ -135,7 +136,10 @@ let package = Package(
                 "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
                 logging,
             ]),
-        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
+        module(
+            "Undo",
+            ["EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Store", "Wire", heap, protobuf]),
+        module("Doctor", ["EtcdClient", "EtcdAPI", "Store", "Telemetry", "Wire"]),
         .target(
             name: "Console",
             dependencies: [
@@ -147,7 +151,7 @@ let package = Package(
         module(
             "Server",
             [
-                "MemberCore", "Archive", "FileOwner",
+                "MemberCore", "Archive", "FileOwner", "Scheduling",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
@@ -156,7 +160,7 @@ let package = Package(
             "GRPCProxy",
             [
                 "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                deque, logging, protobuf,
+                "Scheduling", deque, logging, protobuf,
             ]),
         .executableTarget(
             name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
@@ -168,7 +172,7 @@ let package = Package(
             "Simulation",
             [
                 "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "EtcdAPI", "Wire", "Telemetry", "Archive", logging, heap,
+                "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", logging, heap,
             ]),
         .executableTarget(
             name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
@@ -202,7 +206,7 @@ let package = Package(
             name: "etcdctl",
             dependencies: [
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", protobuf,
+                "Doctor", "Undo", "Archive", protobuf,
             ],
             swiftSettings: strict),
         .executableTarget(
@@ -241,6 +245,7 @@ let package = Package(
             name: "TestSupport", dependencies: ["Net", "Raft", logging], path: "Tests/TestSupport",
             swiftSettings: common),
         tests("WireTests", ["Wire"]),
+        tests("SchedulingTests", ["Scheduling"]),
         tests("GoFlagsTests", ["GoFlags"]),
         tests("EtcdAPITests", ["EtcdAPI", protobuf]),
         tests("BackendTests", ["Backend", "CLMDB"]),
@@ -301,11 +306,12 @@ let package = Package(
 // A module lies in the folder of its floor (docs/architecture.md).
 let floors = [
     "C": "CLMDB CZlib COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
-    "Ground": "EtcdAPI Wire Backend Net HPACK TLS Telemetry Bolt Terminal GoFlags FileOwner Invariants",
+    "Ground": "EtcdAPI Wire Backend Net HPACK TLS Telemetry Bolt Terminal GoFlags FileOwner Invariants"
+        + " Scheduling",
     "Core": "Raft MVCC",
     "Components": "Replication Journal Store HTTP",
     "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",
-    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Console",
+    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Undo Console",
     "Runtimes": "Server Simulation",
     "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy",
     "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",

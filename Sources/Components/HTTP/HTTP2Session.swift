@@ -127,7 +127,7 @@ import Net
     }
 
     /// Called when the connection has ended. Ends all open streams.
-    final func closed() {
+    package final func closed() {
         let ended = streams
         streams = []
         table.removeAll()
@@ -207,7 +207,7 @@ import Net
     final func dropInput(_ stream: HTTP2Stream) {
         partialBytes -= stream.assembler.heldBytes
         stream.assembler.removeAll()
-        if stream.claim != .none { messageEnded(stream) }
+        if stream.claim != nil { messageEnded(stream) }
     }
 
     /// Drops the output that the stream has queued.

@@ -16,6 +16,7 @@ package struct ReceivedSnapshot: ~Copyable {
         let file = try UnfinishedFile(directory.receivingPath(number), disk: directory.disk)
         let blocks = try ArrivingBlocks(of: file.path, on: directory.disk)
         self.blocks = blocks
+        file.isPaced = false
         self.directory = directory
         self.file = file
     }

@@ -1,5 +1,4 @@
 import Backend
-import CPlatform
 import Invariants
 import Synchronization
 
@@ -13,6 +12,8 @@ package struct FlushReport: Sendable, Equatable {
     package var position: UInt64? = nil
     /// Records of compactions it deleted.
     package var deleted = 0
+    /// The pages on which they lay.
+    package var compactedPages = 0
     /// Whether a compaction can go on only after a flush has deleted what it found.
     package var isFlushDue = false
     /// Whether a compaction has more to do, so that another flush should follow soon.
@@ -39,17 +40,24 @@ package struct Flusher: ~Copyable {
 
     let keyspace: Keyspace
     let compactionBatch: Int
+    let clock: @Sendable () -> Int64
     private var flushedThrough: Int64
     private var position: UInt64? = nil
     var compactions: [Compaction] = []
     var scan: CompactionScan? = nil
+    /// The pages from which the next transaction may delete records. Each is written again, and a sync of the
+    /// log waits meanwhile. A member asks the pacer of its disk for this number.
+    package var compactionPagesMax = 32
 
     /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
-    /// records that a slice may find.
-    package init(_ keyspace: Keyspace, compactionBatch: Int = 1000) {
+    /// records that a slice may find. `clock` gives the time of `NeededRevisions`; without one no pin lapses.
+    package init(
+        _ keyspace: Keyspace, compactionBatch: Int = 1000, clock: @escaping @Sendable () -> Int64 = { 0 }
+    ) {
         invariant(compactionBatch > 0, "a compaction moves on")
         self.keyspace = keyspace
         self.compactionBatch = compactionBatch
+        self.clock = clock
         flushedThrough = keyspace.currentRevision
         compactions = keyspace.pending.withLock { pending in
             defer { pending.compactions = [] }
@@ -103,7 +111,8 @@ package struct Flusher: ~Copyable {
         // This holds also while the compaction has to wait, or a thread that waits for more writes might wait
         // for ever.
         report.hasMore = !compactions.isEmpty
-        report.isFlushDue = scan.map { $0.isFull && mayDelete($0.compaction) } ?? false
+        report.isFlushDue =
+            scan.map { $0.isFull(pagesMax: compactionPagesMax) && mayDelete($0.compaction) } ?? false
     }
 
     /// True while compactions wait for the end of a dump, see `Keyspace.beginDump`.
@@ -115,6 +124,15 @@ package struct Flusher: ~Copyable {
         keyspace.writerLock.lock()
         defer { keyspace.writerLock.unlock() }
         _ = try flushInTurn()
+        // Compactions that stalled readers have held back are finished first, or no space would be freed.
+        let compacted = keyspace.compactedRevision
+        keyspace.needed.makeUrgent(through: compacted)
+        if keyspace.needed.isOperatorWaiting {
+            while let next = compactions.first, next.revision <= compacted {
+                let report = try flushInTurn()
+                if report.deleted == 0, report.endedCompaction == nil { break }
+            }
+        }
         do throws(BackendError) {
             try keyspace.environment.defragment()
         } catch {
@@ -129,20 +147,20 @@ package struct Flusher: ~Copyable {
                 pending.rolePlaces = [:]
                 pending.compactions = []
                 pending.through = nil
-                keyspace.isCompactionEnqueued.store(false, ordering: .relaxed)
+                (pending.leaseBytes, pending.hasSettings, pending.entryCount) = (0, false, 0)
             }
             return pending
         }
         let deletions = dueDeletions
         if work.through == nil, deletions == nil { return }
-        let (began, size) = (platform_monotonic_ns(), keyspace.environment.sizeOnDisk)
+        let (began, size) = (clock(), keyspace.environment.sizeOnDisk)
         do throws(BackendError) {
             try write(work, deletions, &report)
         } catch {
             giveBack(work)
             throw error
         }
-        report.writeTime = platform_monotonic_ns() - began
+        report.writeTime = clock() - began
         if let through = work.through { flushed(work, through: through, report) }
         guard let deletions else { return }
         // Writes would have made the file grow in any case.
@@ -180,7 +198,7 @@ package struct Flusher: ~Copyable {
         let durable = Revision(main: through, sub: .max)
         let dropped = keyspace.lock.write { keyspace.tail.drop(through: durable) }
         withExtendedLifetime(dropped) {}
-        keyspace.add(unflushedBytes: -report.bytes, records: -report.records)
+        keyspace.add(unflushedBytes: -report.bytes - work.leaseBytes, records: -report.records)
         keyspace.room.announce()
     }
 
@@ -228,6 +246,7 @@ package struct Flusher: ~Copyable {
     private func giveBack(_ work: PendingFlush) {
         keyspace.pending.withLock { pending in
             pending.changes = work.changes + pending.changes
+            pending.leaseBytes += work.leaseBytes
             pending.rolePlaces = [:]
             pending.compactions = work.compactions + pending.compactions
             pending.through = pending.through ?? work.through

@@ -23,7 +23,6 @@ final class PeersThread {
     private let mail: PeerMail
     private let queries: LeaderQueryHandler
     private let requests: LeaderClient
-    private let errands: PeerErrands
     private let pages: ActionPages
     private let versions: ClusterVersionPoll
     private let corruption: CorruptionMonitor
@@ -31,6 +30,8 @@ final class PeersThread {
     private let healed: HealingComparison
     private let initialCheck: InitialCorruptionCheck
     private let promotion: AutomaticPromotion
+    private var resizer: Resizer?
+    private var reclaimer: Reclaimer?
     private var earlyElection: EarlyElection
     /// The other members as they are known before the log names them: those of a new cluster, or of one that
     /// this member joins.
@@ -54,9 +55,7 @@ final class PeersThread {
         loop = try EventLoop(doorbell: links.switchboard.peersBell)
         queries = LeaderQueryHandler(
             configuration: configuration, store: store, links: links, metrics: telemetry.metrics, loop: loop)
-        errands = PeerErrands(
-            engine: links.engine, loop: loop, timeout: configuration.requestTimeout, drawID: queries.drawID)
-        pages = ActionPages(store: store, engine: links.engine, queries: queries, errands: errands)
+        pages = ActionPages(store: store, engine: links.engine, queries: queries)
         mail = PeerMail(loop: loop, switchboard: links.switchboard, guests: links.guests, ending: ending)
         transport = PeerTransport(
             loop: loop,
@@ -107,11 +106,19 @@ final class PeersThread {
         _ sockets: [Sockets.Port], _ configuration: ServerConfiguration, _ security: MemberSecurity,
         _ logger: Logger
     ) throws {
-        let doors = Doors(
-            loop, security.peer?.identity, "peer", logger,
-            checksAddress: !configuration.security.peer.skipClientSANVerification)
-        transport.whenGreetedByTLS(doors.greetedByTLS)
-        for port in sockets { try transport.serve(port.socket, carry: doors.carry(port)) }
+        let acceptors = Acceptors(forPeers: loop, configuration, security, logger)
+        transport.whenGreetedByTLS(acceptors.greetedByTLS)
+        for port in sockets { try transport.serve(port.socket, carry: acceptors.carry(port)) }
+    }
+
+    /// Has to be called before `run`.
+    func attach(_ upkeep: Upkeep, _ configuration: ServerConfiguration, _ logger: Logger) {
+        let tools = UpkeepTools(
+            upkeep: upkeep, store: store, links: links, client: transport.client, queries: queries,
+            logger: logger)
+        pages.upkeep = upkeep
+        if !configuration.cluster.membersFile.isEmpty { resizer = Resizer(tools) }
+        if configuration.storage.reclaimsSpace { reclaimer = Reclaimer(tools) }
     }
 
     /// Runs until `stop` arrives.
@@ -138,6 +145,8 @@ final class PeersThread {
         divergence.tick(now: loop.now)
         healed.tick(now: loop.now)
         promotion.tick(now: loop.now)
+        resizer?.tick(now: loop.now)
+        reclaimer?.tick(now: loop.now)
         loop.schedule(after: Self.tickInterval) { [unowned self] in tick() }
     }
 
@@ -176,8 +185,10 @@ final class PeersThread {
             queries.readable(batch.readable)
         case .answered(.readsDropped(let tokens)): queries.giveUp(tokens)
         case .answered(.dropped(let tags, _)): queries.dropped(tags)
-        case .answered(.performed(let id, let result)): pages.performed(id, result)
-        case .answered(.worked(let id, _)): errands.ended(id)
+        case .answered(.performed(let id, let result)):
+            pages.performed(id, result)
+            reclaimer?.performed(id, result)
+        case .answered(.worked(let id, _)): pages.jobs.finished(id)
         default: break
         }
     }

@@ -1,5 +1,6 @@
 import Journal
 import MemberCore
+import Net
 import Raft
 import Replication
 import Store
@@ -37,6 +38,12 @@ final class Member {
     var isHealing = false
     /// True while it is started with --force-new-cluster.
     var isForced = false
+    /// True while it is started with --initial-cluster-state=auto.
+    var isAutomatic = false
+    /// Set while it has no data, and asks the others.
+    var lobby: Lobby?
+    /// True if it has followed a leader of the present cluster with a volume that is lost now.
+    var hasForgottenLeader = false
     /// Why it has refused to start. It stays down until the administrator acts.
     var refusal: String?
     var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost && refusal == nil }
@@ -47,9 +54,15 @@ final class Member {
     /// The time until which the disk is slow.
     var slowUntil = Moment.start
     /// The time until which a kind of work neither ends nor fails.
-    var hangs: [Impediment: Moment] = [:]
+    var hangs: [Impediment: Moment] = [:] {
+        didSet { disturb(until: hangs[.expiry] ?? .start) }
+    }
     /// The time until which the process is paused, as by SIGSTOP. Its events wait meanwhile.
-    var pausedUntil = Moment.start
+    var pausedUntil = Moment.start {
+        didSet { disturb(until: pausedUntil) }
+    }
+    /// The last time at which its event loop stands still, or a snapshot has replaced its state.
+    private(set) var disturbedUntil = Moment.start
     /// The number of the machine in the peer URLs. A member that replaces another one has the same number.
     let address: Int
     /// By how much the clock runs faster than real time, in millionths.
@@ -84,7 +97,7 @@ final class Member {
 
     /// Microseconds on the member's clock.
     func clock(at moment: Moment) -> UInt64 {
-        let drift = Int64(moment.microseconds) / 1_000_000 * skew
+        let drift = Int64(moment.microseconds) * skew / 1_000_000
         return Member.clockOrigin + clockOffset + UInt64(Int64(moment.microseconds) + drift)
     }
 
@@ -102,16 +115,27 @@ final class Member {
     /// The time at which this kind of work goes on, or nil if it does not hang.
     func endOfHang(_ work: Impediment) -> Moment? { hangs[work].flatMap { cluster.now < $0 ? $0 : nil } }
 
-    /// The lessor's time.
-    var leaseTime: Duration { .microseconds(Int64(clock(at: cluster.now))) }
+    func disturb(until moment: Moment) { disturbedUntil = max(disturbedUntil, moment) }
+
+    /// The time that the services are told.
+    var loopTime: MonotonicTime { MonotonicTime(nanoseconds: now.nanoseconds) }
 
     /// The real time of one tick of the member's clock.
     var tickInterval: UInt64 { UInt64(Int64(cluster.scenario.tick) * (1_000_000 - skew) / 1_000_000) }
 
-    /// How long the disk takes for a write of the log.
+    /// How long the disk takes for a write of the log. The pacer is told at once.
     func syncTime() -> UInt64 {
         let slow = cluster.now < slowUntil ? chance.between(20_000, 600_000) : 0
-        return slow + chance.skewed(20, cluster.scenario.syncTime)
+        let time = slow + chance.skewed(20, cluster.scenario.syncTime)
+        let now = Duration.microseconds(cluster.now.microseconds)
+        disk.pacer.with { $0.logSynced(bytes: 4096, in: .microseconds(time), at: now) }
+        return time
+    }
+
+    /// Asks the pacer of the disk for a pause, and returns its microseconds.
+    func pause(_ ask: (inout DiskPacer, _ now: Duration) -> Duration) -> UInt64 {
+        let pause = disk.pacer.with { ask(&$0, .microseconds(cluster.now.microseconds)) }
+        return UInt64(pause / .microseconds(1))
     }
 
     /// What the member has in memory, if `boot` is its present start. Events of earlier starts are ignored.
