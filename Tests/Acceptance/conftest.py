@@ -25,7 +25,9 @@ MAY_SKIP = {
     "one core has one loop",
     "the disk is too slow for the short way",
     "the judge allows only one learner",
+    "there is no helm",
     "there is no pwsh",
+    "there is no rclone",
 }
 
 

@@ -13,7 +13,7 @@ package struct Etcdutl: ParsableCommand {
         abstract: "Works on data directories and snapshots, without a running member.",
         subcommands: [
             SnapshotCommand.self, Defrag.self, HashKV.self, Migrate.self, Revert.self, Furthest.self,
-            Completion.self, ShowVersion.self,
+            ArchiveCommand.self, Completion.self, ShowVersion.self,
         ])
 
     package init() {}

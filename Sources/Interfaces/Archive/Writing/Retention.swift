@@ -86,7 +86,7 @@ extension Run {
 
     fileprivate var unmerged: [ArchiveFile] { holders.filter { $0.file == $0.holder }.map(\.file) }
 
-    fileprivate var merged: [(file: ArchiveFile, holder: ArchiveFile)] {
+    var merged: [(file: ArchiveFile, holder: ArchiveFile)] {
         holders.filter { $0.file != $0.holder }
     }
 

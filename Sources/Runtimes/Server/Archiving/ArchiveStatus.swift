@@ -27,6 +27,8 @@ final class ArchiveStatus: Sendable {
     private let size: Gauge
     private let gaps: Counter
     private let lastGap: Gauge
+    private let lastCopy: Gauge
+    private let copyStamp: CopyStamp
 
     init(path: String, queue: ArchiveQueue, telemetry: MemberTelemetry) {
         var logger = telemetry.logger
@@ -41,6 +43,10 @@ final class ArchiveStatus: Sendable {
         gaps = registry.counter("etcd_archive_gaps_total", "Gaps in this member's archive.")
         lastGap = registry.gauge(
             "etcd_archive_last_gap_timestamp_seconds", "When the last gap was noticed, in Unix time.")
+        lastCopy = registry.gauge(
+            "etcd_archive_copied_timestamp_seconds",
+            "When the archive was last copied, in Unix time. 0 if nobody copies it, 1 before the first copy.")
+        copyStamp = CopyStamp(archive: path)
         registry.computed("etcd_archive_lag_seconds", "Age of the oldest entry that is not archived yet.")
             .compute { Self.lag(of: queue) / .seconds(1) }
     }
@@ -88,6 +94,9 @@ final class ArchiveStatus: Sendable {
         guard wasOverSize.exchange(isOverSize, ordering: .relaxed) != isOverSize, isOverSize else { return }
         logger.warning("the newest base and its entries alone exceed --archive-max-bytes, and are kept")
     }
+
+    /// This reads from the archive's disk, which may hang, so only the archiver's thread may call it.
+    func checkCopy() { lastCopy.set(copyStamp.seconds ?? 0) }
 
     /// Tells the events of the archiver, and takes them from it. Only its own thread may.
     func update(from archiver: Archiver) {

@@ -47,6 +47,7 @@ struct ArchiveThread {
             let now = clock.now()
             attempt(.retention) { () throws(ArchiveError) in try archiver.tidy(at: now) }
             link.status.note(isOverSize: archiver.isOverSize && archiver.hasBase)
+            link.status.checkCopy()
         }
         if isWritable { exchangeBase() }
     }
