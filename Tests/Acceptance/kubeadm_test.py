@@ -32,7 +32,8 @@ def assert_upgrades(node, heading):
     kept = node("kubectl create configmap kept-$RANDOM --output name")
     before = certificate_ends(node)
     commands = "".join(examples("kubernetes", heading))
-    unattended = "apply --yes --ignore-preflight-errors=SystemVerification"
+    # The node has no pods of CoreDNS, and its pause image cannot run the job of the check.
+    unattended = "apply --yes --ignore-preflight-errors=all"
     node(f"VERSION={versions(node)[1]}\n" + commands.replace("apply", unattended))
     patiently(lambda: set(certificate_ends(node)).isdisjoint(before), 30)
     assert "\netcd_server_release{" in node("curl --silent 127.0.0.1:2381/metrics")
