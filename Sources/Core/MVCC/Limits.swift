@@ -1,17 +1,16 @@
 /// Bounds of the module, and what happens at them.
 enum Limits {
-    /// Unflushed bytes from which a flush is due.
+    /// Unflushed bytes beside which the fixed cost of a transaction is a twentieth.
+    static let flushWorthwhileBytes = 1 << 20
+    /// Unflushed bytes from which a flush is due at once.
     static let flushDueBytes = 8 << 20
     /// Unflushed bytes from which `Keyspace.isOverfull`: the apply thread waits.
     static let unflushedBytesMax = 64 << 20
     /// Records of a compaction that are put in order at a time, so that neighbours in the database are
     /// deleted together: some 20 ms of the flush thread, 4 MiB.
     static let compactionRunMax = 1 << 18
-    /// Found records from which a compaction waits for a flush: those of one --backend-batch-interval at the
-    /// pace of etcd, 1000 in 10 ms.
+    /// Found records from which a compaction waits for a flush: those of 100 ms at the pace of etcd.
     static let compactionDoomedMax = 10_000
-    /// Pages with found records from which a compaction waits for a flush (`PageBudget`): 128 KiB.
-    static let compactionPagesMax = 32
     /// Keys the index prunes under one hold of the write lock: some 100 us.
     static let pruneKeysMax = 128
     /// Records after which the flush thread lets others run: some 100 us.
@@ -20,11 +19,6 @@ enum Limits {
     static let yieldComparisons = 1 << 15
     /// Bytes by which compactions may let the file of a small database grow while a dump reads it.
     static let growthBesideDumpsMin = 64 << 20
-    /// Nanoseconds for which compaction leaves alone what a slow reader (`Selection.park`) has still to get.
-    /// One that takes longer is cut off when it comes to a record that is gone.
-    static let parkedTime: Int64 = 30_000_000_000
-    /// Nanoseconds for which compaction leaves alone what a read in portions needs (`ReadPin`).
-    static let pinnedTime: Int64 = 300_000_000_000
     /// Keys that a deletion selects at a time, and the bytes of their records.
     static let deletionPortion = (keys: 4096, bytes: 4 << 20)
     /// Keys that it deletes under one hold of the write lock: some 50 us.

@@ -1,16 +1,26 @@
 import HTTP
 import Net
+import Scheduling
+
+/// An answer that is written in pieces.
+protocol AnswerSource: WebStreamSource {
+    /// The connection for which its memory counts.
+    var share: Share? { get }
+}
 
 /// An answer that is too large to be held: read from its source, turned into JSON and written field by field,
 /// as the client takes it.
-final class LargeAnswer: WebStreamSource {
+final class LargeAnswer: AnswerSource {
     private static let readBytes = 64 * 1024
     /// A client that takes nothing for so long is cut off, as one of gRPC is.
     private static let stallTimeout: Duration = .seconds(60)
 
+    let share: Share?
     private let source: any MessageSource
     private let loop: EventLoop
     private var writer: PiecewiseWriter
+    /// It takes the place of what the call has reserved, which ends before its answer.
+    private var memory: Reservation?
     private var stream: WebStream?
     private var watchdog: Timer?
     private var hasProgressed = false
@@ -18,10 +28,14 @@ final class LargeAnswer: WebStreamSource {
     var mayEndAnywhere: Bool { false }
     var isFinished: Bool { writer.isFinished }
 
-    init(_ source: any MessageSource, _ type: Schema.Message, _ loop: EventLoop) {
+    init(_ source: any MessageSource, _ type: Schema.Message, _ loop: EventLoop, of call: GRPCCall) {
         self.source = source
         self.loop = loop
         writer = PiecewiseWriter(type, size: source.size, isLine: false)
+        share = call.account?.share
+        guard let share else { return }
+        let held = source is HeldMessage ? source.size : share.scheduler.limits.readAnswerBytes
+        memory = Reservation(held + 2 * Self.readBytes, of: .answers, for: share)
     }
 
     func begin(_ responder: WebResponder) {
@@ -65,6 +79,7 @@ final class LargeAnswer: WebStreamSource {
 
     func closed() {
         source.released()
+        memory = nil
         if let watchdog = watchdog.take() { loop.cancel(watchdog) }
         stream = nil
     }

@@ -1,10 +1,12 @@
 import Backend
 import Journal
+import MVCC
 import MemberCore
 import Net
 import Peers
 import Raft
 import Replication
+import Scheduling
 import Services
 import Store
 import Synchronization
@@ -116,9 +118,9 @@ final class EngineLink: Engine {
         }
     }
 
-    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) {
+    func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) {
         let deadline = MonotonicTime.now() + passwordTimeout
-        let queue = if case .errand = work { switchboard.errands } else { switchboard.passwords }
+        let queue = if case .job = work { switchboard.jobs } else { switchboard.passwords }
         if !queue.add(work, for: id, in: lane, deadline: deadline) {
             switchboard.tell(waiterOf: id, .worked(id, .refused("etcdserver: too many requests")))
         }
@@ -172,21 +174,29 @@ extension MembershipProposal {
     }
 }
 
-/// Sizes of the database file as of the last flush.
+/// Sizes of the database file as of the last flush, plus the pages that the next one needs at least.
 final class BackendSizes: Sendable {
+    private static let pageSize = 4096
+
+    private let keyspace: Keyspace
     private let total = Atomic<Int64>(0)
     private let inUse = Atomic<Int64>(0)
     private let capacity = Atomic<Int64>(.max)
 
+    init(_ keyspace: Keyspace) { self.keyspace = keyspace }
+
     var current: BackendSize {
-        BackendSize(
-            total: total.load(ordering: .relaxed), inUse: inUse.load(ordering: .relaxed),
+        // In this order no record counts twice, because a flush lowers the second number first.
+        let flushed = inUse.load(ordering: .acquiring)
+        let used = flushed + Int64(keyspace.unflushedBytes / Self.pageSize * Self.pageSize)
+        return BackendSize(
+            total: max(total.load(ordering: .relaxed), used), inUse: used,
             capacity: capacity.load(ordering: .relaxed))
     }
 
     func publish(_ size: BackendSize) {
         total.store(size.total, ordering: .relaxed)
-        inUse.store(size.inUse, ordering: .relaxed)
+        inUse.store(size.inUse, ordering: .releasing)
         capacity.store(size.capacity, ordering: .relaxed)
     }
 }

@@ -49,8 +49,9 @@ final class Lobby: WebApplication, Sendable {
             web: self, budget: try Daemon.connectionBudget())
         server.offersHTTP2 = true
         let listeners = LoopListeners()
-        try listeners.serve(server, sockets.peer, Doors(forPeers: loop, configuration, security, logger))
-        try listeners.serve(server, sockets.metrics, Doors(loop, security.web?.identity, "client", logger))
+        try listeners.serve(server, sockets.peer, Acceptors(forPeers: loop, configuration, security, logger))
+        try listeners.serve(
+            server, sockets.metrics, Acceptors(loop, security.web?.identity, "client", logger))
         while !isClosed.load(ordering: .acquiring) { loop.runPass() }
         server.close()
     }

@@ -23,7 +23,6 @@ final class PeersThread {
     private let mail: PeerMail
     private let queries: LeaderQueryHandler
     private let requests: LeaderClient
-    private let errands: PeerErrands
     private let pages: ActionPages
     private let versions: ClusterVersionPoll
     private let corruption: CorruptionMonitor
@@ -56,9 +55,7 @@ final class PeersThread {
         loop = try EventLoop(doorbell: links.switchboard.peersBell)
         queries = LeaderQueryHandler(
             configuration: configuration, store: store, links: links, metrics: telemetry.metrics, loop: loop)
-        errands = PeerErrands(
-            engine: links.engine, loop: loop, timeout: configuration.requestTimeout, drawID: queries.drawID)
-        pages = ActionPages(store: store, engine: links.engine, queries: queries, errands: errands)
+        pages = ActionPages(store: store, engine: links.engine, queries: queries)
         mail = PeerMail(loop: loop, switchboard: links.switchboard, guests: links.guests, ending: ending)
         transport = PeerTransport(
             loop: loop,
@@ -109,9 +106,9 @@ final class PeersThread {
         _ sockets: [Sockets.Port], _ configuration: ServerConfiguration, _ security: MemberSecurity,
         _ logger: Logger
     ) throws {
-        let doors = Doors(forPeers: loop, configuration, security, logger)
-        transport.whenGreetedByTLS(doors.greetedByTLS)
-        for port in sockets { try transport.serve(port.socket, carry: doors.carry(port)) }
+        let acceptors = Acceptors(forPeers: loop, configuration, security, logger)
+        transport.whenGreetedByTLS(acceptors.greetedByTLS)
+        for port in sockets { try transport.serve(port.socket, carry: acceptors.carry(port)) }
     }
 
     /// Has to be called before `run`.
@@ -191,7 +188,7 @@ final class PeersThread {
         case .answered(.performed(let id, let result)):
             pages.performed(id, result)
             reclaimer?.performed(id, result)
-        case .answered(.worked(let id, _)): errands.ended(id)
+        case .answered(.worked(let id, _)): pages.jobs.finished(id)
         default: break
         }
     }

@@ -11,8 +11,10 @@ import Store
 enum FlushInput: Sendable {
     /// The snapshot thread needs everything applied so far in the database. Answered by `flushed`.
     case forSnapshot
-    /// The maintenance thread needs the same for a copy of the database. Answered by `flushed`.
-    case forCopy(id: UInt64)
+    /// The maintenance thread needs the same for a backup or a hash. Answered by `flushed`.
+    case forMaintenance(id: UInt64, MaintenanceOperation)
+    /// The archive needs the same for a base. It looks at the database until that has come.
+    case forArchive
     /// The database file has to be rewritten without its free pages. Answered by `performed`.
     case defragment(id: UInt64)
     case stop
@@ -22,7 +24,7 @@ enum FlushInput: Sendable {
 enum MaintenanceInput: Sendable {
     case perform(id: UInt64, MaintenanceOperation)
     /// Everything that was applied at the time of the request is in the database.
-    case flushed(id: UInt64)
+    case flushed(id: UInt64, MaintenanceOperation)
     case stop
 }
 
@@ -87,9 +89,9 @@ final class Switchboard: Sendable {
     let flush: Mailbox<FlushInput>
     let snapshot: Mailbox<SnapshotInput>
     let maintenance: Mailbox<MaintenanceInput>
-    let passwords: PasswordQueue
+    let passwords: WorkPool
     /// Long requests and lists have threads of their own, so that they do not wait for bcrypt.
-    let errands: PasswordQueue
+    let jobs: WorkPool
     let loops: [Mailbox<LoopInput>]
     let housekeeper: Mailbox<LoopInput>
     let peers: Mailbox<PeersInput>
@@ -101,8 +103,7 @@ final class Switchboard: Sendable {
     let peersLoan = LoopLoan()
     let noticeAlarm: NoticeAlarm
 
-    /// `batchLimit` is --backend-batch-limit.
-    init(loopCount: Int, passwordThreads: Int, keyspace: Keyspace, batchLimit: Int) throws(NetError) {
+    init(loopCount: Int, passwordThreads: Int, keyspace: Keyspace, flushing: FlushPolicy) throws(NetError) {
         invariant(
             (1..<Self.peersLoop).contains(loopCount),
             "The number of event loops, \(loopCount), does not fit into the ids of requests.")
@@ -110,7 +111,7 @@ final class Switchboard: Sendable {
         applyBell = try Doorbell()
         journalBell = try Doorbell()
         flushBell = try Doorbell()
-        flushDemand = FlushDemand(keyspace: keyspace, bell: flushBell, batchLimit: batchLimit)
+        flushDemand = FlushDemand(keyspace: keyspace, bell: flushBell, policy: flushing)
         snapshotBell = try Doorbell()
         maintenanceBell = try Doorbell()
         housekeeperBell = try Doorbell()
@@ -118,8 +119,8 @@ final class Switchboard: Sendable {
         noticeAlarm = NoticeAlarm(bell: peersBell)
         var workerBells: [Doorbell] = []
         for _ in 0..<passwordThreads { workerBells.append(try Doorbell()) }
-        var errandBells: [Doorbell] = []
-        for _ in 0..<min(loopCount, passwordThreads) { errandBells.append(try Doorbell()) }
+        var jobBells: [Doorbell] = []
+        for _ in 0..<min(loopCount, passwordThreads) { jobBells.append(try Doorbell()) }
         var bells: [Doorbell] = []
         for _ in 0..<loopCount { bells.append(try Doorbell()) }
         loopBells = bells
@@ -129,8 +130,8 @@ final class Switchboard: Sendable {
         flush = Mailbox(doorbell: flushBell, capacity: Self.answersMax)
         snapshot = Mailbox(doorbell: snapshotBell, capacity: Self.answersMax)
         maintenance = Mailbox(doorbell: maintenanceBell, capacity: Self.proposalsMax)
-        passwords = PasswordQueue(bells: workerBells, capacity: Self.proposalsMax)
-        errands = PasswordQueue(bells: errandBells, capacity: Self.proposalsMax)
+        passwords = WorkPool(bells: workerBells, capacity: Self.proposalsMax)
+        jobs = WorkPool(bells: jobBells, capacity: Self.proposalsMax)
         loops = bells.map { Mailbox(doorbell: $0, capacity: Self.answersMax) }
         housekeeper = Mailbox(doorbell: housekeeperBell, capacity: Self.answersMax)
         peers = Mailbox(doorbell: peersBell, capacity: Self.messageBatchesMax)
@@ -138,7 +139,7 @@ final class Switchboard: Sendable {
     }
 
     /// The queues of slow work, with the names of their threads.
-    var pools: [(name: String, queue: PasswordQueue)] { [("passwords", passwords), ("errands", errands)] }
+    var pools: [(name: String, queue: WorkPool)] { [("passwords", passwords), ("jobs", jobs)] }
 
     /// The mailbox for answers to requests with this loop number, or nil if no thread has that number.
     func mailbox(loop: Int) -> Mailbox<LoopInput>? {
