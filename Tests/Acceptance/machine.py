@@ -78,6 +78,9 @@ def own_cgroups():
         mount = shell(f"findmnt --noheadings --first-only --output TARGET --types {kind}").strip()
         groups.append(group := pathlib.Path(mount + path, f"machine-{os.getpid()}"))
         group.mkdir()
+        if "cpu" in controllers.split(","):
+            # Otherwise the whole machine gets the time of one process when other programs are busy.
+            (group / "cpu.shares").write_text("5120")
         if controllers == "cpuset":
             for name in ("cpuset.cpus", "cpuset.mems"):
                 (group / name).write_text((group.parent / name).read_text())
