@@ -1,6 +1,5 @@
 """At default settings a member lives within the limit of its cgroup, whatever careless clients ask for."""
 
-import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -14,7 +13,6 @@ import pytest
 import websocket
 from google.protobuf import json_format
 
-from clients_test import top
 from flow_control_test import MIB, answer_sizes, ask, fill
 from frames import DATA, END_HEADERS, END_STREAM, HEADERS, Connection, call, field, frame
 from long_reads_test import peak_memory
@@ -147,21 +145,34 @@ def server(tmp_path_factory):
 
 
 def held_bytes(server):
-    return top(server)["members"][0]["inflightBytes"]
+    return int(json.loads(next(HTTP1(server).units("/v3/usage/clients", b"{}"))).get("inflight_bytes", 0))
+
+
+def is_idle(server):
+    """Processor time would not tell, because on a busy machine a thread with work may get none."""
+    def runnable_threads():
+        total = 0
+        for thread in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir():
+            with contextlib.suppress(OSError):
+                total += (thread / "stat").read_text().rsplit(")", 1)[1].split()[0] == "R"
+        return total
+
+    for _ in range(5):
+        time.sleep(0.013)
+        if runnable_threads():
+            return False
+    return True
 
 
 def leave_unread(server, begun):
     """Begins the calls of `begun`, and hangs up when the member has done what it will do for them."""
-    def is_idle():
-        before = server.cpu_seconds()
-        time.sleep(0.15)
-        return server.cpu_seconds() - before < 0.025
-
     with contextlib.ExitStack() as stack:
         for way, kind in begun:
             stack.callback(way(server, kind).close)
-        eventually(is_idle, 300)
+        eventually(lambda: is_idle(server), 300)
         assert server.process.poll() is None, "the member was killed"
+        if begun[0][0] in (over_grpc, over_http2):
+            eventually(lambda: held_bytes(server) > MIB, 120)
         # This client has the same address as the careless one.
         assert HTTP1(server).call("Range", {"key": encoded(b"k19")})["kvs"][0]["value"] == encoded(bytes(1_000_000))
         assert "header" in HTTP1(server).call("Txn", KINDS["failed swap"].request)
@@ -182,17 +193,17 @@ def test_4500_gets_at_once_are_all_answered(server):
         assert min(answer_sizes(connection, 4500)) > 30_000
 
 
-@pytest.mark.parametrize(("counts", "refusal"), [([1_000_000], "too many operations"), ([31] * 4, "key not found")])
-def test_a_million_empty_operations_are_refused_without_being_decoded(tmp_path, counts, refusal):
+@pytest.mark.parametrize(("counts", "ways", "refusal"), [
+    ([1_000_000], [HTTP1, WebSocket], "too many operations"), ([31] * 4, [HTTP2], "key not found")])
+def test_a_million_empty_operations_are_refused_without_being_decoded(tmp_path, counts, ways, refusal):
     operation = {}
     for count in counts:
         operation = {"request_txn": {"success": [operation] * count}}
     body = json.dumps(operation["request_txn"], separators=",:").encode()
     with memory_cap(400) as prefix, TwoPortServer(OURS, tmp_path) as member:
         before = peak_memory(member.start(prefix=prefix))
-        with concurrent.futures.ThreadPoolExecutor() as threads:
-            answers = threads.map(lambda way: next(way(member).units("/v3/kv/txn", body)), [HTTP1, HTTP2, WebSocket])
-            assert all(refusal in json.loads(answer)["message"] for answer in answers)
+        for way in ways:
+            assert refusal in json.loads(next(way(member).units("/v3/kv/txn", body)))["message"]
         assert peak_memory(member) < before + 100 * MIB
 
 

@@ -119,8 +119,10 @@ final class EngineLink: Engine {
     }
 
     func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) {
-        let deadline = MonotonicTime.now() + passwordTimeout
         let queue = if case .job = work { switchboard.jobs } else { switchboard.passwords }
+        // An event loop has only one job there at a time, which may wait for as long as its client does.
+        let mayWait = queue === switchboard.jobs && RequestIDs.loop(of: id) != Switchboard.peersLoop
+        let deadline = mayWait ? MonotonicTime(nanoseconds: .max) : .now() + passwordTimeout
         if !queue.add(work, for: id, in: lane, deadline: deadline) {
             switchboard.tell(waiterOf: id, .worked(id, .refused("etcdserver: too many requests")))
         }
