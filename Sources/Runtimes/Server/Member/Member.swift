@@ -177,7 +177,7 @@ final class Member: Sendable {
         for (name, queue) in links.switchboard.pools {
             for index in queue.bells.indices {
                 try threads.start("\(name)-\(index)") { [links] in
-                    PasswordThread(index: index, of: queue, switchboard: links.switchboard).run()
+                    PoolThread(index: index, of: queue, switchboard: links.switchboard).run()
                 }
             }
         }
@@ -238,7 +238,9 @@ final class Member: Sendable {
             interval: configuration.storage.batchInterval,
             compactionPause: configuration.compaction.sleepInterval)
         let flusher = OwnershipTransfer(
-            Flusher(store.keyspace, compactionBatch: configuration.compaction.batchLimit))
+            Flusher(
+                store.keyspace, compactionBatch: configuration.compaction.batchLimit,
+                clock: { MonotonicTime.now().nanoseconds }))
         try threads.start("flush") { [environment, links, telemetry] in
             FlushThread(
                 flusher: flusher.take(), environment: environment, switchboard: links.switchboard,
