@@ -19,7 +19,7 @@ import Synchronization
     let configuration: HTTPConfiguration
     let application: any GRPCApplication
     /// Nil if the application does not count by client.
-    let account: ClientAccount?
+    package let account: ClientAccount?
     var memory = SessionMemory()
     /// The memory of `unsentBytes`.
     private var unsent: Reservation?

@@ -97,6 +97,7 @@ package final class LoopServices: GRPCApplication {
     /// Whether this event loop searches for expired leases.
     package var drivesExpiry: Bool { expiry != nil }
     package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader, loops: loops) }
+    package var watchHub: WatchHub { watches.watchers.hub }
     package var clients: ClientLedger? { responder.clients }
 
     /// Sets how the event loop is made to run another pass, for tasks that can go on after `endOfPass`.

@@ -11,6 +11,8 @@ struct Session {
     private var events = 0
     private var simulated: UInt64 = 0
     private var saidAt = 0.0
+    /// The number of runs that have taken each.
+    private var longPaths: [LongPath: Int] = [:]
 
     /// `deadline`: on the stopwatch; nil: no end but that of the seeds.
     init(deadline: Double?, patience: UInt32) { (self.deadline, self.patience) = (deadline, patience) }
@@ -32,13 +34,17 @@ struct Session {
             seed += step
             sayProgress(seed)
         }
-        if !isSingle { print("\(summary): no failure") }
+        if isSingle { return }
+        let counts = LongPath.allCases.map { "\($0) \(longPaths[$0] ?? 0)" }
+        print("runs in which: " + counts.joined(separator: ", "))
+        print("\(summary): no failure")
     }
 
     private var isOver: Bool { deadline.map { Stopwatch.now() >= $0 } ?? false }
 
     private mutating func count(_ report: RunReport) {
         runs += 1
+        for path in report.longPaths { longPaths[path, default: 0] += 1 }
         events += report.events
         simulated += report.simulatedMicroseconds
     }

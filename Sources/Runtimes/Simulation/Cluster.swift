@@ -39,6 +39,7 @@ final class Cluster {
     var progress = ProgressChecker()
     var hungLeader = HungLeaderChecker()
     var service: ServiceChecker { ServiceChecker(cluster: self) }
+    private var longPaths: Set<LongPath> = []
     private var events = 0
     private(set) var phase = Phase.beginning
     /// Set when `DiskDamage` has destroyed every copy of an entry, and a member has said so. The run ends.
@@ -171,6 +172,8 @@ final class Cluster {
     /// Writes a line into the trace.
     func note(_ text: @autoclosure () -> String) { trace.note(now, text()) }
 
+    func count(_ path: LongPath) { longPaths.insert(path) }
+
     // Running.
 
     /// Runs to the end, or to the first violation.
@@ -182,7 +185,7 @@ final class Cluster {
         for member in members { member.running?.loop.end() }
         for connection in connections { connection.endClient() }
         return RunReport(
-            seed: scenario.seed, events: events, simulated: now, trace: trace.hash, referee: referee)
+            seed: scenario.seed, events: events, simulated: now, trace: trace.hash, referee: referee, longPaths: longPaths)
     }
 
     /// Handles events until the condition holds or the run is over.

@@ -15,8 +15,10 @@ package struct RunReport: Sendable {
     package let callsUnknown: Int
     package let statesCompared: Int
     package let renewals: Int
+    package let longPaths: Set<LongPath>
 
-    init(seed: UInt64, events: Int, simulated: Moment, trace: UInt64, referee: Referee) {
+    init(seed: UInt64, events: Int, simulated: Moment, trace: UInt64, referee: Referee, longPaths: Set<LongPath>) {
+        self.longPaths = longPaths
         self.seed = seed
         self.events = events
         simulatedMicroseconds = simulated.microseconds

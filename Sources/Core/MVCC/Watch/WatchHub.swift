@@ -115,6 +115,9 @@ package final class WatchHub {
 
     package var count: Int { watchers.count - freeSlots.count }
 
+    /// Whether a watcher has got some parts of a heavy revision, and not the rest.
+    package var isSendingParts: Bool { !heavyReads.isEmpty && heavyReads.values.contains { $0.hasBegun } }
+
     /// Watchers behind the current revision, those whose stream is full included.
     package var laggingCount: Int { count - syncedCount }
 

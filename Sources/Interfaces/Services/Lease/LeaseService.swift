@@ -105,10 +105,7 @@ final class LeaseService {
             context.lessor.serves(loop: loop, at: context.leaseTime)
         }
         appliedAtTick = status.applied
-        // Streams with waiting requests go on in the order of their calls, which does not depend on hashes.
-        var waiting: [UInt64] = []
-        for (id, stream) in keepAlives { if stream.isWaiting { waiting.append(id) } else { stream.tick() } }
-        if !waiting.isEmpty { for id in waiting.sorted() { keepAlives[id]?.tick() } }
+        keepAlives.forEachStream(isWaiting: { $0.isWaiting }) { $0.tick() }
     }
 
     func endAll(_ status: GRPCStatus) {

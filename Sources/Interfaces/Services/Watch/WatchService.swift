@@ -121,7 +121,7 @@ final class WatchService: WatchSink {
 
     func tick() {
         if watchers.hub.count > 0 { watchers.haveWork = true }
-        for stream in streams.values { stream.tick(self) }
+        streams.forEachStream(isWaiting: { $0.isWaiting }) { $0.tick(self) }
     }
 
     func endAll(_ status: GRPCStatus) {

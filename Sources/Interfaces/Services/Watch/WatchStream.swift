@@ -49,6 +49,8 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     var largestResponse = 0
     /// The watchers that are left to end, after the stream has ended.
     private var ending: Dictionary<Int64, Watching>.Values.Iterator?
+    /// True while its next request waits until the client has read.
+    private(set) var isWaiting = false
     private var isScheduled = false
     /// True while a large response waits for room in the budget.
     var awaitsMemory = false
@@ -86,8 +88,10 @@ final class WatchStream: GRPCHandler, ScheduledTask {
             tokenDeadline = deadline
             if service.requests.now < deadline { return false }
         }
-        return !call.hasTooMuchUnread(beyond: limits.watchStreamBytesMax + largestResponse)
-            && sending?.answerBytes ?? 0 < limits.watchConnectionBytesMax
+        isWaiting =
+            call.hasTooMuchUnread(beyond: limits.watchStreamBytesMax + largestResponse)
+            || sending?.answerBytes ?? 0 >= limits.watchConnectionBytesMax
+        return !isWaiting
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
@@ -292,7 +296,14 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         service.responder.noteWatches(watching.count, of: call, reason)
         account?.countEnded(watches: watching.count)
         if let sending = sending.take() { service.watchers.end(sending.watcher) }
-        if !watching.isEmpty { ending = watching.values.makeIterator() }
+        if (2...Self.fewWatchers).contains(watching.count) {
+            // The order shows in that of later events, and must not depend on hashes in a simulated run.
+            for (_, watched) in watching.sorted(by: { $0.key < $1.key }) {
+                service.watchers.end(watched.watcher)
+            }
+        } else if !watching.isEmpty {
+            ending = watching.values.makeIterator()
+        }
         (watching, notifying, blocked) = ([:], nil, [])
         grant = nil
         _ = endWatchers(atMost: Self.fewWatchers + 1)

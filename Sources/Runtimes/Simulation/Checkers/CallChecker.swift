@@ -46,7 +46,7 @@ struct CallChecker {
         }
         horizon.index = max(horizon.index, decided.index)
         horizon.revision = max(horizon.revision, answer.revision ?? 1)
-        if case .compact(let target)? = proposal?.operation, case .compacted = answer {
+        if case .compact(let target, _)? = proposal?.operation, case .compacted = answer {
             horizon.compacted = max(horizon.compacted, target)
         }
         return nil

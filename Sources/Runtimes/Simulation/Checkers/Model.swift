@@ -94,7 +94,7 @@ struct Model {
             return .deleted(
                 revision: revision, count: deleted.count, previous: wantsPrevious ? deleted : [])
         case .transaction(let transaction): return execute(transaction)
-        case .compact(let target): return compact(target)
+        case .compact(let target, _): return compact(target)
         case .grant(let lease, let ttl): return grant(lease, ttl)
         case .revoke(let lease): return revoke(lease)
         case .change(let change): return execute(change)

@@ -1,4 +1,6 @@
 import HTTP
+import Services
+import Store
 import Wire
 
 /// One attempt of a client: it sends the request, reads the answer, and shows that to the checkers.
@@ -12,6 +14,8 @@ final class Call: GRPCResponseHandler {
     private var write: (calls: EqualCalls, earlier: Int)?
     private(set) var connection: ClientConnection?
     private var stream: GRPCClientCall?
+    /// The request, and an acknowledgement.
+    private var uncontrolledBytes = 0
     private var messages: [[UInt8]] = []
     private(set) var status: GRPCStatus?
     /// Nil once the call is over.
@@ -24,6 +28,18 @@ final class Call: GRPCResponseHandler {
 
     var isOver: Bool { whenAnswered == nil }
 
+    /// Whether the member has given up the answer after it had begun to read for it.
+    var isCutOff: Bool {
+        guard let status, status != .ok else { return false }
+        switch operation {
+        case .range(let query) where query.revision > 0: return status.isReset
+        case .range,
+.transaction where operation.entryKind == nil:
+            return status.isReset || status == GRPCStatus(StoreError.compacted)
+        default: return status.isReset
+        }
+    }
+
     /// Without a connection the answer is `unsent`. `whenAnswered` is called in an event of its own.
     func send(over connection: ClientConnection?, whenAnswered: @escaping (Answer) -> Void) {
         (self.connection, self.whenAnswered) = (connection, whenAnswered)
@@ -34,6 +50,8 @@ final class Call: GRPCResponseHandler {
             let calls = cluster.referee.sent(operation, as: kind, request)
             write = (calls, calls.proposals.count)
         }
+        uncontrolledBytes = request.count + 64
+        connection.uncontrolledBytes += uncontrolledBytes
         stream = connection.call(operation.method, self)
         stream?.send(request)
         stream?.halfClose()
@@ -41,7 +59,11 @@ final class Call: GRPCResponseHandler {
 
     func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) { messages.append(bytes.copied()) }
 
-    func ended(_ call: GRPCClientCall, _ status: GRPCStatus) { end(status) }
+    func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
+        // After any other end the member may still hold them for a moment.
+        if status == .ok { connection?.uncontrolledBytes -= uncontrolledBytes }
+        end(status)
+    }
 
     /// The client has waited for too long.
     func timeOut() {
@@ -64,8 +86,7 @@ final class Call: GRPCResponseHandler {
     /// Has the answer judged, and gives it to the client. Returns false if the call was cancelled.
     func finish() -> Bool {
         guard let whenAnswered = whenAnswered.take() else { return false }
-        guard let answer = status.map({ Answer(to: operation, messages, $0) }) ?? Answer.unsent as Answer?
-        else {
+        guard let answer = decodeAnswer() else {
             cluster.referee.fail(
                 "\(caller) \(operation) gets \(messages.count) messages and \(status ?? .ok)")
             return true
@@ -77,6 +98,15 @@ final class Call: GRPCResponseHandler {
         }
         whenAnswered(answer)
         return true
+    }
+
+    private func decodeAnswer() -> Answer? {
+        guard let status else { return .unsent }
+        if messages.count > 1 { cluster.count(.rangeComesInChunks) }
+        if status.message == "etcdserver: too many requests" { cluster.count(.callIsRefused) }
+        guard isCutOff else { return Answer(to: operation, messages, status) }
+        cluster.count(.answerIsCutOff)
+        return .unknown
     }
 
     private func judge(_ answer: Answer, _ referee: Referee) -> String? {
@@ -98,6 +128,11 @@ final class Call: GRPCResponseHandler {
             }
             if answer == .dropped || answer == .unsent { referee.spend(calls) }
             let candidates = calls.proposals[earlier...].compactMap { referee.proposals[$0] }
+            var answer = answer
+            if case .compact(_, isPhysical: true) = operation, case .compacted(let end) = answer {
+                // It names the revision at which the records were deleted, which may be a later one.
+                answer = candidates.compactMap(\.decided?.answer).first { $0.revision ?? .max <= end } ?? answer
+            }
             let proposal = candidates.first { $0.decided?.answer == answer } ?? candidates.first
             return referee.calls.verdict(on: answer, to: proposal, begunAt: horizon)
         }

@@ -9,6 +9,7 @@ struct CarelessClient {
     private var habit = Habit.reads
     private var connection: ClientConnection?
     private var calls: [Call] = []
+    private var compaction: Call?
 
     init(number: Int, scenario: Scenario, chance: Chance) {
         self.number = number
@@ -17,6 +18,7 @@ struct CarelessClient {
     }
 
     var openCall: Call? { calls.first { !$0.isOver } }
+    var openCompaction: Call? { compaction?.isOver == false ? compaction : nil }
 
     /// Gives the last calls up if that is its habit, and begins new ones when they are over.
     mutating func act(in cluster: Cluster) {
@@ -25,7 +27,7 @@ struct CarelessClient {
         if cluster.phase.isCalm { return }
         let pause = chance.skewed(10_000, cluster.scenario.wildTime / 5)
         cluster.queue.add(.carelessClientActs(number), at: cluster.now + pause)
-        guard openCall == nil else { return }
+        if let openCall { return compact(beside: openCall, in: cluster) }
         connection?.close()
         connection = ClientConnection(
             to: chance.pick(cluster.members), from: "10.2.0.\(number)",
@@ -45,5 +47,14 @@ struct CarelessClient {
             call.send(over: connection) { _ in }
             return call
         }
+    }
+
+    /// An operator compacts the revisions that the unread answers need.
+    private mutating func compact(beside call: Call, in cluster: Cluster) {
+        guard let member = call.connection?.member, openCompaction == nil, chance.happens(600) else { return }
+        let operation = Operation.compact(revision: cluster.referee.model.revision, isPhysical: chance.happens(500))
+        let connection = ClientConnection(to: member, from: "10.4.0.\(number)")
+        compaction = Call(operation, by: "operator \(number)", in: cluster)
+        compaction?.send(over: connection) { _ in connection?.close() }
     }
 }

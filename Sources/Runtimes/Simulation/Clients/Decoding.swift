@@ -132,7 +132,7 @@ extension Answer {
         switch status.message {
         case "raft proposal dropped", "etcdserver: too many requests": self = .dropped
         case "etcdserver: rpc not supported for learner": self = .unsent
-        case _ where status.code == .unavailable || status == .deadlineExceeded || status.isReset:
+        case _ where status.code == .unavailable || status == .deadlineExceeded:
             self = .unknown
         default:
             guard let error = refusals.first(where: { GRPCStatus($0) == status }) else { return nil }

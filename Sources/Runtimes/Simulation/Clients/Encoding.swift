@@ -51,7 +51,9 @@ extension Operation {
         case .delete(let span, let wantsPrevious): return span.deletion(wantsPrevious: wantsPrevious)
         case .transaction(let transaction): return transaction.encoded
         case .range(let query): return query.encoded
-        case .compact(let revision): bytes.appendField(1, revision)
+        case .compact(let revision, let isPhysical):
+bytes.appendField(1, revision)
+bytes.appendField(2, isPhysical)
         case .grant(let lease, let ttl):
             bytes.appendField(1, ttl)
             bytes.appendField(2, lease)

@@ -7,7 +7,7 @@ enum Operation {
     case delete(KeySpan, wantsPrevious: Bool)
     case transaction(Txn)
     case range(Query)
-    case compact(revision: Int64)
+    case compact(revision: Int64, isPhysical: Bool = false)
     case grant(lease: Int64, ttl: Int64)
     case revoke(lease: Int64)
     case keepAlive(lease: Int64)

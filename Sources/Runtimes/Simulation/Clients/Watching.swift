@@ -1,10 +1,15 @@
 import EtcdAPI
 import HTTP
+import Scheduling
+import Services
 import Wire
 
 /// A client that watches one or two ranges on one stream during the whole run, and now and then does not
 /// read. When it connects to another member, it goes on behind the last revision it has seen.
 final class Watching: GRPCResponseHandler {
+    /// A stream may always queue 1 KiB. The rest is for the answers to its requests.
+    private static let answerBytes = 2_000
+
     let number: Int
     private var chance: Chance
     /// The id of a watcher is its place here, plus one.
@@ -44,6 +49,7 @@ final class Watching: GRPCResponseHandler {
         connection?.close()
         connection = ClientConnection(
             to: chance.pick(usable), from: "10.3.0.\(number)", window: chance.pick([256, 1 << 20, 1 << 20]))
+        connection?.uncontrolledBytes = cluster.serving.limits.serving.sharedEventBytesMin * 2 + Self.answerBytes
         (stream, fragments) = (connection?.call(.watch, self), [])
         for place in checkers.indices { create(place, in: cluster) }
     }
@@ -88,9 +94,11 @@ final class Watching: GRPCResponseHandler {
         guard checkers.indices.contains(place) else { return "gets \(answer)" }
         if answer.isCancelled {
             cluster.note("watcher \(number).\(place) is cancelled, compacted at \(answer.compactRevision)")
+            cluster.count(.watcherIsCompacted)
             defer { create(place, in: cluster) }
             return checkers[place].compacted(at: answer.compactRevision, model: model)
         }
+        if answer.isFragment { cluster.count(.revisionIsSentInFragments) }
         fragments += answer.events
         if answer.isFragment || fragments.isEmpty { return nil }
         defer { checkers[place].endDelivery() }

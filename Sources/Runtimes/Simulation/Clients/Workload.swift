@@ -51,7 +51,7 @@ struct Workload {
         }
     }
 
-    /// A call of a `CarelessClient`: its request, its answer or its revision is large, or it compacts.
+    /// A call of a `CarelessClient`: its request, its answer or its revision is large.
     mutating func large(in cluster: Cluster) -> Operation {
         revision = cluster.referee.calls.horizon.revision
         let isSerializable = chance.happens(500)
@@ -64,8 +64,7 @@ struct Workload {
             (wide.order, wide.modMin, wide.isStreamed) = (nil, 0, true)
             return .range(wide)
         case 7: return .delete(span(), wantsPrevious: true)
-        case 8: return .compact(revision: revision)
-        case 9..<12: steps += (0..<chance.below(4)).map { _ in .range(query(isSerializable: isSerializable)) }
+        case 8..<12: steps += (0..<chance.below(4)).map { _ in .range(query(isSerializable: isSerializable)) }
         case 12, 13: steps += self.steps() + [.range(wide)]
         default: steps += (chance.below(scenario.keys)..<scenario.keys).map { .put(put(key: $0)) }
         }

@@ -1,6 +1,7 @@
 import EtcdAPI
 import HTTP
 import Net
+import Scheduling
 import Services
 
 /// A connection of a client to a member: two real HTTP/2 sessions, and the bytes between them.
@@ -27,7 +28,10 @@ final class ClientConnection {
             notify()
         }
 
-        func pauseReading() { isPaused = true }
+        func pauseReading() {
+            isPaused = true
+            member.cluster.count(.connectionIsNotRead)
+        }
 
         func resumeReading() {
             isPaused = false
@@ -70,7 +74,11 @@ final class ClientConnection {
     /// The bytes that the client reads and writes at a time while there are faults; nil: all.
     var trickle: Int?
     /// The client reads nothing before this time.
-    private(set) var stalledUntil = Moment.start
+    private var stalledUntil = Moment.start
+    /// The last time at which the client stalls, or is so far behind that the member cannot tell.
+    private(set) var slowUntil = Moment.start
+    /// What the member holds for its open calls whether the budget has room or not.
+    var uncontrolledBytes = 0
     private let client: HTTP2ClientSession
     private var server: HTTP2ServerSession?
     private let clientSocket: Socket
@@ -108,6 +116,7 @@ final class ClientConnection {
 
     func stall(for time: UInt64) {
         stalledUntil = max(stalledUntil, min(cluster.now + time, cluster.calmBegins))
+        slowUntil = max(slowUntil, stalledUntil)
         cluster.queue.add(.transfer(self), at: max(stalledUntil, cluster.now))
     }
 
@@ -130,6 +139,7 @@ final class ClientConnection {
             return endClient()
         }
         let limit = isTrickling ? trickle ?? .max : .max
+        if (clientSocket.incoming.count + unwritten.count) / 4 > limit { slowUntil = cluster.now }
         let reads = cluster.now >= stalledUntil
         cluster.trace.event(cluster.now, 12, member.place, UInt64(clientSocket.incoming.count))
         isTransferPlanned = true
@@ -152,6 +162,7 @@ final class ClientConnection {
     // The member's end.
 
     var timer: MonotonicTime? { serverSocket.timer }
+    var answerBytes: Int { server?.account?.share.held[.answers] ?? 0 }
     var isServed: Bool { server != nil }
     var needsPass: Bool { canRead || canWrite || serverSocket.isClosed }
     private var canRead: Bool { !serverSocket.isPaused && serverSocket.incoming.count > 0 }

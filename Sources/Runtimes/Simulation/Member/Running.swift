@@ -2,6 +2,7 @@ import Archive
 import Journal
 import MVCC
 import MemberCore
+import Net
 import Raft
 import Replication
 import Store
@@ -65,8 +66,12 @@ final class Running {
         boot = BootID(member: member.place, number: member.boots)
         let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
         ids = source.ids(loop: RequestIDs.loopsMax - 1)
+        let (engine, serving) = (SimulatedEngine(status), member.cluster.serving)
+        let machine = StateMachine(store, booted.state, boot: source) { engine.add(.compacted(through: $0)) }
+        if let size = serving.previousBytesMax { machine.previousBytesMax = size }
+        if let patience = serving.patience { store.keyspace.needed.patience = patience }
         applyWorker = ApplyWorker(
-            settings, machine: StateMachine(store, booted.state, boot: source), status: status,
+            settings, machine: machine, status: status,
             snapshots: member.snapshots)
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
@@ -79,9 +84,9 @@ final class Running {
             settings, replica: replica, journaler: journaler,
             lessor: store.lessor, status: status, logger: Member.logger, lateHeartbeats: Counter(),
             at: member.now)
-        flusher = Flusher(store.keyspace)
+        flusher = Flusher(store.keyspace) { engine.now.nanoseconds }
         reader = store.keyspace.makeReader()
-        loop = SimulatedLoop(member, boot, store, SimulatedEngine(status), ids: source)
+        loop = SimulatedLoop(member, boot, store, engine, ids: source)
     }
 
     var replica: Replica { replicaWorker.replica }

@@ -2,6 +2,7 @@ import MemberCore
 import Net
 import Raft
 import Replication
+import Scheduling
 import Services
 import Store
 import Synchronization
@@ -13,7 +14,9 @@ final class SimulatedEngine: Engine {
         case proposeWhileLeading(Term, ProposedEntry)
         case readIndex(UInt64)
         case renewAtLeader(UInt64, lease: Int64)
-        case work(@Sendable () -> EngineAnswer)
+        case work(UInt64, SlowWork)
+        /// From the flush, for the services.
+        case compacted(through: Int64)
     }
 
     private let member: MemberStatus
@@ -46,8 +49,8 @@ final class SimulatedEngine: Engine {
         add(.renewAtLeader(id, lease: lease))
     }
 
-    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) {
-        add(.work { .worked(id, work.perform()) })
+    func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) {
+        add(.work(id, work))
     }
 
     func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) { unexpected(change) }

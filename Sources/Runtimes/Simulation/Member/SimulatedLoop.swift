@@ -1,8 +1,10 @@
+import HTTP
 import MVCC
 import MemberCore
 import Net
 import Raft
 import Replication
+import Scheduling
 import Services
 import Store
 
@@ -14,6 +16,7 @@ final class SimulatedLoop {
     }
 
     let services: LoopServices
+    let scheduler: Scheduler
     var connections: [ClientConnection] = []
     private unowned let member: Member
     private let boot: BootID
@@ -41,6 +44,8 @@ final class SimulatedLoop {
             alarms: store.alarms, auth: store.auth, metrics: CallMetrics(loops: 1), boot: ids,
             clock: { engine.now })
         services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader())
+        guard let clients = services.clients else { fatalError("The services count no clients.") }
+        scheduler = clients.scheduler
         services.onMoreWork { [weak self] in self?.wake() }
     }
 
@@ -76,16 +81,28 @@ final class SimulatedLoop {
             connections.removeAll { !$0.isServed }
             services.tick(now: now)
             running.status.countExpiryPass()
+            if running.keyspace.needed.lapsedCount > 0 { cluster.count(.pinLapses) }
         }
         let hasMore = services.endOfPass()
         isPassPlanned = false
-        for connection in connections { connection.serveOutput() }
+        cluster.service.checkBudget(of: member, self)
+        countLongPaths()
         if hasMore { wake() }
         for connection in connections where connection.isServed {
+            connection.serveOutput()
             if connection.needsPass { wake() }
             if let timer = connection.timer { wake(at: timer) }
         }
         sendRequests(running)
+    }
+
+    private func countLongPaths() {
+        let waiting = scheduler.waiting
+        if waiting[.answers] > 0 { cluster.count(.answerWaitsForMemory) }
+        if waiting[.largeRequests] > 0 { cluster.count(.requestWaitsForMemory) }
+        if waiting[.log] > 0 { cluster.count(.entryWaitsForTheLog) }
+        if waiting[.time] > 0 { cluster.count(.taskOutlastsItsPass) }
+        if services.watchHub.isSendingParts { cluster.count(.revisionIsSentInParts) }
     }
 
     /// A timer that is far away is looked at again by the pass of a tick.
@@ -101,8 +118,11 @@ final class SimulatedLoop {
 
     private func deliver(_ input: Input) {
         switch input {
-        case .answered(let answer): services.take(answer)
+        case .answered(let answer): services.handle(answer)
         case .applied(let batch):
+            for reply in batch.replies {
+                if case .deferred = reply.outcome { cluster.count(.writeIsAnsweredByTheReader) }
+            }
             services.replies(batch.replies, applied: engine.now)
             batch.visible.map(services.visible)
             services.readable(batch.readable)
@@ -127,7 +147,10 @@ final class SimulatedLoop {
                 tell(.applied(batch))
             case .readIndex(let token): member.tell(.readIndex(token: token), in: running)
             case .renewAtLeader(let id, let lease): forward(id, lease: lease)
-            case .work(let work): member.plan(.worked(boot, work()), in: member.chance.skewed(10, 20_000))
+            case .work(let id, let work):
+                cluster.count(.requestIsCheckedElsewhere)
+                member.plan(.worked(boot, .worked(id, work.perform())), in: member.chance.skewed(10, 20_000))
+            case .compacted(let revision): tell(.answered(.compacted(through: revision)))
             }
         }
         if !entries.isEmpty { member.submit(entries, areBrief: areBrief, running) }
@@ -141,7 +164,7 @@ final class SimulatedLoop {
             toLeader = leader.flatMap { ClientConnection(to: $0, from: "10.0.0.\(member.address + 1)") }
         }
         guard let toLeader, cluster.network.reaches(from: member.place, to: toLeader.member.place) else {
-            return member.plan(.worked(boot, .leaderAnswered(id, .failed(.timedOut))), in: 5_000)
+            return member.plan(.worked(boot, .leaderAnswered(id, .failed(.timedOut))), in: 100_000)
         }
         Call(.keepAlive(lease: lease), by: "member \(member.place)", in: cluster).send(over: toLeader) {
             [weak self] answer in
