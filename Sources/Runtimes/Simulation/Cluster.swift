@@ -185,7 +185,8 @@ final class Cluster {
         for member in members { member.running?.loop.end() }
         for connection in connections { connection.endClient() }
         return RunReport(
-            seed: scenario.seed, events: events, simulated: now, trace: trace.hash, referee: referee, longPaths: longPaths)
+            seed: scenario.seed, events: events, simulated: now, trace: trace.hash, referee: referee,
+            longPaths: longPaths)
     }
 
     /// Handles events until the condition holds or the run is over.

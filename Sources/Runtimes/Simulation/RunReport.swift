@@ -17,7 +17,10 @@ package struct RunReport: Sendable {
     package let renewals: Int
     package let longPaths: Set<LongPath>
 
-    init(seed: UInt64, events: Int, simulated: Moment, trace: UInt64, referee: Referee, longPaths: Set<LongPath>) {
+    init(
+        seed: UInt64, events: Int, simulated: Moment, trace: UInt64, referee: Referee,
+        longPaths: Set<LongPath>
+    ) {
         self.longPaths = longPaths
         self.seed = seed
         self.events = events

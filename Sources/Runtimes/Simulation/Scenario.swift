@@ -74,6 +74,8 @@ struct Scenario {
     var restartPermille: Int
     /// There are no faults, only the actions of the operator.
     var isOrderly = false
+    /// Most of the load comes from careless clients, and all thresholds of the services are small.
+    var isCrowded = false
     var isPreVoting: Bool
     /// The share of starts after which a member plays etcd: it takes and sends only etcd's form of snapshot.
     var etcdPermille = 0
@@ -150,6 +152,9 @@ struct Scenario {
             damagesMajority = chance.happens(250)
         }
         if !isOrderly, !chasesLeaders, damageInterval == 0, chance.happens(250) { makeTuned(&chance) }
+        if seed % 4 == 0, !isTuned, !chasesLeaders {
+            (isCrowded, keys, thinkTime) = (true, max(keys, 12), max(thinkTime, 300_000))
+        }
     }
 
     /// A run with the daemon's limits and other times. etcd takes election timeouts from five heartbeats to

@@ -28,10 +28,10 @@ struct ServingScenario {
         if scenario.incidents.isEmpty, !scenario.chasesLeaders {
             carelessClients = chance.pick([0, 1, 2, 2])
         }
-        if chance.happens(800) { drawMemory(&chance) }
-        if chance.happens(800) { drawReads(&chance) }
-        if chance.happens(800) { drawWatches(&chance) }
-        if chance.happens(800) { drawTimes(&chance, tick: .microseconds(max(scenario.tick, 100_000))) }
+        if chance.happens(share) { drawMemory(&chance) }
+        if chance.happens(share) { drawReads(&chance) }
+        if chance.happens(share) { drawWatches(&chance) }
+        if chance.happens(share) { drawTimes(&chance, tick: .microseconds(max(scenario.tick, 100_000))) }
     }
 
     private mutating func drawMemory(_ chance: inout Chance) {
@@ -72,7 +72,8 @@ struct ServingScenario {
         limits.serving.turnCost = chance.pick([1, 20_000])
         limits.serving.passCost = chance.pick([2_000, 5_000, 50_000])
         patience = NeededRevisions.Patience(
-            stalled: tick * chance.pick([4, 10]), stalledIfUrgent: tick * 4, total: tick * chance.pick([5, 3_000]))
+            stalled: tick * chance.pick([4, 10]), stalledIfUrgent: tick * 4,
+            total: tick * chance.pick([5, 3_000]))
         http.stallTimeout = tick * chance.pick([20, 600])
     }
 }

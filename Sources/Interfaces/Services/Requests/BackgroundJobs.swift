@@ -31,6 +31,9 @@ package final class BackgroundJobs {
         engine.work(id, .job(job), in: lane)
     }
 
+    /// Lets go of all that waits for jobs, because no further answer comes.
+    func forgetAll() { completions = [:] }
+
     /// Has to be called with each `EngineAnswer.worked`.
     package func finished(_ id: UInt64) { completions.removeValue(forKey: id)?() }
 }

@@ -105,6 +105,7 @@ final class EngineRequests {
         }
         leaderWaiters.removeAll()
         runningJob.take()?.refused(status)
+        jobs.forgetAll()
         scheduler.dropAll()
     }
 

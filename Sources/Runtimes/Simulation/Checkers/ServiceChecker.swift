@@ -23,12 +23,13 @@ struct ServiceChecker {
         let budget = limits.serving.budgetBytes
         guard scheduler.held[.answers] > budget else { return }
         cluster.count(.budgetIsUsedUp)
-        let answer = max(limits.serving.readAnswerBytes, limits.reads.workingBytes) + Self.pairBytesMax
+        let answer = limits.serving.readAnswerBytes + Self.pairBytesMax
         let counted = loop.connections.reduce(0) {
             $0 + max(0, $1.answerBytes - limits.serving.clientFloorBytes - answer - $1.uncontrolledBytes)
         }
         cluster.referee.expect(
-            counted <= budget, "member \(member.place) holds \(counted) bytes of answers in a budget of \(budget)")
+            counted <= budget,
+            "member \(member.place) holds \(counted) bytes of answers in a budget of \(budget)")
     }
 
     /// Has to be called when no client has had a call for a while.
@@ -41,7 +42,8 @@ struct ServiceChecker {
         referee.expect(
             places == 0 && scheduler.isEmpty && running.loop.services.isDrained,
             "member \(member.place) has calls that wait at rest")
-        referee.expect(running.keyspace.needed.readCount == 0, "member \(member.place) pins a revision at rest")
+        referee.expect(
+            running.keyspace.needed.readCount == 0, "member \(member.place) pins a revision at rest")
     }
 
     /// Why the call should have been answered; nil if it was, or if its failure has a good reason.
@@ -49,13 +51,18 @@ struct ServiceChecker {
     /// A serializable read needs nothing but the event loop. Other calls may fail for want of a quorum, but
     /// an answer that has begun must be finished.
     func verdict(on answer: Answer, to call: Call) -> String? {
-        guard answer == .unknown || answer == .dropped, call.operation.isSerializable || call.isCutOff,
+        guard call.operation.isSerializable || call.isCutOff,
             let connection = call.connection, connection.isOpen,
             max(connection.slowUntil, connection.member.disturbedUntil) < call.began
         else { return nil }
-        if answer == .dropped, cluster.serving.refusesWaitingCalls { return nil }
+        let waited = cluster.now - call.began
+        if call.isAlone, call.operation.isSerializable, waited > 200_000 + 2 * cluster.scenario.tick {
+            return "reads, and waits \(waited / 1000) ms for other clients"
+        }
+        guard answer == .unknown || answer == .dropped else { return nil }
+        if answer == .dropped, !call.isAlone, cluster.serving.refusesWaitingCalls { return nil }
         // The member's clock may be fast.
-        let time = Duration.microseconds((cluster.now - call.began) * 11 / 10)
+        let time = Duration.microseconds(waited * 11 / 10)
         if call.isCutOff, let patience = cluster.serving.patience, time >= patience.total { return nil }
         return "reads, and is not served: \(call.status?.message ?? "")"
     }

@@ -7,6 +7,8 @@ import Wire
 final class Call: GRPCResponseHandler {
     let operation: Operation
     let began: Moment
+    /// False if it may have to wait behind other calls of its client.
+    var isAlone = true
     private let caller: String
     private unowned let cluster: Cluster
     private let horizon: CallChecker.Horizon
@@ -34,7 +36,7 @@ final class Call: GRPCResponseHandler {
         switch operation {
         case .range(let query) where query.revision > 0: return status.isReset
         case .range,
-.transaction where operation.entryKind == nil:
+            .transaction where operation.entryKind == nil:
             return status.isReset || status == GRPCStatus(StoreError.compacted)
         default: return status.isReset
         }
@@ -131,7 +133,8 @@ final class Call: GRPCResponseHandler {
             var answer = answer
             if case .compact(_, isPhysical: true) = operation, case .compacted(let end) = answer {
                 // It names the revision at which the records were deleted, which may be a later one.
-                answer = candidates.compactMap(\.decided?.answer).first { $0.revision ?? .max <= end } ?? answer
+                answer =
+                    candidates.compactMap(\.decided?.answer).first { $0.revision ?? .max <= end } ?? answer
             }
             let proposal = candidates.first { $0.decided?.answer == answer } ?? candidates.first
             return referee.calls.verdict(on: answer, to: proposal, begunAt: horizon)

@@ -25,7 +25,7 @@ struct CarelessClient {
         if habit == .cancels { for call in calls where chance.happens(500) { call.cancel() } }
         if habit == .vanishes { connection?.close() }
         if cluster.phase.isCalm { return }
-        let pause = chance.skewed(10_000, cluster.scenario.wildTime / 5)
+        let pause = chance.skewed(10_000, cluster.scenario.wildTime / (cluster.scenario.isCrowded ? 10 : 4))
         cluster.queue.add(.carelessClientActs(number), at: cluster.now + pause)
         if let openCall { return compact(beside: openCall, in: cluster) }
         connection?.close()
@@ -41,9 +41,10 @@ struct CarelessClient {
         case .stalls, .cancels: connection.stall(for: chance.between(100_000, 4_000_000))
         case .vanishes: connection.stall(for: 2 * pause)
         }
-        calls = (0...chance.below(12)).map { [number] place in
+        calls = (0...chance.below(habit == .reads ? 8 : 24)).map { [number] place in
             let call = Call(
                 workload.large(in: cluster), by: "careless client \(number) call \(place)", in: cluster)
+            call.isAlone = false
             call.send(over: connection) { _ in }
             return call
         }
@@ -51,8 +52,9 @@ struct CarelessClient {
 
     /// An operator compacts the revisions that the unread answers need.
     private mutating func compact(beside call: Call, in cluster: Cluster) {
-        guard let member = call.connection?.member, openCompaction == nil, chance.happens(600) else { return }
-        let operation = Operation.compact(revision: cluster.referee.model.revision, isPhysical: chance.happens(500))
+        guard let member = call.connection?.member, openCompaction == nil, chance.happens(400) else { return }
+        let operation = Operation.compact(
+            revision: cluster.referee.model.revision, isPhysical: chance.happens(500))
         let connection = ClientConnection(to: member, from: "10.4.0.\(number)")
         compaction = Call(operation, by: "operator \(number)", in: cluster)
         compaction?.send(over: connection) { _ in connection?.close() }

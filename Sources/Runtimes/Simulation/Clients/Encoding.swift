@@ -52,8 +52,8 @@ extension Operation {
         case .transaction(let transaction): return transaction.encoded
         case .range(let query): return query.encoded
         case .compact(let revision, let isPhysical):
-bytes.appendField(1, revision)
-bytes.appendField(2, isPhysical)
+            bytes.appendField(1, revision)
+            bytes.appendField(2, isPhysical)
         case .grant(let lease, let ttl):
             bytes.appendField(1, ttl)
             bytes.appendField(2, lease)

@@ -49,7 +49,8 @@ final class Watching: GRPCResponseHandler {
         connection?.close()
         connection = ClientConnection(
             to: chance.pick(usable), from: "10.3.0.\(number)", window: chance.pick([256, 1 << 20, 1 << 20]))
-        connection?.uncontrolledBytes = cluster.serving.limits.serving.sharedEventBytesMin * 2 + Self.answerBytes
+        connection?.uncontrolledBytes =
+            cluster.serving.limits.serving.sharedEventBytesMin * 2 + Self.answerBytes
         (stream, fragments) = (connection?.call(.watch, self), [])
         for place in checkers.indices { create(place, in: cluster) }
     }
