@@ -135,7 +135,10 @@ let package = Package(
                 "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
                 logging,
             ]),
-        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
+        module(
+            "Undo",
+            ["EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Store", "Wire", heap, protobuf]),
+        module("Doctor", ["EtcdClient", "EtcdAPI", "Store", "Telemetry", "Wire"]),
         .target(
             name: "Console",
             dependencies: [
@@ -147,7 +150,7 @@ let package = Package(
         module(
             "Server",
             [
-                "MemberCore", "Archive", "FileOwner",
+                "MemberCore", "Archive", "FileOwner", "Scheduling",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
@@ -156,7 +159,7 @@ let package = Package(
             "GRPCProxy",
             [
                 "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                deque, logging, protobuf,
+                "Scheduling", deque, logging, protobuf,
             ]),
         .executableTarget(
             name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
@@ -203,7 +206,7 @@ let package = Package(
             name: "etcdctl",
             dependencies: [
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", protobuf,
+                "Doctor", "Undo", "Archive", protobuf,
             ],
             swiftSettings: strict),
         .executableTarget(
@@ -308,7 +311,7 @@ let floors = [
     "Core": "Raft MVCC",
     "Components": "Replication Journal Store HTTP",
     "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",
-    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Console",
+    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Undo Console",
     "Runtimes": "Server Simulation",
     "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy",
     "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",

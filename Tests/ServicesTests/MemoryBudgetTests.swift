@@ -143,6 +143,20 @@ import Testing
         #expect(careless.answered == 10 && modest.answered == 1)
     }
 
+    @Test func `slows large writes down while the database lags behind, and no small ones`() throws {
+        member.diskRoom.value.withLock { $0 = 1 }
+        let connections = ["10.0.0.1:1", "10.0.0.2:1"].map { TestConnection(to: member, from: $0) }
+        connections[0].put(bytes: 10_000, times: 50)
+        member.serve(connections, passes: 20)
+        connections[1].put(bytes: 10, times: 50)
+        member.serve(connections, passes: 20)
+        #expect(connections.map(\.answered) == [1, 50])
+        member.diskRoom.value.withLock { $0 = 200_000 }
+        member.advance(.seconds(1))
+        member.serve(connections, passes: 20)
+        #expect(connections[0].answered == 21)
+    }
+
     @Test func `refuses only the heaviest client when holding it back is not enough`() throws {
         member.isStalled = true
         careless.put(bytes: 10, times: 4000)

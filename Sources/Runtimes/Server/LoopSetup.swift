@@ -97,6 +97,14 @@ struct LoopSetup: Sendable {
             context.observeHandling = { timed[$0.rawValue]?.observe($1) }
         }
         if let healing { context.isHealing = { healing.isUnderWay } }
+        context.entryPause = { [keyspace = store.keyspace] bytes in
+            let lag = keyspace.unflushedBytes
+            // Most entries need no lock.
+            guard lag >= DiskPacer.laggingBytes else { return .zero }
+            return SharedPacer.system.withTime {
+                $0.pause(afterProposing: bytes, loop: index, of: loopCount, unflushedBytes: lag, at: $1)
+            }
+        }
         context.log = log
         context.refusal = { [status = links.status] in
             status.hasLostDirectory ? .directoryLost : status.hasDiverged ? .diverged : nil

@@ -38,7 +38,8 @@ final class Running {
     var isApplyPlanned = false
     var appliesSinceCompared = 0
     var flusher: Flusher
-    var isFlushPlanned = false
+    /// The next flush, and the delay with which it was planned. Flushes that it has overtaken are left out.
+    var nextFlush: (due: Moment, delay: UInt64)?
 
     var snapshotWorker: SnapshotWorker
     var snapshotting: [SnapshotInput] = []
