@@ -26,8 +26,9 @@ struct ServingScenario {
         limits.electionTimeout = .microseconds(scenario.electionTimeout)
         limits.heartbeatInterval = .microseconds(scenario.tick)
         if scenario.incidents.isEmpty, !scenario.chasesLeaders {
-            carelessClients = chance.pick([0, 1, 2, 2])
+            carelessClients = scenario.isCrowded ? 3 : chance.below(2)
         }
+        let share = scenario.isCrowded ? 1_000 : 500
         if chance.happens(share) { drawMemory(&chance) }
         if chance.happens(share) { drawReads(&chance) }
         if chance.happens(share) { drawWatches(&chance) }
