@@ -143,8 +143,10 @@ let package = Package(
             name: "Console",
             dependencies: [
                 "Doctor", "EtcdClient", "DaemonConfiguration", "Services", "Store", "HTTP", "Net", "Wire",
+                "Undo", "KubernetesObjects", "Archive", "Gateway", "EtcdAPI", "TLS",
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
+        module("KubernetesObjects", ["Archive", "Wire"]),
         // Puts the files of the console into the program.
         .plugin(name: "PagesPlugin", capability: .buildTool()),
         module(
@@ -204,6 +206,7 @@ let package = Package(
         .executableTarget(
             name: "etcdctl",
             dependencies: [
+                "Console", "KubernetesObjects",
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
                 "Doctor", "Undo", "Archive", protobuf,
             ],
@@ -310,7 +313,8 @@ let floors = [
     "Core": "Raft MVCC",
     "Components": "Replication Journal Store HTTP",
     "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",
-    "Subsystems": "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Undo Console",
+    "Subsystems":
+        "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Undo Console KubernetesObjects",
     "Runtimes": "Server Simulation",
     "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy",
     "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",

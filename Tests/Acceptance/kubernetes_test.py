@@ -38,7 +38,7 @@ class ControlPlane:
         self.sizes = itertools.count(2)
 
     @contextlib.contextmanager
-    def started(self):
+    def apiserver(self, *flags):
         cluster, (certificate, key) = self.cluster, self.server
         self.kubectl(f"config set-cluster test --server https://127.0.0.1:{self.port} "
                      f"--certificate-authority {cluster.trusted}")
@@ -52,15 +52,20 @@ class ControlPlane:
             f"--secure-port={self.port}", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
             f"--client-ca-file={cluster.trusted}", "--authorization-mode=RBAC", "--service-account-issuer=test",
             f"--service-account-key-file={certificate}", f"--service-account-signing-key-file={key}",
-            "--service-cluster-ip-range=10.96.0.0/16"]
+            "--service-cluster-ip-range=10.96.0.0/16", *flags]
+        with running(apiserver, self.folder / "apiserver.log") as process:
+            eventually(lambda: self.attempt("GET", "/readyz"), 300)
+            self.processes = [process]
+            yield self
+            process.kill()
+
+    @contextlib.contextmanager
+    def started(self):
         manager = [KUBERNETES / "kube-controller-manager", f"--kubeconfig={self.kubeconfig}", "--secure-port=0",
                    f"--flex-volume-plugin-dir={self.folder}/plugins"]
-        with running(apiserver, self.folder / "apiserver.log") as first:
-            eventually(lambda: self.attempt("GET", "/readyz"), 300)
-            with running(manager, self.folder / "controller-manager.log") as second:
-                self.processes = [first, second]
-                yield self
-            first.kill()
+        with self.apiserver(), running(manager, self.folder / "controller-manager.log") as process:
+            self.processes.append(process)
+            yield self
 
     def kubectl(self, arguments):
         return shell(f"{KUBERNETES}/kubectl --kubeconfig {self.kubeconfig} --cache-dir {self.folder} {arguments}")

@@ -160,7 +160,9 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, AnswerSource, WebC
         guard self.call != nil else { return }  // still being opened
         if !call.isRead {
             guard let responder = responder.take() else { return }
-            let head = WebResponse(status: 200, headers: WebResponse.answerHeaders)
+            // Without this header nginx holds the lines back until its buffer is full.
+            let unbuffered = WebHeader("X-Accel-Buffering", "no")
+            let head = WebResponse(status: 200, headers: WebResponse.answerHeaders + [unbuffered])
             stream = responder.stream(head, self)
         } else if let outcome = call.outcome {
             let response = WebResponse(

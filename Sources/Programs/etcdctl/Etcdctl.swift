@@ -11,7 +11,7 @@ enum Etcdctl {
             get, put, delete, transaction, compaction, watch, lease, member, endpoint, alarm, defragment,
             snapshot, history, undo,
             moveLeader, downgrade, raiseVersion, lock, elect, auth, user, role, makeMirror, check, doctor,
-            top, completion, complete, help, version, options,
+            top, console, completion, complete, help, version, options,
         ])
 
     /// The program's arguments as the bytes that they are: a key is no text.

@@ -191,7 +191,7 @@ struct LoopSetup: Sendable {
     /// --enable-ui
     private func withConsole(_ pages: WebEndpoints, _ loop: EventLoop) -> any WebApplication {
         guard configuration.web.consoleEnabled else { return pages }
-        return ConsoleEndpoints(before: pages, configuration, auth: store.auth, loop: loop)
+        return MemberConsole(before: pages, configuration, auth: store.auth, loop: loop)
     }
 
     private func endpoints(

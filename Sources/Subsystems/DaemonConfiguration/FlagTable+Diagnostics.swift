@@ -14,6 +14,9 @@ extension FlagTable {
             "enable-ui", .boolean(\.configuration.web.consoleEnabled),
             "Serve the console for browsers at /ui/ on the client URLs."),
         Flag(
+            "ui-read-only", .boolean(\.configuration.web.consoleIsReadOnly),
+            "Refuse changes by the console. Other clients are not affected."),
+        Flag(
             "warning-apply-duration", .duration(\.configuration.diagnostics.warningApplyDuration),
             "Applies that take longer are logged.", experimental: true),
         Flag(

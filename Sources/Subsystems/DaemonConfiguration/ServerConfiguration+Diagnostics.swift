@@ -35,6 +35,8 @@ extension ServerConfiguration {
         package var gatewayEnabled = true
         /// `--enable-ui`.
         package var consoleEnabled = false
+        /// `--ui-read-only`.
+        package var consoleIsReadOnly = false
         /// `--enable-pprof`.
         package var profilingEnabled = false
         /// `--metrics=extensive`: adds the gRPC handling histograms.

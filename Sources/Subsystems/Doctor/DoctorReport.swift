@@ -65,6 +65,7 @@ package struct DoctorReport: Sendable {
                 json.text("name", member.member.name)
                 json.text("endpoint", member.endpoint)
                 json.flag("answers", member.status != nil)
+                json.flag("unasked", omitEmpty: member.isUnasked)
                 json.flag(
                     "leader", member.status.map { $0.leader == member.member.id } ?? false)
                 json.text("version", omitEmpty: member.status?.version ?? "")

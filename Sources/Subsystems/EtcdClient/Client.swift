@@ -43,6 +43,13 @@ public final class Client: Sendable {
         return try decoded(answer)
     }
 
+    /// The same for messages that are encoded already. Without a `timeout` it waits for ever.
+    package func ask(
+        _ method: Method, encoded request: [UInt8], within timeout: Duration?
+    ) async throws(EtcdError) -> [UInt8] {
+        try await transport.ask(method, request, within: timeout)
+    }
+
     /// Returns after that time, or when the task is cancelled.
     package func rest(_ duration: Duration) async { await transport.rest(duration) }
 

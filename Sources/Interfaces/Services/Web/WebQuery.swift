@@ -1,8 +1,8 @@
 /// The parameters behind `?`, decoded as Go's `url.ParseQuery` does.
-struct WebQuery: Equatable {
+package struct WebQuery: Equatable {
     private var pairs: [(name: String, value: String)] = []
 
-    init(_ text: String) {
+    package init(_ text: String) {
         for part in text.split(separator: "&") {
             // Go drops parts with a semicolon since 1.17.
             if part.contains(";") { continue }
@@ -14,11 +14,11 @@ struct WebQuery: Equatable {
     }
 
     /// All values of a name, in order.
-    func all(_ name: String) -> [String] { pairs.filter { $0.name == name }.map(\.value) }
+    package func all(_ name: String) -> [String] { pairs.filter { $0.name == name }.map(\.value) }
 
-    func first(_ name: String) -> String? { pairs.first { $0.name == name }?.value }
+    package func first(_ name: String) -> String? { pairs.first { $0.name == name }?.value }
 
-    func has(_ name: String) -> Bool { pairs.contains { $0.name == name } }
+    package func has(_ name: String) -> Bool { pairs.contains { $0.name == name } }
 
     /// `+` is a blank, `%41` a byte; nil where a percent sign lacks its two digits.
     private static func decode(_ text: Substring) -> String? {
@@ -38,5 +38,5 @@ struct WebQuery: Equatable {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    static func == (a: Self, b: Self) -> Bool { a.pairs.elementsEqual(b.pairs) { $0 == $1 } }
+    package static func == (a: Self, b: Self) -> Bool { a.pairs.elementsEqual(b.pairs) { $0 == $1 } }
 }

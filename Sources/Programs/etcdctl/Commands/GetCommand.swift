@@ -32,13 +32,14 @@ enum GetFlags {
 extension Etcdctl {
     static let get = Command(
         use: "get [options] <key> [range_end]", short: "Gets the key or a range of keys", group: .kv,
-        flags: GetFlags.all
+        flags: GetFlags.all + Decoding.flags
     ) { invocation in
         var invocation = invocation
         let request = try RangeRequest(invocation)
         let (client, printer) = try await invocation.connect()
         let isCounting = invocation[GetFlags.countOnly]
         printer.valueOnly = invocation[GetFlags.printValueOnly]
+        printer.decoding = try Decoding(invocation, printer)
         let response: RangeResponse =
             try await invocation[GetFlags.stream] ? client.stream(request) : client.ask(.range, request)
         if isCounting, printer.format != .fields {

@@ -15,11 +15,12 @@ extension Etcdctl {
             The store keeps no times. They are shown with --archive or --audit-log.
             """,
         group: .kv, isAddition: true,
-        flags: [PastFlags.archive, PastFlags.auditLog, PastFlags.prefix, historyStart]
+        flags: [PastFlags.archive, PastFlags.auditLog, PastFlags.prefix, historyStart] + Decoding.flags
     ) { invocation in
         var invocation = invocation
         if invocation[historyStart] < 0 { throw Exit.badArguments("--rev must not be negative") }
         let (keys, printer) = try await invocation.liveKeys()
+        printer.decoding = try Decoding(invocation, printer)
         let (header, first) = (try await keys.header(), max(1, invocation[historyStart]))
         if first > header.revision { throw UndoError.future(first, newest: header.revision) }
         var changes = HistoryPrinter(invocation, printer, cluster: header.clusterID)

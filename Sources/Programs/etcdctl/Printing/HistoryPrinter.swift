@@ -81,7 +81,7 @@ struct HistoryPrinter {
 
     /// Returns a value as lines of text, or as rows of hexadecimal digits if it is no text.
     private func lines(of pair: KeyValue) -> [String] {
-        let value = Array(pair.value)
+        let value = printer.decoding?.yaml(pair.value).map { Array($0.utf8) } ?? Array(pair.value)
         guard !printer.isHex, !value.isEmpty, !value.contains(0),
             String(validating: value, as: UTF8.self) != nil
         else { return stride(from: 0, to: value.count, by: 32).map { hexText(value[$0...].prefix(32)) } }

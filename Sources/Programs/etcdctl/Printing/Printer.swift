@@ -36,6 +36,8 @@ final class Printer {
     let isHex: Bool
     /// Of a pair the value alone.
     var valueOnly = false
+    /// Set by `--decode`.
+    var decoding: Decoding?
     let output: Output
 
     init(_ format: Format, isHex: Bool, _ output: Output = .standard()) {
@@ -74,7 +76,7 @@ final class Printer {
     /// A pair as two lines.
     func pair(_ pair: KeyValue) {
         if !valueOnly { bytes(pair.key) }
-        bytes(pair.value)
+        if let yaml = decoding?.yaml(pair.value) { line(yaml) } else { bytes(pair.value) }
     }
 
     /// Returns a key as one word of a line. It is quoted if it has blanks, or bytes that are not printable.

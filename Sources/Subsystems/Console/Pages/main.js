@@ -1,5 +1,6 @@
 // Starts the console, and shows the section that the URL names.
 
+import { showAccess } from "./access/section.js";
 import { renewRights } from "./client/auth.js";
 import { member } from "./client/member.js";
 import { session } from "./client/session.js";
@@ -22,6 +23,7 @@ const sections = [
   { title: "Cluster", kinds: ["cluster"], show: showCluster },
   { title: "Keys", kinds: ["prefix", "key"], show: showKeys },
   { title: "Leases", kinds: ["leases"], show: showLeases },
+  { title: "Users", kinds: ["users"], show: showAccess },
 ];
 
 /** @type {{title: string, login: string, life: AbortController, go: ReturnType<Show>} | undefined} */
@@ -49,9 +51,10 @@ function route() {
   byID("app").hidden = false;
 }
 
+byID("unstarted").remove();
 showFrame();
-await renewRights();
 await member.look();
+if (member.leader) await renewRights();
 member.follow();
 session.addEventListener("change", () => (session.needsLogin ? askForLogin() : member.look().then(route)));
 window.addEventListener("hashchange", route);

@@ -109,6 +109,8 @@ extension Client {
 
     /// The database of the member asked, to be written to a file one part after the other.
     public func snapshot() async throws(EtcdError) -> Snapshot {
-        Snapshot(reader: SnapshotReader(transport, try await transport.open(.snapshot, [[]], isWhole: true)))
+        let reader = StreamReader(self, .snapshot, [[]])
+        try await reader.open()
+        return Snapshot(reader: reader)
     }
 }

@@ -13,7 +13,7 @@ package struct WebPage: Sendable {
 }
 
 extension Client {
-    /// A page of the first endpoint.
+    /// A page of the endpoint in use.
     package func page(_ path: String) async throws(EtcdError) -> WebPage { try await transport.page(path) }
 
     /// As they were given.
@@ -23,9 +23,10 @@ extension Client {
 extension Transport {
     /// Asks for a page over a connection of its own; it has the time that a dial has, twice.
     func page(_ path: String) async throws(EtcdError) -> WebPage {
-        let context = try security(endpoints[0], protocols: ["http/1.1"])
+        let endpoint = try channel().endpoint
+        let context = try security(endpoint, protocols: ["http/1.1"])
         let result: Result<WebPage, EtcdError> = await withCheckedContinuation { continuation in
-            let fetch = PageFetch(endpoints[0], path) { continuation.resume(returning: $0) }
+            let fetch = PageFetch(endpoint, path) { continuation.resume(returning: $0) }
             fetch.begin(connector, loop, context, configuration.tls?.serverName, configuration.attemptTimeout)
         }
         return try result.get()

@@ -14,7 +14,7 @@ export async function logIn(user, password) {
 /** Reads the rights of a login anew. That needs a leader; without one the known rights stay. */
 export async function renewRights() {
   const { user, token } = session.login;
-  const rights = user && (await readRights(user, { timeoutMs: 2000 }).catch(() => undefined));
+  const rights = user && (await readRights(user, {}).catch(() => undefined));
   if (rights) session.begin({ user, token, rights });
 }
 

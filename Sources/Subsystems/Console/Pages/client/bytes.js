@@ -14,6 +14,13 @@ export function encode(text) {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("");
 }
 
+/** @param {Bytes} bytes */
+export function toArray(bytes) {
+  const array = new Uint8Array(bytes.length);
+  for (let place = 0; place < bytes.length; place += 1) array[place] = bytes.charCodeAt(place);
+  return array;
+}
+
 /**
  * The text of bytes that are UTF-8, else undefined.
  * @param {Bytes} bytes
@@ -21,7 +28,7 @@ export function encode(text) {
 export function decode(bytes) {
   if (!/[\x80-\xff]/.test(bytes)) return bytes;
   try {
-    return decoder.decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+    return decoder.decode(toArray(bytes));
   } catch {
     return undefined;
   }

@@ -4,6 +4,7 @@ import { call, Refusal } from "./gateway.js";
 import { repeat } from "./pacing.js";
 
 /** @typedef {{id: string, name: string, url: string, isLearner: boolean}} Listed */
+/** @typedef {{memberID: string, alarm: string}} Alarm As the gateway takes it. */
 
 /**
  * An id of a member or a lease as etcdctl prints it.
@@ -16,6 +17,8 @@ export function hexID(decimal) {
 /** Sends `change` after each look at the member. */
 class Member extends EventTarget {
   id = "";
+  /** In decimal digits. */
+  clusterID = "";
   /** Empty while the member knows of no leader. */
   leader = "";
   /**
@@ -27,7 +30,9 @@ class Member extends EventTarget {
   revision = 0;
   version = "";
   size = 0;
-  quota = 0;
+  sizeInUse = 0;
+  /** @type {Alarm[]} */
+  alarms = [];
   /** @type {Listed[]} */
   cluster = [];
   /**
@@ -72,7 +77,11 @@ class Member extends EventTarget {
     this.revision = Number(status.header.revision ?? 0);
     this.version = status.version;
     this.size = Number(status.dbSize ?? 0);
-    this.quota = Number(status.dbSizeQuota ?? 0);
+    this.sizeInUse = Number(status.dbSizeInUse ?? 0);
+    this.clusterID = status.header.cluster_id;
+    // The status has the alarms as texts. The call that lists them would be an entry in the log.
+    const alarms = `${status.errors}`.matchAll(/(?:memberID:(\d+) +)?alarm:(\w+)/g);
+    this.alarms = Array.from(alarms, ([, memberID = "0", alarm]) => ({ memberID, alarm }));
     if (!members) return;
     this.cluster = members
       .map(({ ID, name = "", clientURLs = [], isLearner = false }) => ({

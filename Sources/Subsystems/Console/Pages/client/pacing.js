@@ -4,7 +4,7 @@
 import { session } from "./session.js";
 
 /** Work that repeats by itself rests this many times as long as it took, but at most `restMsMax`. */
-const restFactor = 10;
+export const restFactor = 10;
 const restMsMax = 20_000;
 const retryMs = 2000;
 

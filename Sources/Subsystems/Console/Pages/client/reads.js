@@ -14,6 +14,8 @@ import { session } from "./session.js";
  * @property {number} created
  * @property {number} version
  * @property {string} lease In decimal digits; empty if it has none.
+ * @property {import("./kubernetes.js").KubernetesObject} [object] The value, if it was decoded.
+ * @property {boolean} [isHidden] The value is a Secret, and the user has not asked for its data.
  */
 /** @typedef {{name: Bytes, keys?: number}} Entry A key, or with `keys` a prefix. */
 /** @typedef {{bytes: number, writes: number}} Usage */
@@ -33,10 +35,18 @@ export function toPair(kv) {
   };
 }
 
-/** @param {object} request @returns {Promise<{pairs: Pair[], count: number, revision: number}>} */
+/**
+ * @param {object} request
+ * @returns {Promise<{pairs: Pair[], count: number, more: boolean, revision: number}>}
+ */
 export async function read(request) {
-  const { header, kvs = [], count = 0 } = await call("kv/range", { ...request, serializable: true });
-  return { pairs: kvs.map(toPair), count: Number(count), revision: Number(header.revision) };
+  const {
+    header,
+    kvs = [],
+    count = 0,
+    more = false,
+  } = await call("kv/range", { ...request, serializable: true });
+  return { pairs: kvs.map(toPair), count: Number(count), more, revision: Number(header.revision) };
 }
 
 /** @param {Range} bounds */
@@ -51,6 +61,25 @@ export function readable(bounds) {
 export async function countKeys(prefix) {
   const counting = readable(prefixRange(prefix)).map((range) => read({ ...toWire(range), count_only: true }));
   return (await Promise.all(counting)).reduce((sum, { count }) => sum + count, 0);
+}
+
+/**
+ * All pairs within the bounds that the user may read, in batches. Unless the request names a revision, they
+ * are read at that of the first batch.
+ * @param {Range} bounds
+ * @param {{limit: number, keys_only?: boolean, revision?: number}} request
+ */
+export async function* scan(bounds, request) {
+  let { revision } = request;
+  for (const rest of readable(bounds)) {
+    for (let hasMore = true; hasMore; ) {
+      const answer = await read({ ...toWire(rest), ...request, revision });
+      revision ??= answer.revision;
+      yield answer.pairs;
+      hasMore = answer.more;
+      rest.start = `${answer.pairs.at(-1)?.key}\0`;
+    }
+  }
 }
 
 /**
@@ -110,6 +139,13 @@ export async function listLevel(prefix, limit, progress) {
   return { entries: entries.slice(0, limit), hasMore: entries.length > limit };
 }
 
+let serverMeasures = true;
+
+/** Whether prefixes get a size. etcd cannot tell it. */
+export function hasSizes() {
+  return serverMeasures && session.login.rights.isRoot;
+}
+
 /**
  * What a prefix and the largest ones of the level below it take. The member walks all their keys for that,
  * and only for root.
@@ -117,9 +153,13 @@ export async function listLevel(prefix, limit, progress) {
  * @returns {Promise<Map<Bytes, Usage>>}
  */
 export async function measure(prefix) {
-  if (!session.login.rights.isRoot) return new Map();
+  if (!hasSizes()) return new Map();
   /** @type {{prefixes: any[]}} */
-  const { prefixes } = await call("usage/prefixes", { prefix: btoa(prefix), depth: 1 });
+  const { prefixes } = await call("usage/prefixes", { prefix: btoa(prefix), depth: 1 }).catch((error) => {
+    if (!error.isUnknownCall) throw error;
+    serverMeasures = false;
+    return { prefixes: [] };
+  });
   return new Map(
     prefixes.map(({ prefix = "", bytes = 0, writes = 0 }) => [
       atob(prefix),

@@ -1,6 +1,7 @@
 // Who is logged in. The token lies in the storage of this tab and never in a cookie, so the browser adds it
 // to no request by itself.
 
+import { about } from "./about.js";
 import { prefixRange } from "./ranges.js";
 
 /** @typedef {import("./ranges.js").Range} Range */
@@ -16,14 +17,18 @@ class Session extends EventTarget {
    * Without a user while authentication is off.
    * @type {Login}
    */
-  login = JSON.parse(sessionStorage.getItem("login") ?? "null") ?? { user: "", token: "", rights: allRights };
+  login = JSON.parse(sessionStorage.getItem("login") ?? "null") ?? {
+    user: about.user,
+    token: "",
+    rights: allRights,
+  };
   needsLogin = false;
 
   /** @param {Login} login */
   begin(login) {
     this.login = login;
     this.needsLogin = false;
-    sessionStorage.setItem("login", JSON.stringify(login));
+    if (login.token) sessionStorage.setItem("login", JSON.stringify(login));
     this.dispatchEvent(new Event("change"));
   }
 

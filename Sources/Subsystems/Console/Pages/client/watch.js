@@ -1,17 +1,24 @@
 // Watches, over one streamed response of the gateway.
 
-import { call, Refusal, Silence, send, silence } from "./gateway.js";
+import { call, Refusal, results, Silence, send } from "./gateway.js";
 import { sleep, whenActive } from "./pacing.js";
 import { toWire } from "./ranges.js";
 import { toPair } from "./reads.js";
 
 /** @typedef {{range: import("./ranges.js").Range, from: number, onlyDeletions?: boolean}} Watcher */
 /** @typedef {import("./reads.js").Pair} Change A deletion has the version 0. */
-/** @typedef {{begin: (now: number) => Watcher[], changed: (changes: Change[]) => void}} Listener */
+/**
+ * @typedef {object} Listener
+ * @property {(now: number) => Watcher[]} begin
+ * @property {(changes: Change[]) => void} changed Called without changes when a watcher has begun.
+ * @property {() => void} [lost] The stream has ended, and another is tried.
+ */
 
 /** A stream that brings more than this within `floodMs` is given up, to spare the member and the browser. */
 const floodBytes = 16_000_000;
 const floodMs = 10_000;
+/** `etcdctl ui` gets a new token by its next call. */
+const oldToken = /^(invalid auth token|revision of auth store is old)/;
 
 export class Flood extends Error {
   message = "these keys change faster than the page can follow";
@@ -37,8 +44,11 @@ export async function watch(signal, listener) {
       const requests = watchers.map((watcher) => createRequest(watcher, compacted));
       compacted = await receive(await send("../v3/watch", requests.join("\n"), stream), listener);
     } catch (error) {
-      const passes = error instanceof Refusal && (error.isAboutLogin || error.status >= 429);
+      const passes =
+        error instanceof Refusal &&
+        (error.isAboutLogin || error.status >= 429 || oldToken.test(error.message));
       if (!(passes || error instanceof Silence)) throw error;
+      if (!signal.aborted) listener.lost?.();
       await sleep(1000);
     } finally {
       close();
@@ -59,9 +69,7 @@ function createRequest({ range, from, onlyDeletions }, compacted) {
  * @param {Listener} listener
  */
 async function receive(response, listener) {
-  for await (const line of lines(response)) {
-    const { result, error } = JSON.parse(line);
-    if (error) throw new Refusal(error.message, error.http_code);
+  for await (const result of results(response, floodGuard())) {
     if (result.compact_revision) return Number(result.compact_revision);
     if (result.canceled) throw new Refusal((result.cancel_reason ?? "").replace(/^.*desc = /, ""), 400);
     /** @type {any[]} */
@@ -71,20 +79,12 @@ async function receive(response, listener) {
   throw new Silence();
 }
 
-/** @param {Response} response */
-async function* lines(response) {
-  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = "";
+/** @returns {(bytes: number) => void} Counts what a stream brings, and throws if that is too much. */
+function floodGuard() {
   let period = { began: performance.now(), bytes: 0 };
-  while (reader) {
-    const { value } = await reader.read().catch(silence);
-    if (value === undefined) return;
+  return (bytes) => {
     if (performance.now() - period.began > floodMs) period = { began: performance.now(), bytes: 0 };
-    period.bytes += value.length;
+    period.bytes += bytes;
     if (period.bytes > floodBytes) throw new Flood();
-    const whole = value.split("\n");
-    whole[0] = rest + whole[0];
-    rest = whole.pop() ?? "";
-    yield* whole;
-  }
+  };
 }

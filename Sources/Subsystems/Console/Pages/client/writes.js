@@ -1,5 +1,6 @@
 // Changes of keys. Each is a Txn that does nothing if the keys are no longer as the user has seen them.
 
+import { about } from "./about.js";
 import { call, Refusal, Silence } from "./gateway.js";
 import { covers, prefixRange, toWire } from "./ranges.js";
 import { toPair } from "./reads.js";
@@ -27,7 +28,16 @@ export class Conflict extends Error {
  */
 export function mayChange(range) {
   const { readable, writable } = session.login.rights;
-  return covers(readable, range) && covers(writable, range);
+  return !about.isReadOnly && covers(readable, range) && covers(writable, range);
+}
+
+/** Whether the user may change any key at all. */
+export function mayWrite() {
+  return !about.isReadOnly && session.login.rights.writable.length > 0;
+}
+
+export function mayAdminister() {
+  return !about.isReadOnly && session.login.rights.isRoot;
 }
 
 /**
@@ -37,8 +47,27 @@ export function mayChange(range) {
  * @param {Pair} [seen]
  */
 export function put(key, value, seen) {
-  const request = { key: btoa(key), value: btoa(value), ignore_lease: Boolean(seen?.lease) };
-  return changeKey(key, seen, { request_put: request });
+  return changeKey(key, seen, putOperation({ key, value, seen }));
+}
+
+/**
+ * Writes all of them or none.
+ * @param {import("./transfer.js").Write[]} batch
+ */
+export async function putAll(batch) {
+  const compare = batch.map(({ key, seen }) => unchanged(key, seen));
+  const { succeeded } = await transact({ compare, success: batch.map(putOperation) });
+  if (!succeeded) throw new Error("someone else has changed one of these keys, so the rest was not written");
+}
+
+/** @param {import("./transfer.js").Write} write */
+function putOperation({ key, value, seen }) {
+  return { request_put: { key: btoa(key), value: btoa(value), ignore_lease: Boolean(seen?.lease) } };
+}
+
+/** @param {Bytes} key @param {Pair | undefined} seen */
+function unchanged(key, seen) {
+  return { key: btoa(key), target: "MOD", result: "EQUAL", mod_revision: seen?.revision ?? 0 };
 }
 
 /** @param {Pair} seen */
@@ -64,7 +93,7 @@ export async function removePrefix(prefix, revision) {
 /** @param {Bytes} key @param {Pair | undefined} seen @param {object} operation */
 async function changeKey(key, seen, operation) {
   const { succeeded, responses } = await transact({
-    compare: [{ key: btoa(key), target: "MOD", result: "EQUAL", mod_revision: seen?.revision ?? 0 }],
+    compare: [unchanged(key, seen)],
     success: [operation],
     failure: [{ request_range: { key: btoa(key) } }],
   });
@@ -72,9 +101,17 @@ async function changeKey(key, seen, operation) {
 }
 
 /** @param {object} request */
-async function transact(request) {
+function transact(request) {
+  return changing(call("kv/txn", request));
+}
+
+/**
+ * Waits for the answer to a change, and tells the other parts of the page.
+ * @param {Promise<any>} answer
+ */
+export async function changing(answer) {
   try {
-    return await call("kv/txn", request);
+    return await answer;
   } catch (error) {
     const isOpen = error instanceof Silence || (error instanceof Refusal && error.status >= 500);
     throw isOpen ? new Error(`${error.message}; the change may or may not have been made`) : error;

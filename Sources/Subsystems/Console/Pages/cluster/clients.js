@@ -20,7 +20,12 @@ export function clientsCard(signal) {
     const titles = ["Client", ">CPU", ">Calls/s", ">Traffic/s", ">Watches"];
     update(content, table(titles, clients.slice(0, rowsMax).map(row)));
   }
-  if (session.login.rights.isRoot) repeat(signal, refresh, { everyMs: 2000, report });
+  /** @param {any} error */
+  function excuse(error) {
+    if (!error.isUnknownCall) throw error;
+    update(content, blank("This server does not count what its clients cost."));
+  }
+  if (session.login.rights.isRoot) repeat(signal, () => refresh().catch(excuse), { everyMs: 2000, report });
   else update(content, blank("Only users with the role root see the clients."));
   return card("Heaviest clients", muted("this member"), element, content);
 }

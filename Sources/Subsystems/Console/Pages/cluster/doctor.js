@@ -1,9 +1,11 @@
-// The report of `etcdctl doctor`, which the member makes for the page.
+// The report of `etcdctl doctor`.
 
-import { send, silence } from "../client/gateway.js";
+import { about } from "../client/about.js";
+import { job } from "../client/gateway.js";
 import { member } from "../client/member.js";
 import { repeat } from "../client/pacing.js";
 import { session } from "../client/session.js";
+import { writes } from "../client/writes.js";
 import { h, update } from "../widgets/dom.js";
 import { count } from "../widgets/format.js";
 import { badge, blank, button, card, icon, muted, trouble } from "../widgets/parts.js";
@@ -12,15 +14,24 @@ import { badge, blank, button, card, icon, muted, trouble } from "../widgets/par
  * @typedef {object} Examined
  * @property {string} id
  * @property {boolean} answers
+ * @property {boolean} [unasked] It could not be asked, which says nothing about it.
  * @property {string} [error]
  * @property {string} [version]
  * @property {number} [entriesBehind]
  * @property {number} [dbSize]
  * @property {number} [dbSizeInUse]
  * @property {number} [dbSizeQuota]
+ * @property {number} [quotaUsed] The bytes that count against the quota.
  */
-/** @typedef {{severity: "problem" | "warning", member?: string, text: string, next: string}} Finding */
-/** @typedef {{members: Examined[], findings: Finding[], comparedRevision?: number}} Report */
+/** @typedef {{severity?: "problem" | "warning", member?: string, text: string, next: string}} Finding */
+/**
+ * @typedef {object} Report
+ * @property {Examined[]} members
+ * @property {Finding[]} findings
+ * @property {Finding[]} [unasked] What could not be asked. These have no severity.
+ * @property {boolean} conclusive Every member could be asked.
+ * @property {number} [comparedRevision]
+ */
 
 /** Sends `change` with each report. */
 export class Doctor extends EventTarget {
@@ -39,6 +50,7 @@ export class Doctor extends EventTarget {
       leader = member.leader;
     };
     member.addEventListener("change", afterElection, { signal });
+    writes.addEventListener("write", again, { signal });
   }
 
   async #refresh() {
@@ -56,9 +68,9 @@ export class Doctor extends EventTarget {
 /** @param {string} path @returns {Promise<Report>} */
 async function examine(path) {
   /** @type {Report} */
-  const report = await (await send(path, "", { timeoutMs: 120_000 })).json().catch(silence);
+  const report = await job(path, "", { timeoutMs: 120_000 });
   // A member that cannot reach even itself would call a healthy cluster dead.
-  if (report.members.some((each) => each.answers)) return report;
+  if (about.isLocal || report.members.some((each) => each.answers)) return report;
   const reason = report.members.find((each) => each.error)?.error ?? "no answer";
   throw new Error(`this member cannot ask the client URLs of its cluster (${reason}). Run etcdctl doctor`);
 }
@@ -68,9 +80,9 @@ export function findingsCard(doctor) {
   const [list, verdict] = [h("div", {}, blank("Asking the members…")), h("div", { role: "status" })];
   doctor.addEventListener("change", () => {
     if (!doctor.report) return update(list, blank("There is no report."));
-    const { findings } = doctor.report;
+    const { findings, unasked = [], conclusive } = doctor.report;
     const allWell = h("p", { class: "all-well" }, icon("check"), "Nothing is wrong.");
-    update(list, findings.length ? findingsList(findings) : allWell);
+    update(list, conclusive && !findings.length && allWell, findingsList([...findings, ...unasked]));
   });
   const comparing = trouble();
   async function compare() {
@@ -96,12 +108,14 @@ function comparison({ comparedRevision, findings }) {
 function findingsList(findings) {
   const items = findings.map(({ severity, member: name, text, next }) => {
     const [command, ...where] = next.split("  # ");
+    // A line does not break within a flag.
+    const words = command.split(/(?<= )/).map((word) => h("span", { class: "word" }, word));
     return h(
       "li",
       {},
-      badge(severity, severity),
+      badge(severity ?? "not asked", severity),
       h("p", {}, h("b", {}, name ?? "The cluster"), ` ${text}`),
-      h("code", {}, command, where.length > 0 && muted(`  # ${where.join("  # ")}`)),
+      h("code", {}, ...words, where.length > 0 && muted(`  # ${where.join("  # ")}`)),
     );
   });
   return h("ul", { class: "findings" }, ...items);

@@ -15,10 +15,10 @@ export function membersTable({ report }) {
     const hasLag = examined?.answers && member.leader;
     return [
       h("b", {}, listed.name || "Not started"),
-      role(listed, examined),
+      role(listed, examined && !examined.answers && !examined.unasked),
       examined?.version ?? "–",
       hasLag ? count(examined.entriesBehind ?? 0) : "–",
-      examined?.answers ? space(examined) : "–",
+      examined?.answers ? space(examined) : muted(examined?.unasked ? "Not asked" : "–"),
       h("code", {}, listed.url),
       h("code", { class: "muted" }, listed.id),
     ];
@@ -26,20 +26,23 @@ export function membersTable({ report }) {
   return table(["Name", "Role", "Version", ">Entries behind", "Space", "Client URL", "ID"], rows);
 }
 
-/** @param {import("../client/member.js").Listed} listed @param {Examined | undefined} examined */
-function role({ id, isLearner }, examined) {
-  if (examined && !examined.answers) return badge("No answer", "problem");
+/**
+ * @param {import("../client/member.js").Listed} listed
+ * @param {boolean | undefined} isSilent It was asked, and has not answered.
+ */
+function role({ id, isLearner }, isSilent) {
+  if (isSilent) return badge("No answer", "problem");
   if (id === member.leader) return badge("Leader", "accent");
   return isLearner ? badge("Learner", "warning") : badge("Follower");
 }
 
 /** @param {Examined} examined */
-function space({ dbSize = 0, dbSizeInUse = 0, dbSizeQuota }) {
+function space({ dbSize = 0, dbSizeInUse = 0, quotaUsed = 0, dbSizeQuota }) {
   return h(
     "span",
-    { class: "gauge", title: `${size(dbSizeInUse)} in use` },
-    dbSizeQuota !== undefined && quotaMeter(dbSize, dbSizeQuota),
-    size(dbSize),
+    { class: "gauge", title: `${size(dbSizeInUse)} in use, in a file of ${size(dbSize)}` },
+    dbSizeQuota !== undefined && quotaMeter(quotaUsed, dbSizeQuota),
+    size(quotaUsed),
     dbSizeQuota !== undefined && muted(`of ${size(dbSizeQuota)}`),
   );
 }

@@ -1,27 +1,33 @@
 // The section Cluster.
 
 import { member } from "../client/member.js";
+import { session } from "../client/session.js";
 import { h, update } from "../widgets/dom.js";
 import { count, size } from "../widgets/format.js";
 import { card, muted, quotaMeter } from "../widgets/parts.js";
 import { clientsCard } from "./clients.js";
 import { Doctor, findingsCard } from "./doctor.js";
+import { maintenanceList } from "./maintenance.js";
 import { membersTable } from "./members.js";
 import { latencyPlot, requestsPlot, Traffic } from "./traffic.js";
 
 /** @type {import("../main.js").Show} */
 export function showCluster(parent, signal) {
   const [tiles, members, requests, latency] = [h("dl", { class: "tiles" }), h("div"), h("div"), h("div")];
+  const maintenance = h("div");
   const doctor = new Doctor(signal);
   const traffic = new Traffic(signal);
   const here = () => muted("this member");
+  const tasks = session.login.rights.isRoot && card("Maintenance", undefined, maintenance);
   parent.append(
     tiles,
-    h("div", { class: "pair" }, card("Requests", here(), requests), card("Latency", here(), latency)),
+    h("div", { class: "pair" }, findingsCard(doctor), tasks),
     card("Members", undefined, members),
-    h("div", { class: "pair" }, findingsCard(doctor), clientsCard(signal)),
+    h("div", { class: "pair" }, card("Requests", here(), requests), card("Latency", here(), latency)),
+    clientsCard(signal),
   );
   function render() {
+    update(maintenance, maintenanceList());
     update(tiles, ...summary(doctor, traffic));
     update(members, membersTable(doctor));
     update(requests, requestsPlot(traffic));
@@ -39,25 +45,36 @@ function summary(doctor, traffic) {
     : "";
   const answering = doctor.report?.members.filter((each) => each.answers).length;
   const voters = cluster.filter((each) => !each.isLearner).length;
-  const quota = member.quota || traffic.quota;
   return [
     tile("Leader", leader ? member.nameOf(leader) : "None", `Term ${count(member.term)}${since}`),
     tile(
       "Members that answer",
       `${answering ?? "–"} of ${cluster.length || "–"}`,
-      voters > 0 && `A majority is ${Math.floor(voters / 2) + 1}`,
+      doctor.report?.conclusive === false
+        ? "Not all could be asked"
+        : voters > 0 && `A majority is ${Math.floor(voters / 2) + 1}`,
     ),
     tile(
       "Keys",
       traffic.keys === undefined ? "–" : count(traffic.keys),
       `Revision ${count(member.revision)}`,
     ),
-    tile(
-      "Database",
-      size(member.size),
-      quota > 0 && h("span", { class: "gauge" }, quotaMeter(member.size, quota), `of ${size(quota)}`),
-    ),
+    databaseTile(doctor.report?.members.find(({ id }) => id === member.id)),
   ];
+}
+
+/**
+ * Only the doctor knows what counts against the quota: the bytes in use, or in etcd the whole file.
+ * @param {Partial<import("./doctor.js").Examined>} examined
+ */
+function databaseTile({ quotaUsed = 0, dbSizeQuota = 0 } = {}) {
+  if (dbSizeQuota <= 0) return tile("Database", size(member.sizeInUse), `In a file of ${size(member.size)}`);
+  const share = `${count((quotaUsed / dbSizeQuota) * 100)} % of ${size(dbSizeQuota)}`;
+  return tile(
+    "Database",
+    size(quotaUsed),
+    h("span", { class: "gauge" }, quotaMeter(quotaUsed, dbSizeQuota), share),
+  );
 }
 
 /** @param {string} name @param {string} value @param {import("../widgets/dom.js").Child} detail */

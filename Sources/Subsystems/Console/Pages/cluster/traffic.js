@@ -3,6 +3,7 @@
 import { send, silence } from "../client/gateway.js";
 import { repeat } from "../client/pacing.js";
 import { amount, duration } from "../widgets/format.js";
+import { blank } from "../widgets/parts.js";
 import { plot } from "../widgets/plot.js";
 
 /**
@@ -16,6 +17,7 @@ const keptMs = 300_000;
 /** A longer time between two scrapes is a gap in the plots. */
 const gapMs = 15_000;
 const durations = /^etcd_server_request_duration_seconds_(\w+)\{(.*)\} (\S+)$/gm;
+const handled = /^grpc_server_handled_total\{.*method="(Range|Put|DeleteRange|Txn)".*\} (\S+)$/gm;
 const keyCall = /type="(Range|Put|DeleteRange|Txn)"/;
 
 /**
@@ -28,7 +30,8 @@ let samples = [];
 export class Traffic extends EventTarget {
   /** @type {number | undefined} */
   keys = undefined;
-  quota = 0;
+  /** Older releases of etcd only count their calls. */
+  hasDurations = true;
   /** @type {Totals | undefined} */
   #last = undefined;
 
@@ -48,8 +51,9 @@ export class Traffic extends EventTarget {
     /** @param {string} name */
     const gauge = (name) => Number(page.match(new RegExp(`^${name} (\\S+)$`, "m"))?.[1] ?? 0);
     this.keys = gauge("etcd_debugging_mvcc_keys_total");
-    this.quota = gauge("etcd_server_quota_backend_bytes");
-    const now = totals(page);
+    const timed = totals(page);
+    const now = timed.calls ? timed : { ...timed, ...counts(page) };
+    this.hasDurations = now.calls === timed.calls;
     samples = [...samples.filter(({ time }) => time > now.time - keptMs), between(this.#last, now)];
     this.#last = now;
     this.dispatchEvent(new Event("change"));
@@ -67,6 +71,7 @@ export function requestsPlot(traffic) {
 
 /** @param {Traffic} traffic */
 export function latencyPlot(traffic) {
+  if (!traffic.hasDurations) return blank("This server does not tell how long its calls take.");
   const series = [
     { name: "Mean", values: traffic.values("mean") },
     { name: "99th percentile", values: traffic.values("slow") },
@@ -90,6 +95,16 @@ function totals(page) {
     if (part === "count" && type === "Range") sum.reads += value;
     const bound = Number(labels.match(/le="(.*?)"/)?.[1]);
     if (bound) sum.buckets.set(bound, (sum.buckets.get(bound) ?? 0) + value);
+  }
+  return sum;
+}
+
+/** @param {string} page */
+function counts(page) {
+  const sum = { calls: 0, reads: 0 };
+  for (const [, method, text] of page.matchAll(handled)) {
+    sum.calls += Number(text);
+    if (method === "Range") sum.reads += Number(text);
   }
   return sum;
 }

@@ -4,7 +4,7 @@ import { escaped } from "../client/bytes.js";
 import { prefixRange, toWire } from "../client/ranges.js";
 import { read } from "../client/reads.js";
 import { put, remove, removePrefix } from "../client/writes.js";
-import { ask, toast } from "../widgets/dialog.js";
+import { ask } from "../widgets/dialog.js";
 import { difference } from "../widgets/difference.js";
 import { h } from "../widgets/dom.js";
 import { count, counted } from "../widgets/format.js";
@@ -15,7 +15,7 @@ import { field, muted } from "../widgets/parts.js";
 
 /** @param {Pair} pair */
 export async function askToDelete(pair) {
-  const isDone = await ask({
+  await ask({
     title: "Delete key",
     content: [
       h("p", {}, code(pair.key)),
@@ -24,25 +24,25 @@ export async function askToDelete(pair) {
     action: "Delete",
     isDangerous: true,
     act: () => remove(pair),
+    done: "Deleted.",
   });
-  if (isDone) toast("Deleted.");
 }
 
 /** @param {Pair} earlier @param {Pair | undefined} present */
 export async function askToRestore(earlier, present) {
-  const isDone = await ask({
+  await ask({
     title: `Restore revision ${count(earlier.revision)}`,
     content: [
       h("p", {}, code(earlier.key)),
-      difference(present?.value, earlier.value),
+      difference(present, earlier),
       earlier.lease &&
         !present?.lease &&
         muted("It had a lease then. It will have none, and will not expire."),
     ],
     action: "Restore",
     act: () => put(earlier.key, earlier.value, present),
+    done: "Restored.",
   });
-  if (isDone) toast("Restored.");
 }
 
 /**
@@ -58,7 +58,7 @@ export async function askToDeletePrefix(prefix) {
   const content = [h("p", {}, "All keys that begin with ", code(prefix), ":"), h("ul", {}, ...examples)];
   if (!(await ask({ title: `Delete ${keys}`, content, action: "Continue", isDangerous: true }))) return;
   const typed = h("input", { spellcheck: "false", autocomplete: "off" });
-  const isDone = await ask({
+  await ask({
     title: `Really delete ${keys}?`,
     content: [h("p", {}, code(prefix)), field("Type the prefix to confirm", typed)],
     action: `Delete ${keys}`,
@@ -67,6 +67,6 @@ export async function askToDeletePrefix(prefix) {
       if (typed.value !== escaped(prefix)) throw new Error("that is not the prefix");
       await removePrefix(prefix, seen.revision);
     },
+    done: `Deleted ${keys}.`,
   });
-  if (isDone) toast(`Deleted ${keys}.`);
 }

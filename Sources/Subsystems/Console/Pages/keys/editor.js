@@ -11,12 +11,33 @@ import { field, muted, segments } from "../widgets/parts.js";
 
 /** @typedef {import("../client/bytes.js").Bytes} Bytes */
 
+/** @typedef {{text: string, read: (text: string) => Bytes, note?: string}} Spelling */
+
+/**
+ * How a value passes unchanged through a text area, which keeps no CR. Undefined if it is no text.
+ * @param {Bytes} value
+ * @returns {Spelling | undefined}
+ */
+function spell(value) {
+  const text = plainText(value.replaceAll("\r", ""));
+  if (text === undefined) return undefined;
+  if (!value.includes("\r")) return { text, read: encode };
+  /** @param {string} typed */
+  const read = (typed) => encode(typed).replaceAll("\n", "\r\n");
+  if (read(text) === value) return { text, read, note: "Lines end with CR LF, also new ones." };
+  const note = "The line ends differ, so a CR is \\x0d and a backslash \\\\.";
+  return { text: value.split("\n").map(escaped).join("\n"), read: unescaped, note };
+}
+
 /** A value being written: as text, or as hexadecimal digits where text would not keep its bytes. */
 class Draft {
   area = h("textarea", { rows: 10, spellcheck: "false" });
   choice = h("div", { class: "toolbar" });
-  /** @type {"Text" | "Hex"} */
-  #form = "Text";
+  /**
+   * Undefined while the area has digits.
+   * @type {Spelling | undefined}
+   */
+  #spelling;
 
   /** @param {Bytes} value */
   constructor(value) {
@@ -24,20 +45,24 @@ class Draft {
   }
 
   get bytes() {
-    return this.#form === "Text" ? encode(this.area.value) : fromHex(this.area.value);
+    return (this.#spelling?.read ?? fromHex)(this.area.value);
   }
 
   /** @param {Bytes | undefined} value @param {"Text" | "Hex"} wanted */
   #show(value, wanted) {
-    const text = value !== undefined && wanted === "Text" ? plainText(value) : undefined;
     if (value !== undefined) {
-      this.#form = text === undefined ? "Hex" : "Text";
-      this.area.value = text ?? hexDigits(value).join(" ");
+      this.#spelling = wanted === "Text" ? spell(value) : undefined;
+      this.area.value = this.#spelling?.text ?? hexDigits(value).join(" ");
     }
-    const choice = segments("Form of the value", ["Text", "Hex"], this.#form, (form) =>
-      this.#show(this.bytes, form),
+    const form = this.#spelling ? "Text" : "Hex";
+    const choice = segments("Form of the value", ["Text", "Hex"], form, (chosen) =>
+      this.#show(this.bytes, chosen),
     );
-    update(this.choice, choice, this.#form !== wanted && muted("These bytes are no plain text."));
+    update(
+      this.choice,
+      choice,
+      muted(form === wanted ? this.#spelling?.note : "These bytes are no plain text."),
+    );
   }
 }
 
@@ -69,7 +94,7 @@ export async function edit(key, pair) {
       // The form stays busy for so long that the second half of a double click cannot overwrite.
       await sleep(500);
       seen = error.present;
-      update(conflict, h("span", {}, "What saving again would change"), difference(seen?.value, value));
+      update(conflict, h("span", {}, "What saving again would change"), difference(seen, { value }));
       update(submit, seen ? "Overwrite" : "Create again");
       throw pair ? error : new Error("this key exists already, so nothing was written");
     }

@@ -1,6 +1,7 @@
 // The pane for one key: its value and its history, as they change.
 
 import { readHistory } from "../client/history.js";
+import { Decoder, describe, isSecret } from "../client/kubernetes.js";
 import { repeat } from "../client/pacing.js";
 import { keyRange } from "../client/ranges.js";
 import { Flood, watch } from "../client/watch.js";
@@ -9,7 +10,7 @@ import { h, update } from "../widgets/dom.js";
 import { count, size } from "../widgets/format.js";
 import { leaseLink } from "../widgets/links.js";
 import { badge, blank, button, card, facts, segments, trouble } from "../widgets/parts.js";
-import { formsOf, linesOf, valueBlock } from "../widgets/value.js";
+import { formsOf, valueBlock } from "../widgets/value.js";
 import { askToDelete } from "./confirmations.js";
 import { edit } from "./editor.js";
 import { heading } from "./heading.js";
@@ -20,36 +21,28 @@ import { Timeline } from "./timeline.js";
 
 /** @param {HTMLElement} parent @param {Bytes} key @param {AbortSignal} signal */
 export function showKey(parent, key, signal) {
-  const [head, value] = [h("div", {}, heading(key)), h("div")];
+  const [head, value] = [h("div", {}, heading(key)), new ValueView()];
   const [reading, watching] = [trouble(), trouble()];
-  const timeline = new Timeline(key, () => refresh());
+  const timeline = new Timeline(key, signal, () => refresh());
+  const decoder = new Decoder();
   /** @type {number[]} */
   let deletions = [];
-  let shownRevision = -1;
-  /** @type {import("../widgets/value.js").Form | undefined} */
-  let wantedForm;
 
-  /** @param {Pair} pair */
-  function showValue(pair) {
-    const forms = formsOf(pair.value);
-    const form = wantedForm && forms.includes(wantedForm) ? wantedForm : forms[0];
-    const choice = segments("Form of the value", forms, form, (chosen) => {
-      wantedForm = chosen;
-      showValue(pair);
-    });
-    const block = pair.value ? valueBlock(linesOf(pair.value, form), form) : blank("The value is empty.");
-    update(value, h("div", { class: "toolbar" }, pairFacts(pair), choice), block);
+  function toggleSecrets() {
+    decoder.showsSecrets = !decoder.showsSecrets;
+    refresh();
   }
 
   async function load() {
     const history = await readHistory(key, deletions, timeline.limit);
     const { present, states } = history;
-    update(head, heading(key, ...actions(key, present)));
+    const pairs = states.flatMap(({ pair }) => pair ?? []);
+    await decoder.decode(pairs);
+    const secret = pairs.find((pair) => isSecret(pair.value));
+    const toggle = secret && button(secret.isHidden ? "Show data" : "Hide data", toggleSecrets);
+    update(head, heading(key, toggle, ...actions(key, present)));
     timeline.show(history);
-    const absence = states.length ? `was deleted at revision ${count(states[0].revision)}` : "does not exist";
-    if (!present) update(value, blank(`This key ${absence}.`));
-    else if (present.revision !== shownRevision) showValue(present);
-    shownRevision = present?.revision ?? -1;
+    value.show(history);
   }
 
   const refresh = repeat(signal, load, { report: reading.report });
@@ -74,9 +67,43 @@ export function showKey(parent, key, signal) {
     head,
     reading.element,
     watching.element,
-    value,
+    value.element,
   );
   parent.append(pane, card("History", undefined, timeline.element));
+}
+
+/** The present value, in the form that the user has chosen. */
+class ValueView {
+  element = h("div");
+  /** @type {Pair | undefined} */
+  #shown;
+  /** @type {import("../widgets/value.js").Form | undefined} */
+  #wanted;
+
+  /** @param {import("../client/history.js").History} history */
+  show({ present, states }) {
+    const absence = states.length ? `was deleted at revision ${count(states[0].revision)}` : "does not exist";
+    if (!present) update(this.element, blank(`This key ${absence}.`));
+    else if (present.revision !== this.#shown?.revision || present.isHidden !== this.#shown.isHidden)
+      this.#draw(present);
+    this.#shown = present;
+  }
+
+  /** @param {Pair} pair */
+  #draw(pair) {
+    const forms = formsOf(pair);
+    const form = this.#wanted && forms.includes(this.#wanted) ? this.#wanted : forms[0];
+    const choice = segments("Form of the value", forms, form, (chosen) => {
+      this.#wanted = chosen;
+      this.#draw(pair);
+    });
+    const absence = pair.isHidden ? "The data of a Secret is hidden." : "The value is empty.";
+    update(
+      this.element,
+      h("div", { class: "toolbar" }, pairFacts(pair), forms.length > 1 && choice),
+      pair.value && form ? valueBlock(pair, form) : blank(absence),
+    );
+  }
 }
 
 /** @param {Bytes} key @param {Pair | undefined} present */
@@ -90,8 +117,11 @@ function actions(key, present) {
 }
 
 /** @param {Pair} pair */
-function pairFacts({ value, version, revision, created, lease }) {
+function pairFacts({ value, version, revision, created, lease, object }) {
   return facts({
+    Kind: object?.kind,
+    Name: object?.name,
+    "Not decoded": !object && describe(value),
     Size: size(value.length),
     Version: count(version),
     "Mod revision": count(revision),

@@ -2,17 +2,19 @@
 
 import { repeat } from "../client/pacing.js";
 import { prefixRange } from "../client/ranges.js";
-import { countKeys, measure } from "../client/reads.js";
+import { countKeys, hasSizes, measure } from "../client/reads.js";
 import { session } from "../client/session.js";
-import { mayChange, writes } from "../client/writes.js";
+import { mayChange, mayWrite, writes } from "../client/writes.js";
 import { queueTable, readQueue } from "../leases/queue.js";
 import { h, update } from "../widgets/dom.js";
 import { count, size } from "../widgets/format.js";
 import { button, card, facts, trouble } from "../widgets/parts.js";
 import { askToDeletePrefix } from "./confirmations.js";
 import { edit } from "./editor.js";
-import { feedCard } from "./feed.js";
+import { Feed } from "./feed.js";
+import { askToImport, exportPrefix } from "./files.js";
 import { heading } from "./heading.js";
+import { askToUndo } from "./undo.js";
 
 /**
  * @param {HTMLElement} parent
@@ -20,25 +22,29 @@ import { heading } from "./heading.js";
  * @param {AbortSignal} signal
  */
 export function showPrefix(parent, prefix, signal) {
-  const [head, queue] = [h("div"), h("div")];
-  const { element, report } = trouble();
-  const { isRoot, writable } = session.login.rights;
+  const [head, queue, undone] = [h("div"), h("div"), h("div")];
+  const [{ element, report }, acting] = [trouble(), trouble()];
+  const mayUndo = mayChange(prefixRange(prefix));
+  const feed = new Feed(
+    prefix,
+    signal,
+    mayUndo ? (revision) => askToUndo(prefix, undone, revision) : undefined,
+  );
   /** @type {{keys?: number, usage?: import("../client/reads.js").Usage}} */
   const known = {};
 
   function render() {
     const { keys, usage } = known;
-    const mayDelete = prefix && Boolean(keys) && mayChange(prefixRange(prefix));
-    const figures = facts({
-      [isRoot ? "Keys" : "Keys you may read"]: keys === undefined ? "–" : count(keys),
-      Size: isRoot && (usage ? size(usage.bytes) : "–"),
-      "Writes to these keys": isRoot && (usage ? count(usage.writes) : "–"),
-    });
+    /** @param {(name: typeof prefix) => Promise<unknown>} act */
+    const reported = (act) => () => act(prefix).then(() => acting.report(), acting.report);
     const actions = [
-      writable.length > 0 && button("New key", () => edit(prefix), "primary"),
-      mayDelete && button("Delete all", () => askToDeletePrefix(prefix).catch(report), "danger"),
+      mayWrite() && button("New key", () => edit(prefix), "primary"),
+      mayUndo && button("Undo", () => askToUndo(prefix, undone, feed.beforeLastChange)),
+      mayWrite() && button("Import", () => askToImport(prefix)),
+      Boolean(keys) && button("Export", reported(exportPrefix)),
+      prefix && Boolean(keys) && mayUndo && button("Delete all", reported(askToDeletePrefix), "danger"),
     ];
-    update(head, heading(prefix, ...actions), h("div", { class: "toolbar" }, figures));
+    update(head, heading(prefix, ...actions), h("div", { class: "toolbar" }, figures(keys, usage)));
   }
 
   async function load() {
@@ -61,8 +67,18 @@ export function showPrefix(parent, prefix, signal) {
     writes.addEventListener("write", again, { signal });
   }
   parent.append(
-    h("section", { class: "card", "aria-label": "Prefix" }, head, element),
+    h("section", { class: "card", "aria-label": "Prefix" }, head, element, acting.element),
+    undone,
     queue,
-    feedCard(prefix, signal),
+    feed.element,
   );
+}
+
+/** @param {number | undefined} keys @param {import("../client/reads.js").Usage | undefined} usage */
+function figures(keys, usage) {
+  return facts({
+    [session.login.rights.isRoot ? "Keys" : "Keys you may read"]: keys === undefined ? "–" : count(keys),
+    Size: hasSizes() && (usage ? size(usage.bytes) : "–"),
+    "Writes to these keys": hasSizes() && (usage ? count(usage.writes) : "–"),
+  });
 }

@@ -6,6 +6,7 @@ import { href } from "../widgets/links.js";
 import { showKey } from "./key.js";
 import { Levels } from "./levels.js";
 import { showPrefix } from "./prefix.js";
+import { matchesPanel } from "./search.js";
 import { Tree } from "./tree.js";
 
 /** @type {import("../main.js").Show} */
@@ -13,7 +14,14 @@ export function showKeys(parent, signal) {
   const levels = new Levels(signal);
   const tree = new Tree(levels);
   const detail = h("div", { class: "detail" });
-  const side = h("div", { class: "card side" }, searchForm(levels), levels.trouble.element, tree.element);
+  const side = h(
+    "div",
+    { class: "card side" },
+    searchForm(levels),
+    levels.trouble.element,
+    tree.element,
+    matchesPanel(levels),
+  );
   parent.append(h("div", { class: "browser" }, side, detail));
   let life = new AbortController();
   let shown = "";
@@ -38,7 +46,7 @@ function searchForm(levels) {
   /** @type {HTMLInputElement} */
   const input = h("input", {
     type: "search",
-    placeholder: "Keys that begin with…",
+    placeholder: "Search by a prefix or a part of a key…",
     "aria-label": "Key or prefix",
     spellcheck: "false",
     autocomplete: "off",

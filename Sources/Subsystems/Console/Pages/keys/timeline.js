@@ -1,11 +1,12 @@
 // The history of a key: its states, and what the chosen one has changed.
 
 import { keyRange } from "../client/ranges.js";
+import { followTimes } from "../client/times.js";
 import { mayChange } from "../client/writes.js";
 import { difference } from "../widgets/difference.js";
 import { h, update } from "../widgets/dom.js";
 import { count, size } from "../widgets/format.js";
-import { badge, blank, button, muted } from "../widgets/parts.js";
+import { badge, blank, button, moment, muted } from "../widgets/parts.js";
 import { askToRestore } from "./confirmations.js";
 
 /** @typedef {import("../client/history.js").History} History */
@@ -23,15 +24,25 @@ export class Timeline {
    * @type {number | undefined}
    */
   #chosen;
+  /** @type {History} */
+  #history = { states: [], end: "beginning" };
+  #timeOf;
 
-  /** @param {import("../client/bytes.js").Bytes} key @param {() => void} reload */
-  constructor(key, reload) {
+  /**
+   * @param {import("../client/bytes.js").Bytes} key
+   * @param {AbortSignal} signal
+   * @param {() => void} reload
+   */
+  constructor(key, signal, reload) {
     this.#key = key;
     this.#reload = reload;
+    const revisions = () => this.#history.states.map(({ revision }) => revision);
+    this.#timeOf = followTimes(signal, revisions, () => this.show(this.#history));
   }
 
   /** @param {History} history */
   show(history) {
+    this.#history = history;
     const { states, end } = history;
     const items = states.slice(0, this.limit).map((_, place) => this.#item(history, place));
     const more = () => {
@@ -63,10 +74,11 @@ export class Timeline {
       h("b", {}, `Revision ${count(revision)}`),
       changeBadge(pair),
       pair && muted(`version ${count(pair.version)}, ${size(pair.value.length)}`),
+      moment(this.#timeOf(revision)),
     );
     const mayRestore = pair && revision !== present?.revision && mayChange(keyRange(this.#key));
     const restore = mayRestore && button("Restore", () => askToRestore(pair, present), "quiet");
-    const change = isOpen && difference(states.at(place + 1)?.pair?.value, pair?.value);
+    const change = isOpen && difference(states.at(place + 1)?.pair, pair);
     return h("li", {}, h("div", {}, summary, restore), change);
   }
 }

@@ -1,7 +1,7 @@
 // The tree of prefixes and keys. It is one stop of the Tab key, and the arrow keys move within it.
 
 import { escaped } from "../client/bytes.js";
-import { session } from "../client/session.js";
+import { hasSizes } from "../client/reads.js";
 import { h, update } from "../widgets/dom.js";
 import { count, counted, size } from "../widgets/format.js";
 import { href } from "../widgets/links.js";
@@ -83,7 +83,7 @@ export class Tree {
   /** @param {Row} row @param {number} place @param {number} cursor */
   #item(row, place, cursor) {
     const { kind, label, depth, keys, bytes } = row;
-    const hasSize = kind === "prefix" && session.login.rights.isRoot;
+    const hasSize = kind === "prefix" && hasSizes();
     return h(
       "div",
       {

@@ -1,10 +1,13 @@
 // The section Leases: each with its keys, and the locks and elections in which these stand.
 
 import { call, Refusal } from "../client/gateway.js";
+import { hexID } from "../client/member.js";
 import { repeat } from "../client/pacing.js";
+import { changing, mayWrite, writes } from "../client/writes.js";
+import { ask } from "../widgets/dialog.js";
 import { h, update } from "../widgets/dom.js";
 import { count, counted, duration } from "../widgets/format.js";
-import { leaseLink, link } from "../widgets/links.js";
+import { code, leaseLink, link } from "../widgets/links.js";
 import { blank, button, card, meter, muted, table, trouble } from "../widgets/parts.js";
 import { queuePrefix, queueTable, readQueue } from "./queue.js";
 
@@ -36,7 +39,7 @@ export function showLeases(parent, signal) {
     update(
       list,
       rows.length
-        ? table(["Lease", "Time left", "Keys"], rows)
+        ? table(["Lease", "Time left", "Keys", ">"], rows)
         : blank(only ? "This lease has ended." : "No leases."),
       ids.length > limit && h("footer", {}, button("Show more", more, "quiet")),
     );
@@ -44,6 +47,7 @@ export function showLeases(parent, signal) {
   }
 
   const refresh = repeat(signal, load, { everyMs: 2000, report });
+  writes.addEventListener("write", refresh, { signal });
   parent.append(queues, card("Leases", total, element, list));
   return ({ name }) => {
     only = /^-?[0-9a-f]{1,16}$/.test(name) ? name : "";
@@ -96,7 +100,24 @@ function row({ id, left, granted, keys }, keysMax) {
       keys.length > keysMax && muted(`and ${count(keys.length - keysMax)} more`),
       !keys.length && muted("None"),
     ),
+    mayWrite() && button("Revoke", () => askToRevoke(id, keys), "quiet"),
   ];
+}
+
+/** @param {string} id @param {Lease["keys"]} keys */
+function askToRevoke(id, keys) {
+  const examples = keys.slice(0, shownKeysMax.inList).map((key) => h("li", {}, code(key)));
+  return ask({
+    title: `Revoke the lease ${hexID(id)}`,
+    content: [
+      h("p", {}, `This deletes ${counted(keys.length, "key")}, and frees the locks that it holds.`),
+      h("ul", {}, ...examples, keys.length > examples.length && h("li", {}, "…")),
+    ],
+    action: "Revoke",
+    isDangerous: true,
+    act: () => changing(call("lease/revoke", { ID: id })),
+    done: "Revoked.",
+  });
 }
 
 /** @param {Lease[]} leases */

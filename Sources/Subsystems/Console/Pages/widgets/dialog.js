@@ -10,19 +10,22 @@ import { button } from "./parts.js";
  * @property {import("./dom.js").Child[]} content
  * @property {string} action The label of the button that submits.
  * @property {boolean} [isDangerous]
- * @property {(submit: HTMLButtonElement) => Promise<unknown>} [act] If it throws, the form stays and says
- *   why.
+ * @property {(submit: HTMLButtonElement, closed: AbortSignal) => Promise<unknown>} [act] If it throws, the
+ *   form stays and says why.
+ * @property {string} [done] What is said after the action.
  */
 
 /** @param {Question} question @returns {Promise<boolean>} Whether the action was done. */
-export function ask({ title, content, action, isDangerous, act }) {
+export function ask({ title, content, action, isDangerous, act, done }) {
+  const life = new AbortController();
   const problem = h("p", { class: "notice problem", role: "alert" });
   const submit = h("button", { class: isDangerous ? "danger solid" : "primary" }, action);
   const cancel = button("Cancel", () => dialog.close());
   const form = h("form", {}, h("h2", {}, title), ...content, problem, h("footer", {}, cancel, submit));
   const dialog = h("dialog", { "aria-label": title }, form);
   onSubmit(form, problem, async () => {
-    await act?.(submit);
+    await act?.(submit, life.signal);
+    if (done) toast(done);
     dialog.close("done");
   });
   form.onkeydown = (event) => {
@@ -32,6 +35,7 @@ export function ask({ title, content, action, isDangerous, act }) {
   dialog.showModal();
   return new Promise((resolve) => {
     dialog.onclose = () => {
+      life.abort();
       dialog.remove();
       resolve(dialog.returnValue === "done");
     };

@@ -5,7 +5,7 @@ import { counted } from "./format.js";
 import { blank } from "./parts.js";
 import { formsOf, linesOf } from "./value.js";
 
-/** @typedef {import("../client/bytes.js").Bytes} Bytes */
+/** @typedef {import("./value.js").Content} Content */
 /** @typedef {{tag: "span" | "del" | "ins", text: string}} Line A `span` is in both values. */
 
 /** If the changed parts have more pairs of lines, one is shown as replaced by the other. */
@@ -13,17 +13,27 @@ const pairsMax = 4_000_000;
 const contextLines = 3;
 const shownLinesMax = 2000;
 
-/** @param {Bytes | undefined} before @param {Bytes | undefined} after Undefined where the key is missing. */
+/**
+ * @param {Content | undefined} before Undefined where the key is missing.
+ * @param {Content | undefined} after
+ */
 export function difference(before, after) {
-  if ((before ?? "") === (after ?? ""))
-    return blank(before === after ? "The value is the same." : "Empty value.");
-  const forms = [before, after].flatMap((value) => (value ? [formsOf(value)[0]] : []));
-  const form = /** @type {const} */ (["Hex", "Text", "JSON"]).find((each) => forms.includes(each)) ?? "Text";
+  if ((before?.value ?? "") === (after?.value ?? ""))
+    return blank(before && after ? "The value is the same." : "Empty value.");
+  const forms = [before, after].flatMap((content) => (content?.value ? [formsOf(content)[0]] : []));
+  const mixed = forms.includes("Hex") || forms.includes("Object") ? "Hex" : "Text";
+  const form = new Set(forms).size === 1 ? forms[0] : mixed;
+  const isHidden = before?.isHidden || after?.isHidden;
+  if (isHidden && form !== "Object") return blank("The data of a Secret is hidden.");
   /** @param {import("./value.js").Form} as */
-  const compareAs = (as) => compare(before ? linesOf(before, as) : [], after ? linesOf(after, as) : []);
+  const compareAs = (as) =>
+    compare(before?.value ? linesOf(before, as) : [], after?.value ? linesOf(after, as) : []);
   let lines = compareAs(form);
-  // Indenting has hidden a change of the white space.
-  if (lines.every(({ tag }) => tag === "span")) lines = compareAs("Text");
+  // The form has hidden the change, such as one of the white space.
+  if (lines.every(({ tag }) => tag === "span")) {
+    if (isHidden) return blank("Only hidden data has changed.");
+    lines = compareAs(form === "Object" ? "Hex" : "Text");
+  }
   const rows = folded(lines);
   const hidden = rows.splice(shownLinesMax).length;
   if (hidden) rows.push({ tag: "span", text: `⋯ ${counted(hidden, "more line")}` });

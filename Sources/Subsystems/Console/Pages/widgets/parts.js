@@ -40,6 +40,23 @@ export function field(label, input) {
   return h("label", { class: "field" }, h("span", {}, label), input);
 }
 
+/** @param {string} label @param {HTMLInputElement} checkbox */
+export function option(label, checkbox) {
+  return h("label", { class: "option" }, checkbox, label);
+}
+
+/**
+ * A time in the zone of the browser. That of today has no date.
+ * @param {string | undefined} datetime As in RFC 3339.
+ */
+export function moment(datetime) {
+  if (!datetime) return undefined;
+  const date = new Date(datetime);
+  const text =
+    date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString() : date.toLocaleString();
+  return h("time", { class: "muted", datetime, title: datetime }, text);
+}
+
 /** @param {number} share From 0 to 1. @param {string} label @param {Tone} tone */
 export function meter(share, label, tone = "accent") {
   const percent = Math.round(Math.min(1, share) * 100);

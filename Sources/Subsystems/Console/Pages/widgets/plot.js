@@ -25,6 +25,9 @@ export function plot(times, series, format) {
       const line = run.map(
         (place) => `${x(place)},${(height * (1 - (values[place] ?? 0) / top)).toFixed(1)}`,
       );
+      // A line without a length is drawn as its round ends.
+      if (run.length === 1)
+        return [svg("polyline", { class: `series-${number} dot`, points: `${line} ${line}` })];
       const area = [`${x(run[0])},${height}`, ...line, `${x(run[run.length - 1])},${height}`];
       return [
         svg("polygon", { class: `series-${number}`, points: area.join(" ") }),
@@ -77,5 +80,5 @@ function runs(values) {
     if (value === undefined) all.push([]);
     else all[all.length - 1].push(place);
   }
-  return all.filter((run) => run.length > 1);
+  return all.filter((run) => run.length > 0);
 }

@@ -1,45 +1,46 @@
-// A value as text, as JSON or as hexadecimal digits.
+// A value decoded, with its syntax, as plain text or as hexadecimal digits.
 
 import { escaped, hexDigits, plainText } from "../client/bytes.js";
 import { h } from "./dom.js";
+import { coloured, syntaxOf } from "./syntax.js";
 
 /** @typedef {import("../client/bytes.js").Bytes} Bytes */
-/** @typedef {"JSON" | "Text" | "Hex"} Form */
+/** @typedef {"Object" | import("./syntax.js").Syntax | "Text" | "Hex"} Form */
+/** @typedef {Pick<import("../client/reads.js").Pair, "value" | "object" | "isHidden">} Content */
 
 const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
 /** Deeper levels are not indented further, or a small value could fill the memory with blanks. */
 const indentMax = 32;
-/** A longer text is not coloured. */
-const colouredMax = 100_000;
 
 /**
- * The forms in which a value can be shown, the best first.
- * @param {Bytes} value
+ * The forms in which a value can be shown, the best first. A hidden Secret may have none.
+ * @param {Content} content
  * @returns {Form[]}
  */
-export function formsOf(value) {
+export function formsOf({ value, object, isHidden }) {
+  if (isHidden) return object ? ["Object"] : [];
+  if (object) return ["Object", "Text", "Hex"];
   const text = plainText(value.replaceAll("\r", ""));
   if (text === undefined) return ["Hex", "Text"];
-  try {
-    return JSON.parse(text) instanceof Object ? ["JSON", "Text", "Hex"] : ["Text", "Hex"];
-  } catch {
-    return ["Text", "Hex"];
-  }
+  const syntax = syntaxOf(text);
+  return syntax ? [syntax, "Text", "Hex"] : ["Text", "Hex"];
 }
 
-/** @param {Bytes} value @param {Form} form */
-export function linesOf(value, form) {
+/** @param {Content} content @param {Form} form */
+export function linesOf({ value, object }, form) {
+  if (form === "Object") return object?.yaml.split("\n") ?? [];
   if (form === "Hex") return hexLines(value);
   if (form === "JSON") return indented(plainText(value.replaceAll("\r", " ")) ?? "").split("\n");
-  return plainText(value)?.split("\n") ?? value.split("\n").map(escaped);
+  const text = plainText(form === "Text" ? value : value.replaceAll("\r\n", "\n"));
+  return text?.split("\n") ?? value.split("\n").map(escaped);
 }
 
-/** @param {string[]} lines @param {Form} form */
-export function valueBlock(lines, form) {
-  const text = lines.join("\n");
+/** @param {Content} content @param {Form} form */
+export function valueBlock(content, form) {
+  const text = linesOf(content, form).join("\n");
   const block = h("pre", { class: `value ${form.toLowerCase()}`, tabindex: 0, "aria-label": "Value" });
-  if (form !== "JSON" || text.length > colouredMax) block.append(text);
-  else for (const piece of coloured(text)) block.append(piece);
+  if (form === "Text" || form === "Hex") block.append(text);
+  else for (const piece of coloured(text, form === "Object" ? "YAML" : form)) block.append(piece);
   return block;
 }
 
@@ -63,19 +64,6 @@ function indented(json) {
     return token === ":" ? ": " : token;
   });
   return pieces.join("");
-}
-
-/** @param {string} json */
-function* coloured(json) {
-  let end = 0;
-  for (const { 0: token, index = 0 } of json.matchAll(jsonToken)) {
-    if ("{}[],:".includes(token[0])) continue;
-    yield json.slice(end, index);
-    end = index + token.length;
-    const quoted = json[end] === ":" ? "name" : "string";
-    yield h("span", { class: token[0] === '"' ? quoted : "literal" }, token);
-  }
-  yield json.slice(end);
 }
 
 /**
