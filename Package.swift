@@ -138,8 +138,8 @@ let package = Package(
             ]),
         module(
             "Undo",
-            ["EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Store", "Wire", heap, protobuf]),
-        module("Doctor", ["EtcdClient", "EtcdAPI", "Store", "Telemetry", "Wire"]),
+            ["EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", heap, protobuf]),
+        module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
         .target(
             name: "Console",
             dependencies: [

@@ -1,7 +1,6 @@
 import EtcdAPI
 import EtcdClient
 import Glibc
-import Store
 import Wire
 
 /// What one member says of itself.

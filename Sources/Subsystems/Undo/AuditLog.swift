@@ -1,6 +1,5 @@
 import Archive
 import Journal
-import Store
 import Wire
 
 /// Reads the writes to keys from the file of a member's `--audit-log`, and from those rotated before it.
