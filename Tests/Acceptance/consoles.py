@@ -127,7 +127,7 @@ WRITE = """async ([url, body]) => {
 def confirm(page, label):
     """Submits the open form, and waits until it has done its work."""
     click(page.get_by_role("dialog"), label)
-    expect(page.get_by_role("dialog")).to_have_count(0)
+    expect(page.locator("dialog")).to_have_count(0)
 
 
 def picture(page, name):
