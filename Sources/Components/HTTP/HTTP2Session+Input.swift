@@ -164,7 +164,8 @@ extension HTTP2Session {
     private func beginData(_ head: HTTP2FrameHead, count: Int) throws(HTTP2ConnectionError) {
         guard head.streamID != 0 else { throw .init(.protocolError) }
         receivedBytes += head.length
-        guard receivedBytes <= Int(limits.windowBytes) else { throw .init(.flowControlError) }
+        // No setting makes the window of a connection smaller than its first one.
+        guard receivedBytes <= max(Int(limits.windowBytes), 65_535) else { throw .init(.flowControlError) }
         input.dataStream = nil
         input.dataEndsStream = head.has(HTTP2Flag.endStream)
         input.dataLeft = count

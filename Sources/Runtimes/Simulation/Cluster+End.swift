@@ -42,7 +42,7 @@ extension Cluster {
             referee.expect(
                 client.answeredInCalm > 0, "client \(client.number) gets no answer in the calm")
         }
-        for call in carelessClients.compactMap({ $0.openCall ?? $0.openCompaction }) {
+        for call in carelessClients.compactMap({ $0.openCall ?? $0.openNeighbour }) {
             referee.fail("a careless client reads, and its call never ends: \(call.operation)")
         }
         for watcher in watchers {

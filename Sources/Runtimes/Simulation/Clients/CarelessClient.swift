@@ -9,7 +9,7 @@ struct CarelessClient {
     private var habit = Habit.reads
     private var connection: ClientConnection?
     private var calls: [Call] = []
-    private var compaction: Call?
+    private var neighbour: Call?
 
     init(number: Int, scenario: Scenario, chance: Chance) {
         self.number = number
@@ -18,7 +18,7 @@ struct CarelessClient {
     }
 
     var openCall: Call? { calls.first { !$0.isOver } }
-    var openCompaction: Call? { compaction?.isOver == false ? compaction : nil }
+    var openNeighbour: Call? { neighbour?.isOver == false ? neighbour : nil }
 
     /// Gives the last calls up if that is its habit, and begins new ones when they are over.
     mutating func act(in cluster: Cluster) {
@@ -27,7 +27,7 @@ struct CarelessClient {
         if cluster.phase.isCalm { return }
         let pause = chance.skewed(10_000, cluster.scenario.wildTime / (cluster.scenario.isCrowded ? 10 : 4))
         cluster.queue.add(.carelessClientActs(number), at: cluster.now + pause)
-        if let openCall { return compact(beside: openCall, in: cluster) }
+        if let openCall { return callAsNeighbour(of: openCall, in: cluster) }
         connection?.close()
         connection = ClientConnection(
             to: chance.pick(cluster.members), from: "10.2.0.\(number)",
@@ -50,13 +50,15 @@ struct CarelessClient {
         }
     }
 
-    /// An operator compacts the revisions that the unread answers need.
-    private mutating func compact(beside call: Call, in cluster: Cluster) {
-        guard let member = call.connection?.member, openCompaction == nil, chance.happens(400) else { return }
-        let operation = Operation.compact(
-            revision: cluster.referee.model.revision, isPhysical: chance.happens(500))
+    /// Another client of the same member reads, or compacts the revisions that the unread answers need.
+    private mutating func callAsNeighbour(of call: Call, in cluster: Cluster) {
+        guard let member = call.connection?.member, openNeighbour == nil else { return }
+        let operation: Operation =
+            chance.happens(500)
+            ? .compact(revision: cluster.referee.model.revision, isPhysical: chance.happens(500))
+            : .range(.init(span: .init(first: 0, end: cluster.scenario.keys), isSerializable: true))
         let connection = ClientConnection(to: member, from: "10.4.0.\(number)")
-        compaction = Call(operation, by: "operator \(number)", in: cluster)
-        compaction?.send(over: connection) { _ in connection?.close() }
+        neighbour = Call(operation, by: "neighbour \(number)", in: cluster)
+        neighbour?.send(over: connection) { _ in connection?.close() }
     }
 }

@@ -41,7 +41,9 @@ final class ClientConnection {
         func wake(at time: MonotonicTime) { timer = min(timer ?? time, time) }
         func closeWhenFlushed() { close() }
 
-        func close() {
+        func close() { member.cluster.referee.fail("a session ends a sound connection to member \(member.place)") }
+
+        func shutDown() {
             isClosed = true
             notify()
         }
@@ -120,7 +122,7 @@ final class ClientConnection {
         cluster.queue.add(.transfer(self), at: max(stalledUntil, cluster.now))
     }
 
-    func close() { clientSocket.close() }
+    func close() { clientSocket.shutDown() }
 
     private var isTrickling: Bool { trickle != nil && isOpen && !cluster.phase.isCalm }
 
@@ -155,7 +157,7 @@ final class ClientConnection {
     func endClient() {
         hasEnded = true
         client.closed()
-        serverSocket.close()
+        serverSocket.shutDown()
         cluster.connections.removeAll { $0 === self }
     }
 
@@ -175,9 +177,7 @@ final class ClientConnection {
             serverSocket.timer = nil
             server.tick()
         }
-        guard serverSocket.isClosed else { return }
-        cluster.referee.expect(hasEnded, "member \(member.place) closes the connection of a sound client")
-        endServer()
+        if serverSocket.isClosed { endServer() }
     }
 
     func serveOutput() {
