@@ -86,10 +86,10 @@ package struct ReplicaWorker: ~Copyable {
             status.publish(replica.progress)
             leadership.heartbeatsLeft(late: late, isDiskBusy: writing != nil, at: now)
         }
-        let sight = StallWatch.Sight(
+        let state = StallWatch.State(
             write: writing, decided: handedOn, applied: status.appliedIndex,
             expiryPasses: status.expiryPasses, isLeading: isLeading)
-        if let impediment = stalls.look(sight, at: now) {
+        if let impediment = stalls.look(state, at: now) {
             replica.handle(.impeded(impediment), into: &effects)
         }
     }

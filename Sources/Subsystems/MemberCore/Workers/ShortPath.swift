@@ -13,7 +13,7 @@ import Replication
 ///
 /// 1. in a pass that served one connection and did nothing else (`LoopThread`),
 /// 2. for a single proposal that is small and quickly applied (`Engine.propose`),
-/// 3. on a member that decides alone, with a disk that syncs within a millisecond (`briskWrite`),
+/// 3. on a member that decides alone, with a disk that syncs within a millisecond (`writeTimeMax`),
 /// 4. when no other thread uses or waits for the log or the state, and the flush thread is not behind.
 ///
 /// Two costs remain: requests that arrive on this event loop during the sync wait for it, and the first write
@@ -29,7 +29,7 @@ package struct ShortPath: Sendable {
     /// The longest mean time of a sync in nanoseconds: far above the time of an SSD, and far below what a
     /// client notices. The next sync may still take long, and starting a new segment takes a few
     /// milliseconds.
-    package var briskWrite: Int64 = 1_000_000
+    package var writeTimeMax: Int64 = 1_000_000
     /// Committed entries and readers for the apply worker that were not sent to it, in their order.
     package private(set) var decided: [ApplyInput] = []
     /// Nanoseconds for a write and sync of the log: a moving mean of the last few.
@@ -47,7 +47,7 @@ package struct ShortPath: Sendable {
     mutating func begin(isMailWaiting: Bool) -> Bool {
         invariant(!isUnderWay, "A request began the short path before the last one had ended it.")
         // Inputs in the mailboxes come first, and belong to the other threads.
-        isUnderWay = !isMailWaiting && writeTime < briskWrite
+        isUnderWay = !isMailWaiting && writeTime < writeTimeMax
         return isUnderWay
     }
 

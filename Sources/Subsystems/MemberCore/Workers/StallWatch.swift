@@ -9,7 +9,7 @@ import Raft
 /// and the work gets time to finish. Only the lines of the log have real time.
 struct StallWatch {
     /// The progress of the other threads, as seen at a tick.
-    struct Sight {
+    struct State {
         /// The write that the journal thread is working on.
         var write: WriteSequence?
         /// The last entry sent to the apply thread, and the last one that it has applied.
@@ -45,20 +45,20 @@ struct StallWatch {
 
     /// Compares the progress with that of the last tick. Returns an impediment that the replica has to be
     /// told, `.some(nil)` when there is none any more, and nil when nothing has changed.
-    mutating func look(_ sight: Sight, at now: Instant) -> Impediment?? {
+    mutating func look(_ state: State, at now: Instant) -> Impediment?? {
         // A leader may stall for an election timeout, other members for half of it. An entry that takes long
         // to apply does so on every member; without the shorter limit the leadership would move from one to
         // the next for nothing.
-        let limit = sight.isLeading ? electionTicks : max(1, electionTicks / 2)
+        let limit = state.isLeading ? electionTicks : max(1, electionTicks / 2)
         var impediment: Impediment?
         for (place, kind) in Impediment.allCases.enumerated() {
             let mark: UInt64? =
                 switch kind {
-                case .disk: sight.write?.rawValue
-                case .apply: sight.applied < sight.decided ? sight.applied.rawValue : nil
-                case .expiry: sight.expiryPasses
+                case .disk: state.write?.rawValue
+                case .apply: state.applied < state.decided ? state.applied.rawValue : nil
+                case .expiry: state.expiryPasses
                 }
-            count(mark, at: place, kind, sight.isLeading, now)
+            count(mark, at: place, kind, state.isLeading, now)
             if impediment == nil, waits[place].ticks >= patience(with: kind, limit) { impediment = kind }
         }
         if impediment == told { return nil }
