@@ -82,8 +82,8 @@ def over_grpc(server, kind):
     request = json_format.ParseDict(kind.request, message(kind.type)()).SerializeToString()
     connection = Connection(server)
     connection.socket.settimeout(120)
+    yield connection
     connection.send(b"".join(call(2 * each + 1, f"/{kind.method}".encode(), request) for each in range(kind.calls)))
-    return connection
 
 
 def over_http2(server, kind):
@@ -91,13 +91,13 @@ def over_http2(server, kind):
     port = int(server.secure_url.rsplit(":", 1)[1])
     connection = Connection(types.SimpleNamespace(client_port=port, channel_credentials=(authority, None, None)))
     connection.socket.settimeout(120)
+    yield connection
     head = field(b":method", b"POST") + field(b":scheme", b"https") + field(b":authority", b"localhost")
     head += field(b":path", f"/v3/{kind.path}".encode())
     body = json.dumps(kind.request).encode()
     connection.send(b"".join(
         frame(HEADERS, END_HEADERS, stream, head) + frame(DATA, 0, stream, body[:16000])
         + frame(DATA, END_STREAM, stream, body[16000:]) for stream in range(1, 2 * kind.calls, 2)))
-    return connection
 
 
 def narrow_socket(server):
@@ -112,19 +112,19 @@ def narrow_socket(server):
 
 def over_http1(server, kind):
     link, body = narrow_socket(server), json.dumps(kind.request)
+    yield link
     link.sendall(
         f"POST /v3/{kind.path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
-    return link
 
 
 def over_websocket(server, kind):
     link = narrow_socket(server)
-    url = f"ws://{server.endpoint}/v3/{kind.path}"
-    websocket.create_connection(url, 120, socket=link).send(json.dumps(kind.request))
-    return link
+    opened = websocket.create_connection(f"ws://{server.endpoint}/v3/{kind.path}", 120, socket=link)
+    yield link
+    opened.send(json.dumps(kind.request))
 
 
-# With the number of connections.
+# Each way yields a connection, and then sends its calls. The numbers are those of the connections.
 WAYS = {over_grpc: 10, over_http2: 10, over_http1: 50, over_websocket: 50}
 # RangeStream has no path in the gateway.
 CASES = [(way, kind) for way in WAYS for kind in KINDS if way is over_grpc or kind != "range stream"]
@@ -167,8 +167,11 @@ def is_idle(server):
 def leave_unread(server, begun):
     """Begins the calls of `begun`, and hangs up when the member has done what it will do for them."""
     with contextlib.ExitStack() as stack:
-        for way, kind in begun:
-            stack.callback(way(server, kind).close)
+        clients = [way(server, kind) for way, kind in begun]
+        for client in clients:
+            stack.callback(next(client).close)
+        for client in clients:
+            next(client, None)
         eventually(lambda: is_idle(server), 300)
         assert server.process.poll() is None, "the member was killed"
         if begun[0][0] in (over_grpc, over_http2):
@@ -176,6 +179,7 @@ def leave_unread(server, begun):
         # This client has the same address as the careless one.
         assert HTTP1(server).call("Range", {"key": encoded(b"k19")})["kvs"][0]["value"] == encoded(bytes(1_000_000))
         assert "header" in HTTP1(server).call("Txn", KINDS["failed swap"].request)
+    eventually(lambda: is_idle(server), 300)
 
 
 @pytest.mark.parametrize(("way", "kind"), CASES)

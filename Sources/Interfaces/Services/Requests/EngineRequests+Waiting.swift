@@ -80,7 +80,9 @@ extension EngineRequests {
             proceed: { [responder] turn in
                 // The answer, or the call's own reservation, takes its place.
                 turn.grant = nil
+                let before = call.share.held[.answers]
                 then()
+                turn.cost += min(bytes, max(0, call.share.held[.answers] - before))
                 responder.answering = AnswerTimes()
             })
         call.schedule(task, needing: bytes, of: .answers)
