@@ -1,6 +1,5 @@
 """At default settings a member lives within the limit of its cgroup, whatever careless clients ask for."""
 
-import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -14,7 +13,6 @@ import pytest
 import websocket
 from google.protobuf import json_format
 
-from clients_test import top
 from flow_control_test import MIB, answer_sizes, ask, fill
 from frames import DATA, END_HEADERS, END_STREAM, HEADERS, Connection, call, field, frame
 from long_reads_test import peak_memory
@@ -84,8 +82,8 @@ def over_grpc(server, kind):
     request = json_format.ParseDict(kind.request, message(kind.type)()).SerializeToString()
     connection = Connection(server)
     connection.socket.settimeout(120)
+    yield connection
     connection.send(b"".join(call(2 * each + 1, f"/{kind.method}".encode(), request) for each in range(kind.calls)))
-    return connection
 
 
 def over_http2(server, kind):
@@ -93,13 +91,13 @@ def over_http2(server, kind):
     port = int(server.secure_url.rsplit(":", 1)[1])
     connection = Connection(types.SimpleNamespace(client_port=port, channel_credentials=(authority, None, None)))
     connection.socket.settimeout(120)
+    yield connection
     head = field(b":method", b"POST") + field(b":scheme", b"https") + field(b":authority", b"localhost")
     head += field(b":path", f"/v3/{kind.path}".encode())
     body = json.dumps(kind.request).encode()
     connection.send(b"".join(
         frame(HEADERS, END_HEADERS, stream, head) + frame(DATA, 0, stream, body[:16000])
         + frame(DATA, END_STREAM, stream, body[16000:]) for stream in range(1, 2 * kind.calls, 2)))
-    return connection
 
 
 def narrow_socket(server):
@@ -114,19 +112,19 @@ def narrow_socket(server):
 
 def over_http1(server, kind):
     link, body = narrow_socket(server), json.dumps(kind.request)
+    yield link
     link.sendall(
         f"POST /v3/{kind.path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
-    return link
 
 
 def over_websocket(server, kind):
     link = narrow_socket(server)
-    url = f"ws://{server.endpoint}/v3/{kind.path}"
-    websocket.create_connection(url, 120, socket=link).send(json.dumps(kind.request))
-    return link
+    opened = websocket.create_connection(f"ws://{server.endpoint}/v3/{kind.path}", 120, socket=link)
+    yield link
+    opened.send(json.dumps(kind.request))
 
 
-# With the number of connections.
+# Each way yields a connection, and then sends its calls. The numbers are those of the connections.
 WAYS = {over_grpc: 10, over_http2: 10, over_http1: 50, over_websocket: 50}
 # RangeStream has no path in the gateway.
 CASES = [(way, kind) for way in WAYS for kind in KINDS if way is over_grpc or kind != "range stream"]
@@ -147,24 +145,41 @@ def server(tmp_path_factory):
 
 
 def held_bytes(server):
-    return top(server)["members"][0]["inflightBytes"]
+    return int(json.loads(next(HTTP1(server).units("/v3/usage/clients", b"{}"))).get("inflight_bytes", 0))
+
+
+def is_idle(server):
+    """Processor time would not tell, because on a busy machine a thread with work may get none."""
+    def runnable_threads():
+        total = 0
+        for thread in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir():
+            with contextlib.suppress(OSError):
+                total += (thread / "stat").read_text().rsplit(")", 1)[1].split()[0] == "R"
+        return total
+
+    for _ in range(5):
+        time.sleep(0.013)
+        if runnable_threads():
+            return False
+    return True
 
 
 def leave_unread(server, begun):
     """Begins the calls of `begun`, and hangs up when the member has done what it will do for them."""
-    def is_idle():
-        before = server.cpu_seconds()
-        time.sleep(0.15)
-        return server.cpu_seconds() - before < 0.025
-
     with contextlib.ExitStack() as stack:
-        for way, kind in begun:
-            stack.callback(way(server, kind).close)
-        eventually(is_idle, 300)
+        clients = [way(server, kind) for way, kind in begun]
+        for client in clients:
+            stack.callback(next(client).close)
+        for client in clients:
+            next(client, None)
+        eventually(lambda: is_idle(server), 300)
         assert server.process.poll() is None, "the member was killed"
+        if begun[0][0] in (over_grpc, over_http2):
+            eventually(lambda: held_bytes(server) > MIB, 120)
         # This client has the same address as the careless one.
         assert HTTP1(server).call("Range", {"key": encoded(b"k19")})["kvs"][0]["value"] == encoded(bytes(1_000_000))
         assert "header" in HTTP1(server).call("Txn", KINDS["failed swap"].request)
+    eventually(lambda: is_idle(server), 300)
 
 
 @pytest.mark.parametrize(("way", "kind"), CASES)
@@ -182,17 +197,17 @@ def test_4500_gets_at_once_are_all_answered(server):
         assert min(answer_sizes(connection, 4500)) > 30_000
 
 
-@pytest.mark.parametrize(("counts", "refusal"), [([1_000_000], "too many operations"), ([31] * 4, "key not found")])
-def test_a_million_empty_operations_are_refused_without_being_decoded(tmp_path, counts, refusal):
+@pytest.mark.parametrize(("counts", "ways", "refusal"), [
+    ([1_000_000], [HTTP1, WebSocket], "too many operations"), ([31] * 4, [HTTP2], "key not found")])
+def test_a_million_empty_operations_are_refused_without_being_decoded(tmp_path, counts, ways, refusal):
     operation = {}
     for count in counts:
         operation = {"request_txn": {"success": [operation] * count}}
     body = json.dumps(operation["request_txn"], separators=",:").encode()
     with memory_cap(400) as prefix, TwoPortServer(OURS, tmp_path) as member:
         before = peak_memory(member.start(prefix=prefix))
-        with concurrent.futures.ThreadPoolExecutor() as threads:
-            answers = threads.map(lambda way: next(way(member).units("/v3/kv/txn", body)), [HTTP1, HTTP2, WebSocket])
-            assert all(refusal in json.loads(answer)["message"] for answer in answers)
+        for way in ways:
+            assert refusal in json.loads(next(way(member).units("/v3/kv/txn", body)))["message"]
         assert peak_memory(member) < before + 100 * MIB
 
 

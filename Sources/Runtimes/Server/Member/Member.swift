@@ -246,7 +246,9 @@ final class Member: Sendable {
         let demand = links.switchboard.flushDemand
         let pause = configuration.compaction.sleepInterval
         let flusher = OwnershipTransfer(
-            Flusher(store.keyspace, compactionBatch: configuration.compaction.batchLimit))
+            Flusher(
+                store.keyspace, compactionBatch: configuration.compaction.batchLimit,
+                clock: { MonotonicTime.now().nanoseconds }))
         try threads.start("flush") { [environment, links, telemetry] in
             FlushThread(
                 flusher: flusher.take(), environment: environment, switchboard: links.switchboard,
