@@ -41,7 +41,9 @@ final class ClientConnection {
         func wake(at time: MonotonicTime) { timer = min(timer ?? time, time) }
         func closeWhenFlushed() { close() }
 
-        func close() { member.cluster.referee.fail("a session ends a sound connection to member \(member.place)") }
+        func close() {
+            member.cluster.referee.fail("a session ends a sound connection to member \(member.place)")
+        }
 
         func shutDown() {
             isClosed = true

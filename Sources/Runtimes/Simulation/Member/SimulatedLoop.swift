@@ -183,8 +183,9 @@ final class SimulatedLoop {
     func end() {
         breakConnections()
         toLeader?.close()
-        services.tick(now: engine.now)
         services.shutdown()
         while services.endOfPass() {}
+        // Sessions that were held back are let go at the first tick at which nothing of theirs waits.
+        services.tick(now: engine.now)
     }
 }
