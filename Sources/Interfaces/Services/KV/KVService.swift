@@ -46,7 +46,9 @@ final class KVService {
         _ waiter: Waiter, listsPairs: Bool, isBrief: Bool = false, changes: Int = 1
     ) {
         if listsPairs {
-            let room = requests.scheduler.limits.writeAnswerBytes
+            // The gateway needs buffers of its own to turn the answer into JSON.
+            let limits = requests.scheduler.limits
+            let room = limits.writeAnswerBytes + (call.isInner ? 2 * limits.readAnswerBytes : 0)
             guard call.admitsAnswer(bytes: room) else {
                 let request = bytes.copied()
                 return requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) {
