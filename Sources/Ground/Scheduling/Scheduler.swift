@@ -114,8 +114,9 @@ package final class Scheduler {
         return true
     }
 
-    /// False for a task that waits for its own connection, so that those of others may overtake it.
+    /// False for a task that waits for its own connection or for the disk, so that others may overtake it.
     private func isReady(_ entry: Entry, _ resource: Resource) -> Bool {
+        if resource == .log, isLogPaused, entry.amount > 0 { return false }
         let makesAnswer = resource == .answers || resource == .worker && entry.amount > 0
         return (!makesAnswer || entry.share.hasRoom(forAnswer: entry.amount)) && entry.task.isReady
     }
