@@ -61,7 +61,7 @@ SIZES = {
 ENVELOPE = 300
 # The constant in the sources, and the number of keys that reaches it.
 COUNTS = {
-    "Transaction.briefMax": 8,
+    "Transaction.fewKeysMax": 8,
     "RequestSchema.fewFields": 4096 // 5,
     "ReadLimits.portionWork, LeaseService.listedMax": 1024,
     "KVService.immediateWork": 2048,

@@ -26,9 +26,9 @@ import Store
 /// start.
 package protocol Engine: AnyObject, Sendable {
     /// Proposes one normal entry. `data` is an InternalRaftRequest whose header (field 100) carries `id`.
-    /// Server sends all proposals of a pass as one batch. `isBrief` says that the entry changes a few keys
+    /// Server sends all proposals of a pass as one batch. `hasFewKeys` says that the entry changes a few keys
     /// only, so that an event loop may wait until it is applied.
-    func propose(_ id: UInt64, _ data: [UInt8], isBrief: Bool)
+    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool)
 
     /// As `propose`, for decisions that only the leader of `term` may make. The entry is dropped unless this
     /// member is that leader.

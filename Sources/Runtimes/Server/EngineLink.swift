@@ -19,7 +19,7 @@ final class EngineLink: Engine {
     private struct Gathered {
         var proposals: [ProposedEntry] = []
         /// Whether the last proposal is small and quickly applied.
-        var isBrief = false
+        var hasFewKeys = false
         /// Reads that may be answered in this pass (`MemberStatus.allowsLocalReads`).
         var readableNow: [UInt64] = []
     }
@@ -80,10 +80,10 @@ final class EngineLink: Engine {
         guests.connect(path)
     }
 
-    func propose(_ id: UInt64, _ data: [UInt8], isBrief: Bool) {
+    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
         gathered[RequestIDs.loop(of: id)].gathered.withLock {
             $0.proposals.append(ProposedEntry(tag: id, data: data))
-            $0.isBrief = isBrief
+            $0.hasFewKeys = hasFewKeys
         }
     }
 
@@ -144,7 +144,7 @@ final class EngineLink: Engine {
         guard let pass else { return PassOutcome(readable: []) }
         var outcome = PassOutcome(readable: pass.readableNow)
         guard let first = pass.proposals.first else { return outcome }
-        if mayWait, pass.isBrief, pass.readableNow.isEmpty, let shortPath = shortPath.withLock({ $0 }) {
+        if mayWait, pass.hasFewKeys, pass.readableNow.isEmpty, let shortPath = shortPath.withLock({ $0 }) {
             outcome.applied = shortPath.take(pass.proposals, for: loop)
         }
         guard outcome.applied == nil else { return outcome }

@@ -9,14 +9,14 @@ extension Entry {
         return kind == .put || kind == .deleteRange || kind == .txn
     }
 
-    /// The id of its request if that is a Put or a Txn that `isBrief`; otherwise nil.
-    package var idIfBrief: UInt64? {
+    /// The id of its request if that is a Put or a Txn that `hasFewKeys`; otherwise nil.
+    package var idIfFewKeys: UInt64? {
         guard let request else { return nil }
         if request.kind == .put { return request.id }
         guard request.kind == .txn else { return nil }
         // The span does not outlive `data`.
         let transaction = unsafe try? Transaction(decoding: data.span.bytes, at: request.at)
-        return transaction?.isBrief == true ? request.id : nil
+        return transaction?.hasFewKeys == true ? request.id : nil
     }
 
     private var request: EntryRequest? {

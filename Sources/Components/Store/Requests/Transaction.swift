@@ -127,8 +127,8 @@ package struct Transaction: Sendable, Equatable {
     }
 
     /// True if it compares and changes only a few single keys. Their values may be large.
-    package var isBrief: Bool {
-        func isBrief(_ operation: Operation) -> Bool {
+    package var hasFewKeys: Bool {
+        func hasFewKeys(_ operation: Operation) -> Bool {
             switch operation {
             case .range(let query): query.rangeEnd.isEmpty
             case .put, .empty: true
@@ -136,9 +136,9 @@ package struct Transaction: Sendable, Equatable {
             case .transaction: false
             }
         }
-        return compares.count + success.count + failure.count <= Self.briefMax
-            && compares.allSatisfy(\.rangeEnd.isEmpty) && success.allSatisfy(isBrief)
-            && failure.allSatisfy(isBrief)
+        return compares.count + success.count + failure.count <= Self.fewKeysMax
+            && compares.allSatisfy(\.rangeEnd.isEmpty) && success.allSatisfy(hasFewKeys)
+            && failure.allSatisfy(hasFewKeys)
     }
 
     /// The most comparisons and operations that applying it may take, those of nested transactions included.
@@ -151,9 +151,9 @@ package struct Transaction: Sendable, Equatable {
         return compares.count + max(steps(success), steps(failure))
     }
 
-    /// The number of comparisons and operations up to which `isBrief` is true. An update of the Kubernetes
+    /// The number of comparisons and operations up to which `hasFewKeys` is true. An update of the Kubernetes
     /// apiserver has three.
-    private static let briefMax = 8
+    private static let fewKeysMax = 8
 
     /// The size that the check of the quota assumes: that of the larger branch, including nested
     /// transactions. A Txn with size 0 is always allowed.

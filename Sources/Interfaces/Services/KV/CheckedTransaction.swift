@@ -6,7 +6,7 @@ struct CheckedTransaction: Sendable {
     enum Verdict {
         case refused(StoreError)
         case reads(ReadOnlyTransaction)
-        case writes(isBrief: Bool, changes: Int)
+        case writes(hasFewKeys: Bool, changes: Int)
     }
 
     let quotaCost: Int
@@ -29,10 +29,10 @@ struct CheckedTransaction: Sendable {
         }
         if transaction.isReadOnly || (isLong && !forLog && transaction.changesNothing) {
             verdict = .reads(ReadOnlyTransaction(transaction, request: bytes.copied(), isLong: isLong))
-        } else if transaction.isBrief {
-            verdict = .writes(isBrief: true, changes: 1)
+        } else if transaction.hasFewKeys {
+            verdict = .writes(hasFewKeys: true, changes: 1)
         } else {
-            verdict = .writes(isBrief: false, changes: transaction.steps)
+            verdict = .writes(hasFewKeys: false, changes: transaction.steps)
         }
     }
 }

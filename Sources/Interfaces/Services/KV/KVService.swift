@@ -37,13 +37,13 @@ final class KVService {
         }
         guard requests.fitsQuota(cost: command.quotaCost) else { return requests.refuseForSpace(call, .put) }
         do { try command.validate() } catch { return responder.finish(call, .put, GRPCStatus(error)) }
-        write(call, .put, .put, bytes, .put(call), listsPairs: command.wantsPrevious, isBrief: true)
+        write(call, .put, .put, bytes, .put(call), listsPairs: command.wantsPrevious, hasFewKeys: true)
     }
 
     /// Proposes a write. If its answer may list pairs, their memory is reserved first.
     @inline(__always) private func write(
         _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ bytes: borrowing RawSpan,
-        _ waiter: Waiter, listsPairs: Bool, isBrief: Bool = false, changes: Int = 1
+        _ waiter: Waiter, listsPairs: Bool, hasFewKeys: Bool = false, changes: Int = 1
     ) {
         if listsPairs {
             // The gateway needs buffers of its own to turn the answer into JSON.
@@ -59,7 +59,7 @@ final class KVService {
             }
             call.reserveAnswer(bytes: room)
         }
-        requests.proposeOrRefuse(call, method, kind, bytes, waiter, isBrief: isBrief, changes: changes)
+        requests.proposeOrRefuse(call, method, kind, bytes, waiter, hasFewKeys: hasFewKeys, changes: changes)
     }
 
     func respondPut(_ call: GRPCCall, revision: Int64, previous: [UInt8]?) {
@@ -122,9 +122,9 @@ final class KVService {
         guard requests.fitsQuota(cost: checked.quotaCost) else { return requests.refuseForSpace(call, .txn) }
         switch checked.verdict {
         case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
-        case .writes(let isBrief, let changes):
+        case .writes(let hasFewKeys, let changes):
             write(
-                call, .txn, .txn, bytes, .txn(call), listsPairs: checked.listsPairs, isBrief: isBrief,
+                call, .txn, .txn, bytes, .txn(call), listsPairs: checked.listsPairs, hasFewKeys: hasFewKeys,
                 changes: changes)
         case .reads(let transaction) where transaction.isSerializable:
             let room = requests.scheduler.limits.readAnswerBytes

@@ -16,11 +16,11 @@ extension EngineRequests {
     /// gets the answer.
     ///
     /// Returns nil when the entry is proposed, and otherwise the reason why not. --max-request-bytes limits
-    /// the size of the entry. `isBrief` is explained at `Engine.propose`. The entry of a `call` takes its
+    /// the size of the entry. `hasFewKeys` is explained at `Engine.propose`. The entry of a `call` takes its
     /// turn among those of other clients, by the number of its `changes`.
     func propose(
         _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan, _ waiter: Waiter,
-        isBrief: Bool = false, changes: Int = 1, of call: GRPCCall? = nil
+        hasFewKeys: Bool = false, changes: Int = 1, of call: GRPCCall? = nil
     ) -> GRPCStatus? {
         var asker = AuthIdentity()
         if context.auth.isEnabled {
@@ -39,11 +39,11 @@ extension EngineRequests {
             }
         }
         if let call {
-            guard admit(id, data, isBrief: isBrief, changes: changes, of: call) else {
+            guard admit(id, data, hasFewKeys: hasFewKeys, changes: changes, of: call) else {
                 return .tooManyRequests
             }
         } else {
-            context.engine.propose(id, data, isBrief: isBrief)
+            context.engine.propose(id, data, hasFewKeys: hasFewKeys)
         }
         waiters.insert(waiter, id: id, deadline: deadline)
         return nil
@@ -54,7 +54,8 @@ extension EngineRequests {
     /// Behind the event loop everything is done in the order of arrival, so a write waits for all that was
     /// proposed before it. That is kept short here, where the clients are known. When the queue grows, its
     /// connections are not read. Entries are refused only if that is not enough.
-    private func admit(_ id: UInt64, _ data: [UInt8], isBrief: Bool, changes: Int, of call: GRPCCall) -> Bool
+    private func admit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool, changes: Int, of call: GRPCCall)
+        -> Bool
     {
         invariant(call.placeInLog == nil, "A call has proposed an entry before its last one was answered.")
         let (share, whole) = (call.share, max(data.count, changes * Cost.change))
@@ -65,16 +66,16 @@ extension EngineRequests {
         call.requestMemory = call.reserveRequest(bytes: data.count)
         if share.admits(cost, of: .log) {
             call.placeInLog = Reservation(cost, of: .log, for: share)
-            submit(id, data, isBrief: isBrief)
+            submit(id, data, hasFewKeys: hasFewKeys)
         } else {
             call.schedule(QueuedEntry(self, id, data, call), needing: cost, of: .log)
         }
         return true
     }
 
-    fileprivate func submit(_ id: UInt64, _ data: [UInt8], isBrief: Bool) {
+    fileprivate func submit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
         if data.count > scheduler.limits.uncountedEntryCostMax { pace(after: data.count) }
-        context.engine.propose(id, data, isBrief: isBrief)
+        context.engine.propose(id, data, hasFewKeys: hasFewKeys)
     }
 
     /// Holds large entries back while the database lags behind, and lets them go on afterwards.
@@ -87,10 +88,10 @@ extension EngineRequests {
     /// As `propose`, but a refusal is sent to the client.
     func proposeOrRefuse(
         _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan,
-        _ waiter: Waiter, isBrief: Bool = false, changes: Int = 1
+        _ waiter: Waiter, hasFewKeys: Bool = false, changes: Int = 1
     ) {
         call.times.waiting = .commit
-        if let refusal = propose(kind, request, waiter, isBrief: isBrief, changes: changes, of: call) {
+        if let refusal = propose(kind, request, waiter, hasFewKeys: hasFewKeys, changes: changes, of: call) {
             responder.finish(call, method, refusal)
         }
     }
@@ -163,7 +164,7 @@ private final class QueuedEntry: ScheduledTask {
 
     func resume(_ turn: inout Turn) -> Bool {
         call.placeInLog = turn.grant.take()
-        requests.submit(id, data, isBrief: false)
+        requests.submit(id, data, hasFewKeys: false)
         return false
     }
 

@@ -13,7 +13,7 @@ import Synchronization
 /// |---|---|
 /// | a turn of the replica | the event loop, peers thread or journal thread that has its input |
 /// | writing its messages to the sockets | the same thread, while the peers thread sleeps (`LoopLoan`) |
-/// | applying a few brief entries | the event loop that waits for them, or the journal thread |
+/// | applying a few entries of few keys | the event loop that waits for them, or the journal thread |
 ///
 /// Invariants:
 /// 1. All work goes through the mailboxes, which keep its order. What is left there without a ring is taken
@@ -101,7 +101,7 @@ final class GuestTurns: Sendable {
         var (waiter, bytes): (Doorbell?, Int) = (nil, 0)
         for entry in entries {
             bytes += entry.data.count
-            guard bytes <= Self.bytesMax, let id = entry.idIfBrief else { return nil }
+            guard bytes <= Self.bytesMax, let id = entry.idIfFewKeys else { return nil }
             let loop = RequestIDs.loop(of: id)
             if boot.issued(id), loop < switchboard.loopBells.count { waiter = switchboard.loopBells[loop] }
         }

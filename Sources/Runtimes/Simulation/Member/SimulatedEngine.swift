@@ -10,7 +10,7 @@ import Synchronization
 /// Collects what the services of a member ask for in a pass, and tells them the time.
 final class SimulatedEngine: Engine {
     enum Request {
-        case propose(ProposedEntry, isBrief: Bool)
+        case propose(ProposedEntry, hasFewKeys: Bool)
         case proposeWhileLeading(Term, ProposedEntry)
         case readIndex(UInt64)
         case renewAtLeader(UInt64, lease: Int64)
@@ -34,8 +34,8 @@ final class SimulatedEngine: Engine {
 
     func add(_ request: Request) { requests.withLock { $0.append(request) } }
 
-    func propose(_ id: UInt64, _ data: [UInt8], isBrief: Bool) {
-        add(.propose(ProposedEntry(tag: id, data: data), isBrief: isBrief))
+    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
+        add(.propose(ProposedEntry(tag: id, data: data), hasFewKeys: hasFewKeys))
     }
 
     func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8]) {

@@ -130,13 +130,13 @@ final class SimulatedLoop {
     }
 
     private func sendRequests(_ running: Running) {
-        var (entries, areBrief) = ([ProposedEntry](), true)
+        var (entries, haveFewKeys) = ([ProposedEntry](), true)
         for request in engine.removeRequests() {
             switch request {
-            case .propose(let entry, let isBrief):
+            case .propose(let entry, let hasFewKeys):
                 cluster.referee.proposedForClient(entry.tag, entry.data)
                 entries.append(entry)
-                areBrief = areBrief && isBrief
+                haveFewKeys = haveFewKeys && hasFewKeys
             case .proposeWhileLeading(let term, let entry):
                 cluster.referee.proposedExpiry(entry.tag, entry.data)
                 // The replica is another thread, and may no longer lead when it gets this.
@@ -153,7 +153,7 @@ final class SimulatedLoop {
             case .compacted(let revision): tell(.answered(.compacted(through: revision)))
             }
         }
-        if !entries.isEmpty { member.submit(entries, areBrief: areBrief, running) }
+        if !entries.isEmpty { member.submit(entries, haveFewKeys: haveFewKeys, running) }
     }
 
     /// The daemon asks at the peer port of the leader. That is not simulated, so this is a client's call.
