@@ -77,6 +77,14 @@ struct Tormentor {
         }
     }
 
+    /// Now and then the leadership moves while the revocation of an expired lease is on its way to the log.
+    mutating func leaseExpires(at leader: Member, in cluster: Cluster) {
+        guard cluster.phase == .wild, scenario.torments.contains(.transferLeadership), chance.happens(300),
+            let running = leader.running
+        else { return }
+        leader.tell(.transferLeadership(to: anyone(cluster).id), in: running)
+    }
+
     private mutating func hang(_ work: Impediment, _ cluster: Cluster) {
         let end = cluster.now + chance.between(500_000, 8_000_000)
         anyone(cluster).hangs[work] = min(end, cluster.calmBegins)

@@ -141,6 +141,7 @@ final class SimulatedLoop {
                 cluster.referee.proposedExpiry(entry.tag, entry.data)
                 // The replica is another thread, and may no longer lead when it gets this.
                 member.plan(.expire(boot, term, entry), in: member.chance.skewed(10, 400_000))
+                cluster.tormentor.leaseExpires(at: member, in: cluster)
             case .readIndex(let token) where engine.decidesAlone:
                 var batch = AppliedBatch()
                 batch.readable = [token]
