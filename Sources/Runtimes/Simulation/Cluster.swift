@@ -138,13 +138,15 @@ final class Cluster {
     /// In a run with incidents, these two are known only after the last one.
     private(set) var calmBegins = Moment(.max / 2)
     private var end = Moment(.max)
+    /// After a pause a member hears its clients so much sooner than its peers, and may think that it leads.
+    private static let peersLag: UInt64 = 50_000
     /// The time after which no process is paused any more.
     private var pausesEnd = Moment.start
 
     /// Pauses the process of a member, at most until the calm begins.
     func pause(_ member: Member, for time: UInt64) {
         member.pausedUntil = min(now + time, calmBegins)
-        pausesEnd = max(pausesEnd, member.pausedUntil)
+        pausesEnd = max(pausesEnd, member.pausedUntil + Self.peersLag)
         note("member \(member.place) stands still until \(member.pausedUntil.microseconds)")
     }
 
@@ -195,12 +197,18 @@ final class Cluster {
             if at > end || hasLostWrites { break }
             now = at
             referee.now = at
-            if now < pausesEnd, let place = event.target(in: self), now < members[place].pausedUntil {
-                queue.add(event, at: members[place].pausedUntil)
+            if now < pausesEnd, let end = endOfPause(for: event), now < end {
+                queue.add(event, at: end)
             } else if take(event) {
                 events += 1
             }
         }
+    }
+
+    private func endOfPause(for event: Event) -> Moment? {
+        guard let place = event.target(in: self) else { return nil }
+        if case .message = event { return members[place].pausedUntil + Self.peersLag }
+        return members[place].pausedUntil
     }
 
     /// Handles one event. Returns false when the event no longer has a receiver.

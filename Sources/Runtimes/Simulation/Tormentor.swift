@@ -77,12 +77,15 @@ struct Tormentor {
         }
     }
 
-    /// Now and then the leadership moves while the revocation of an expired lease is on its way to the log.
-    mutating func leaseExpires(at leader: Member, in cluster: Cluster) {
+    /// Now and then the leadership moves while the revocation of an expired lease is on its way to the log,
+    /// and its holder renews it.
+    mutating func leaseExpires(_ lease: Int64, at leader: Member, in cluster: Cluster) {
         guard cluster.phase == .wild, scenario.torments.contains(.transferLeadership), chance.happens(300),
             let running = leader.running
         else { return }
         leader.tell(.transferLeadership(to: anyone(cluster).id), in: running)
+        let connection = ClientConnection(to: leader, from: "10.5.0.1")
+        Call(.keepAlive(lease: lease), by: "a late holder", in: cluster).send(over: connection) { _ in connection?.close() }
     }
 
     private mutating func hang(_ work: Impediment, _ cluster: Cluster) {

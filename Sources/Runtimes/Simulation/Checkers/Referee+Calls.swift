@@ -47,10 +47,11 @@ extension Referee {
         proposed(id, calls.operation, call: calls)
     }
 
-    /// The entry has a LeaseRevokeRequest {1 id}.
-    func proposedExpiry(_ id: UInt64, _ data: [UInt8]) {
+    /// Returns the lease. The entry has a LeaseRevokeRequest {1 id}.
+    func proposedExpiry(_ id: UInt64, _ data: [UInt8]) -> Int64 {
         let lease = MessageReader.number(1, in: Self.request(in: data)?.bytes ?? [])
         proposed(id, .revoke(lease: lease), call: nil, isExpiry: true)
+        return lease
     }
 
     private static func request(in data: [UInt8]) -> EqualCalls.Request? {

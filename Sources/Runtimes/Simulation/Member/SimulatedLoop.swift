@@ -138,10 +138,10 @@ final class SimulatedLoop {
                 entries.append(entry)
                 areBrief = areBrief && isBrief
             case .proposeWhileLeading(let term, let entry):
-                cluster.referee.proposedExpiry(entry.tag, entry.data)
+                let lease = cluster.referee.proposedExpiry(entry.tag, entry.data)
                 // The replica is another thread, and may no longer lead when it gets this.
                 member.plan(.expire(boot, term, entry), in: member.chance.skewed(10, 400_000))
-                cluster.tormentor.leaseExpires(at: member, in: cluster)
+                cluster.tormentor.leaseExpires(lease, at: member, in: cluster)
             case .readIndex(let token) where engine.decidesAlone:
                 var batch = AppliedBatch()
                 batch.readable = [token]
