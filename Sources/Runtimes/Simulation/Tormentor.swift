@@ -1,4 +1,5 @@
 import Glibc
+import MemberCore
 import Raft
 import Replication
 
@@ -77,15 +78,27 @@ struct Tormentor {
         }
     }
 
-    /// Now and then the leadership moves while the revocation of an expired lease is on its way to the log,
-    /// and its holder renews it.
-    mutating func leaseExpires(_ lease: Int64, at leader: Member, in cluster: Cluster) {
-        guard cluster.phase == .wild, scenario.torments.contains(.transferLeadership), chance.happens(300),
-            let running = leader.running
-        else { return }
-        leader.tell(.transferLeadership(to: anyone(cluster).id), in: running)
-        let connection = ClientConnection(to: leader, from: "10.5.0.1")
-        Call(.keepAlive(lease: lease), by: "a late holder", in: cluster).send(over: connection) { _ in connection?.close() }
+    /// The time that the revocation of an expired lease takes to the replica. Now and then the leadership
+    /// moves meanwhile, and the holder renews the lease.
+    mutating func delayOfExpiry(_ lease: Int64, at leader: Member, in cluster: Cluster) -> UInt64 {
+        guard cluster.phase == .wild, !scenario.torments.isEmpty, chance.happens(500), let running = leader.running,
+            let heir = cluster.members.first(where: { $0 !== leader && $0.running != nil })
+        else { return chance.skewed(10, 400_000) }
+        leader.tell(.transferLeadership(to: heir.id), in: running)
+        Call(.keepAlive(lease: lease), by: "a late holder", in: cluster).sendOnce(to: leader, from: "10.5.0.1")
+        return 400_000
+    }
+
+    /// Has to be called when a Put was answered. A member that still takes itself for the leader of an
+    /// earlier term is asked for that key, once in the term.
+    func readAtDeposedLeaders(_ key: Int, in cluster: Cluster) {
+        for member in cluster.members where cluster.phase == .wild {
+            guard let running = member.running, running.leads else { continue }
+            let term = running.status.standing.term
+            guard term < cluster.referee.termMax, running.probedTerm != term else { continue }
+            running.probedTerm = term
+            Call(.range(.init(span: .init(first: key))), by: "a reader", in: cluster).sendOnce(to: member, from: "10.5.0.2")
+        }
     }
 
     private mutating func hang(_ work: Impediment, _ cluster: Cluster) {

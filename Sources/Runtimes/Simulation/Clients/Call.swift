@@ -59,6 +59,12 @@ final class Call: GRPCResponseHandler {
         stream?.halfClose()
     }
 
+    /// Sends it over a connection of its own, for the checkers alone.
+    func sendOnce(to member: Member, from address: String) {
+        let connection = ClientConnection(to: member, from: address)
+        send(over: connection) { _ in connection?.close() }
+    }
+
     func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) { messages.append(bytes.copied()) }
 
     func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
@@ -97,6 +103,9 @@ final class Call: GRPCResponseHandler {
         cluster.note("\(caller) hears \(answer) \(status?.message ?? "")")
         if let verdict = judge(answer, cluster.referee) ?? cluster.service.verdict(on: answer, to: self) {
             cluster.referee.fail("\(caller) \(verdict), for \(operation)")
+        }
+        if case .put(let put) = operation, case .put = answer {
+            cluster.tormentor.readAtDeposedLeaders(put.key, in: cluster)
         }
         whenAnswered(answer)
         return true

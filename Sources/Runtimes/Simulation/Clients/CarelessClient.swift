@@ -57,8 +57,7 @@ struct CarelessClient {
             chance.happens(500)
             ? .compact(revision: cluster.referee.model.revision, isPhysical: chance.happens(500))
             : .range(.init(span: .init(first: 0, end: cluster.scenario.keys), isSerializable: true))
-        let connection = ClientConnection(to: member, from: "10.4.0.\(number)")
         neighbour = Call(operation, by: "neighbour \(number)", in: cluster)
-        neighbour?.send(over: connection) { _ in connection?.close() }
+        neighbour?.sendOnce(to: member, from: "10.4.0.\(number)")
     }
 }

@@ -192,10 +192,11 @@ extension GRPCStatus {
     var isReset: Bool { message.hasPrefix("stream terminated by RST_STREAM") }
 }
 
-/// A WatchResponse {1 header, 2 watch_id, 4 canceled, 5 compact_revision, 7 fragment, 11 events*}.
+/// A WatchResponse {1 header, 2 watch_id, 3 created, 4 canceled, 5 compact_revision, 7 fragment, 11 events*}.
 struct WatchAnswer {
     var revision: Int64 = 0
     var watchID: Int64 = 0
+    var isCreated = false
     var isCancelled = false
     var compactRevision: Int64 = 0
     var isFragment = false
@@ -207,6 +208,7 @@ struct WatchAnswer {
             switch (field, value) {
             case (1, .bytes(let header)): revision = MessageReader.number(3, in: header)
             case (2, .number(let number)): watchID = Int64(bitPattern: number)
+            case (3, .number(let number)): isCreated = number != 0
             case (4, .number(let number)): isCancelled = number != 0
             case (5, .number(let number)): compactRevision = Int64(bitPattern: number)
             case (7, .number(let number)): isFragment = number != 0

@@ -14,6 +14,8 @@ final class Watching: GRPCResponseHandler {
     private var chance: Chance
     /// The id of a watcher is its place here, plus one.
     private var checkers: [WatchChecker] = []
+    /// The places of the watchers that the member has confirmed. Only for those does it report progress.
+    private var created: [Int] = []
     private var connection: ClientConnection?
     private var stream: GRPCClientCall?
     /// The events of a response of which more fragments follow.
@@ -58,6 +60,7 @@ final class Watching: GRPCResponseHandler {
     /// Sends a WatchRequest {1 create_request {3 start_revision, 6 prev_kv, 7 watch_id, 8 fragment}}.
     private func create(_ place: Int, in cluster: Cluster) {
         let checker = checkers[place]
+        created.removeAll { $0 == place }
         cluster.trace.event(cluster.now, 30, number, UInt64(bitPattern: checker.next))
         cluster.note(
             "watcher \(number).\(place) at member \(connection?.member.place ?? 0) from \(checker.next)")
@@ -88,7 +91,7 @@ final class Watching: GRPCResponseHandler {
         cluster.trace.event(
             cluster.now, 31, number, UInt64(bitPattern: answer.revision ^ answer.watchID << 32))
         if answer.watchID == -1, !answer.isCancelled {
-            return checkers.indices.compactMap {
+            return created.compactMap {
                 checkers[$0].verdict(onProgress: answer.revision, model: model)
             }.first
         }
@@ -99,6 +102,7 @@ final class Watching: GRPCResponseHandler {
             defer { create(place, in: cluster) }
             return checkers[place].compacted(at: answer.compactRevision, model: model)
         }
+        if answer.isCreated { created.append(place) }
         if answer.isFragment { cluster.count(.revisionIsSentInFragments) }
         fragments += answer.events
         if answer.isFragment || fragments.isEmpty { return nil }

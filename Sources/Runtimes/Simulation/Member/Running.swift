@@ -27,6 +27,8 @@ final class Running {
     /// The time of the last turn that was planned for the commit notices that the worker holds.
     var noticesPlanned: Instant?
     var leads = false
+    /// The last term in which a client has read here because another member leads a later one.
+    var probedTerm: Term?
     var hasAbandoned = false
 
     var journalWorker = JournalWorker()

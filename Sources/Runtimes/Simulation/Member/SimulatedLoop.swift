@@ -140,8 +140,8 @@ final class SimulatedLoop {
             case .proposeWhileLeading(let term, let entry):
                 let lease = cluster.referee.proposedExpiry(entry.tag, entry.data)
                 // The replica is another thread, and may no longer lead when it gets this.
-                member.plan(.expire(boot, term, entry), in: member.chance.skewed(10, 400_000))
-                cluster.tormentor.leaseExpires(lease, at: member, in: cluster)
+                let delay = cluster.tormentor.delayOfExpiry(lease, at: member, in: cluster)
+                member.plan(.expire(boot, term, entry), in: delay)
             case .readIndex(let token) where engine.decidesAlone:
                 var batch = AppliedBatch()
                 batch.readable = [token]
