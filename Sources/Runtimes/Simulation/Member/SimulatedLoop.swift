@@ -138,9 +138,10 @@ final class SimulatedLoop {
                 entries.append(entry)
                 haveFewKeys = haveFewKeys && hasFewKeys
             case .proposeWhileLeading(let term, let entry):
-                cluster.referee.proposedExpiry(entry.tag, entry.data)
+                let lease = cluster.referee.proposedExpiry(entry.tag, entry.data)
                 // The replica is another thread, and may no longer lead when it gets this.
-                member.plan(.expire(boot, term, entry), in: member.chance.skewed(10, 400_000))
+                let delay = cluster.tormentor.delayOfExpiry(lease, at: member, in: cluster)
+                member.plan(.expire(boot, term, entry), in: delay)
             case .readIndex(let token) where engine.decidesAlone:
                 var batch = AppliedBatch()
                 batch.readable = [token]
