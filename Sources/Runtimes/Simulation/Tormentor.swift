@@ -81,11 +81,14 @@ struct Tormentor {
     /// The time that the revocation of an expired lease takes to the replica. Now and then the leadership
     /// moves meanwhile, and the holder renews the lease.
     mutating func delayOfExpiry(_ lease: Int64, at leader: Member, in cluster: Cluster) -> UInt64 {
-        guard cluster.phase == .wild, !scenario.torments.isEmpty, chance.happens(500), let running = leader.running,
+        // Each election gives leases their time anew, so most of them expire only when the faults are over.
+guard cluster.now < cluster.calmBegins + scenario.calmTime / 4, !scenario.torments.isEmpty, chance.happens(500),
+            let running = leader.running,
             let heir = cluster.members.first(where: { $0 !== leader && $0.running != nil })
         else { return chance.skewed(10, 400_000) }
         leader.tell(.transferLeadership(to: heir.id), in: running)
-        Call(.keepAlive(lease: lease), by: "a late holder", in: cluster).sendOnce(to: leader, from: "10.5.0.1")
+        Call(.keepAlive(lease: lease), by: "a late holder", in: cluster).sendOnce(
+            to: leader, from: "10.5.0.1")
         return 400_000
     }
 
@@ -97,7 +100,8 @@ struct Tormentor {
             let term = running.status.standing.term
             guard term < cluster.referee.termMax, running.probedTerm != term else { continue }
             running.probedTerm = term
-            Call(.range(.init(span: .init(first: key))), by: "a reader", in: cluster).sendOnce(to: member, from: "10.5.0.2")
+            Call(.range(.init(span: .init(first: key))), by: "a reader", in: cluster).sendOnce(
+                to: member, from: "10.5.0.2")
         }
     }
 
