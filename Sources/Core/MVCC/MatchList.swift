@@ -6,6 +6,9 @@ package struct MatchList: RandomAccessCollection, Sendable {
     /// the create revision and the version follows.
     private var pairs: [(Int64, Int64)] = []
     private let hasVersions: Bool
+    /// The matches for which memory was asked. The real capacity depends on the state of the allocator, and
+    /// would make a simulated run depend on it too.
+    private var reservedCount = 0
 
     init(hasVersions: Bool) { self.hasVersions = hasVersions }
 
@@ -16,7 +19,7 @@ package struct MatchList: RandomAccessCollection, Sendable {
     package var endIndex: Int { pairs.count &>> shift }
     package var count: Int { endIndex }
     package var isEmpty: Bool { pairs.isEmpty }
-    var footprint: Int { pairs.capacity * MemoryLayout<(Int64, Int64)>.stride }
+    var footprint: Int { (reservedCount &<< shift) * MemoryLayout<(Int64, Int64)>.stride }
     var capacity: Int { pairs.capacity &>> shift }
 
     package subscript(index: Int) -> Match {
@@ -48,6 +51,8 @@ package struct MatchList: RandomAccessCollection, Sendable {
     /// Appends the matches of those slots that have one, and returns the sum of their `Match.fieldSize`.
     @inline(__always) mutating func append(_ slots: Range<Int>, _ match: (Int) -> Match?) -> Int {
         guard !slots.isEmpty else { return 0 }
+        let needed = count + slots.count
+        if needed > reservedCount { reservedCount = Swift.max(needed, 2 * reservedCount) }
         var bytes = 0
         pairs.append(addingCapacity: slots.count << shift) { [hasVersions] pairs in
             for slot in slots {
@@ -60,7 +65,10 @@ package struct MatchList: RandomAccessCollection, Sendable {
         return bytes
     }
 
-    mutating func reserveCapacity(_ count: Int) { pairs.reserveCapacity(count << shift) }
+    mutating func reserveCapacity(_ count: Int) {
+        reservedCount = Swift.max(reservedCount, count)
+        pairs.reserveCapacity(count << shift)
+    }
 
     /// The sum of `Match.fieldSize` of the matches at these positions.
     package func fieldBytes(of range: Range<Int>) -> Int { range.reduce(0) { $0 + self[$1].fieldSize } }
