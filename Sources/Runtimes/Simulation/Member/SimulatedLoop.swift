@@ -130,17 +130,18 @@ final class SimulatedLoop {
     }
 
     private func sendRequests(_ running: Running) {
-        var (entries, areBrief) = ([ProposedEntry](), true)
+        var (entries, haveFewKeys) = ([ProposedEntry](), true)
         for request in engine.removeRequests() {
             switch request {
-            case .propose(let entry, let isBrief):
+            case .propose(let entry, let hasFewKeys):
                 cluster.referee.proposedForClient(entry.tag, entry.data)
                 entries.append(entry)
-                areBrief = areBrief && isBrief
+                haveFewKeys = haveFewKeys && hasFewKeys
             case .proposeWhileLeading(let term, let entry):
-                cluster.referee.proposedExpiry(entry.tag, entry.data)
+                let lease = cluster.referee.proposedExpiry(entry.tag, entry.data)
                 // The replica is another thread, and may no longer lead when it gets this.
-                member.plan(.expire(boot, term, entry), in: member.chance.skewed(10, 400_000))
+                let delay = cluster.tormentor.delayOfExpiry(lease, at: member, in: cluster)
+                member.plan(.expire(boot, term, entry), in: delay)
             case .readIndex(let token) where engine.decidesAlone:
                 var batch = AppliedBatch()
                 batch.readable = [token]
@@ -153,7 +154,7 @@ final class SimulatedLoop {
             case .compacted(let revision): tell(.answered(.compacted(through: revision)))
             }
         }
-        if !entries.isEmpty { member.submit(entries, areBrief: areBrief, running) }
+        if !entries.isEmpty { member.submit(entries, haveFewKeys: haveFewKeys, running) }
     }
 
     /// The daemon asks at the peer port of the leader. That is not simulated, so this is a client's call.
@@ -183,8 +184,9 @@ final class SimulatedLoop {
     func end() {
         breakConnections()
         toLeader?.close()
-        services.tick(now: engine.now)
         services.shutdown()
         while services.endOfPass() {}
+        // Sessions that were held back are let go at the first tick at which nothing of theirs waits.
+        services.tick(now: engine.now)
     }
 }
