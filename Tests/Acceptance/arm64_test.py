@@ -10,7 +10,7 @@ from servers import REPOSITORY
 
 pytestmark = pytest.mark.release
 
-PLATFORM = REPOSITORY / "Sources/C/CPlatform"
+PLATFORM = REPOSITORY / "Sources/CPlatform"
 # Prints the checksum of its input from each of eight alignments to every end, computed in two parts.
 PROGRAM = r"""
 #include <stdio.h>

@@ -1,4 +1,3 @@
-import Net
 import Testing
 
 @testable import DaemonConfiguration
@@ -21,6 +20,7 @@ private func problem(of cluster: InitialCluster, _ configuration: ServerConfigur
         expected.member.dataDirectory = "default.etcd"
         expected.member.walDirectory = "default.etcd/member/wal"
         expected.storage.quotaBackendBytes = 2 << 30
+        expected.storage.batchInterval = .milliseconds(100)
         expected.storage.batchLimit = 10_000
         expected.compaction.batchLimit = 1000
         expected.compaction.sleepInterval = .milliseconds(10)

@@ -2,7 +2,6 @@ import EtcdAPI
 import FoundationEssentials
 import SwiftProtobuf
 import Testing
-import Wire
 
 @testable import Gateway
 

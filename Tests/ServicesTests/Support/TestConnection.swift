@@ -1,7 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
 import Net
-import Scheduling
 import SwiftProtobuf
 
 @testable import HTTP
@@ -93,7 +92,7 @@ final class TestConnection: GRPCResponseHandler {
 }
 
 extension TestMember {
-    var scheduler: Scheduler { services.requests.scheduler }
+    var memory: MemoryBudget { services.responder.clients.memory }
 
     /// Runs passes with a read of each connection, and returns the most memory that was in use.
     @discardableResult
@@ -103,7 +102,7 @@ extension TestMember {
         var peak = 0
         for _ in 0..<passes where !isDone() {
             for connection in connections { connection.exchange() }
-            peak = max(peak, scheduler.held.bytes)
+            peak = max(peak, memory.usedBytes)
             run()
         }
         return peak

@@ -1,0 +1,45 @@
+// The table of the members. Names and roles come from this member each second, the rest from the doctor.
+
+import { member } from "../client/member.js";
+import { h } from "../widgets/dom.js";
+import { count, size } from "../widgets/format.js";
+import { badge, blank, muted, quotaMeter, table } from "../widgets/parts.js";
+
+/** @typedef {import("./doctor.js").Examined} Examined */
+
+/** @param {import("./doctor.js").Doctor} doctor */
+export function membersTable({ report }) {
+  if (!member.cluster.length) return blank("This member does not list the others. A learner never does.");
+  const rows = member.cluster.map((listed) => {
+    const examined = report?.members.find(({ id }) => id === listed.id);
+    const hasLag = examined?.answers && member.leader;
+    return [
+      h("b", {}, listed.name || "Not started"),
+      role(listed, examined),
+      examined?.version ?? "–",
+      hasLag ? count(examined.entriesBehind ?? 0) : "–",
+      examined?.answers ? space(examined) : "–",
+      h("code", {}, listed.url),
+      h("code", { class: "muted" }, listed.id),
+    ];
+  });
+  return table(["Name", "Role", "Version", ">Entries behind", "Space", "Client URL", "ID"], rows);
+}
+
+/** @param {import("../client/member.js").Listed} listed @param {Examined | undefined} examined */
+function role({ id, isLearner }, examined) {
+  if (examined && !examined.answers) return badge("No answer", "problem");
+  if (id === member.leader) return badge("Leader", "accent");
+  return isLearner ? badge("Learner", "warning") : badge("Follower");
+}
+
+/** @param {Examined} examined */
+function space({ dbSize = 0, dbSizeInUse = 0, dbSizeQuota }) {
+  return h(
+    "span",
+    { class: "gauge", title: `${size(dbSizeInUse)} in use` },
+    dbSizeQuota !== undefined && quotaMeter(dbSize, dbSizeQuota),
+    size(dbSize),
+    dbSizeQuota !== undefined && muted(`of ${size(dbSizeQuota)}`),
+  );
+}

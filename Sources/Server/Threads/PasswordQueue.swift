@@ -1,0 +1,68 @@
+import Net
+import Services
+import Synchronization
+
+/// The work that waits for the password threads. Clients take turns, so that many logins of one do not make
+/// those of another time out. Equal checks that wait in one lane are done once, because many instances of one
+/// program tend to log in together.
+final class PasswordQueue: Sendable {
+    private struct Job: Hashable {
+        let work: PasswordWork
+        let lane: Lane
+        /// The id of the request if the work cannot be shared: each hash needs its own salt.
+        let owner: UInt64?
+    }
+
+    private struct State {
+        var order = FairQueue<Job>()
+        var requests: [Job: [(id: UInt64, deadline: MonotonicTime)]] = [:]
+        var count = 0
+        var isStopped = false
+    }
+
+    /// One for each password thread.
+    let bells: [Doorbell]
+    private let capacity: Int
+    private let state = Mutex(State())
+
+    init(bells: [Doorbell], capacity: Int) {
+        self.bells = bells
+        self.capacity = capacity
+    }
+
+    var isStopped: Bool { state.withLock { $0.isStopped } }
+
+    /// Returns false if the queue is full; the second half of it is only for lanes in which nothing waits.
+    /// The work is not begun after `deadline`, because the call has been answered then.
+    func add(_ work: PasswordWork, for id: UInt64, in lane: Lane, deadline: MonotonicTime) -> Bool {
+        let owner: UInt64? = if case .hash = work { id } else { nil }
+        let job = Job(work: work, lane: lane, owner: owner)
+        let isAdded = state.withLock { state in
+            guard state.count < (state.order.contains(lane) ? capacity / 2 : capacity) else { return false }
+            if state.requests[job] == nil { state.order.append(job, to: lane) }
+            state.requests[job, default: []].append((id, deadline))
+            state.count += 1
+            return true
+        }
+        for bell in bells { bell.ring() }
+        return isAdded
+    }
+
+    /// Returns the next work, with the requests that it answers.
+    func take(at now: MonotonicTime) -> (ids: [UInt64], work: PasswordWork)? {
+        state.withLock { state in
+            while let job = state.order.popFirst() {
+                let requests = state.requests.removeValue(forKey: job) ?? []
+                state.count -= requests.count
+                let ids = requests.filter { now < $0.deadline }.map(\.id)
+                if !ids.isEmpty { return (ids, job.work) }
+            }
+            return nil
+        }
+    }
+
+    func stop() {
+        state.withLock { $0.isStopped = true }
+        for bell in bells { bell.ring() }
+    }
+}

@@ -1,0 +1,102 @@
+import CPlatform
+import Journal
+import MVCC
+import MemberCore
+import Net
+import Telemetry
+
+/// The thread of the `SnapshotWorker`. It writes `.snap` files: the whole state as of one commit of the
+/// database, most of it shared with the one before; at most a tenth of one core's time, one at a time.
+struct SnapshotThread {
+    private var worker: SnapshotWorker
+    private let keyspace: Keyspace
+    private let switchboard: Switchboard
+    private let metrics: SnapshotMetrics
+    private var outbox = Outbox()
+    /// The time for which the thread has paused while writing the present file.
+    private var rested = Duration.zero
+
+    /// The share of one processor core while another member waits for the file, because the cluster may need
+    /// that member for its majority, or while a compaction waits. Beside busy threads its low priority leaves
+    /// it less.
+    private static let urgentShare = 0.5
+    /// The steps by which the priority of the thread is lower than that of the others.
+    private static let niceness: Int32 = 5
+    private static let inspectionInterval = Duration.seconds(5)
+
+    init(_ worker: SnapshotWorker, keyspace: Keyspace, switchboard: Switchboard, metrics: SnapshotMetrics) {
+        self.worker = worker
+        self.keyspace = keyspace
+        self.switchboard = switchboard
+        self.metrics = metrics
+    }
+
+    /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
+    mutating func run(in directory: DirectoryWatch) {
+        platform_thread_stand_back(Self.niceness)
+        var inspection = MonotonicTime.now()
+        while !worker.isStopping {
+            if MonotonicTime.now() >= inspection {
+                // The operator may have restored another directory in the place of a lost one.
+                if directory.lostFolder == nil { metrics.damaged.set(worker.inspect(into: &outbox)) }
+                switchboard.deliver(&outbox)
+                inspection = MonotonicTime.now() + Self.inspectionInterval
+            }
+            switchboard.snapshotBell.wait(timeout: max(.zero, inspection - MonotonicTime.now()))
+            takeInputs()
+            while worker.isFileDue { write() }
+        }
+    }
+
+    private mutating func takeInputs() {
+        var batch: [SnapshotInput] = []
+        switchboard.snapshot.drain(into: &batch)
+        for input in batch {
+            worker.take(input, at: .now(), into: &outbox)
+            switchboard.deliver(&outbox)
+        }
+        worker.endTurn(at: .now())
+    }
+
+    private mutating func write() {
+        keyspace.beginDump()
+        defer { keyspace.endDump() }
+        do {
+            let began = MonotonicTime.now()
+            var cost = SnapshotCost()
+            guard let summary = try writeFile(&cost) else { return }
+            let time = MonotonicTime.now() - began
+            metrics.saveDuration.observe(time)
+            metrics.marshalDuration.observe(time - rested)
+            worker.saved(summary, cost: cost, into: &outbox)
+        } catch {
+            worker.failed(error, into: &outbox)
+        }
+        switchboard.deliver(&outbox)
+    }
+
+    /// Returns nil when the member stops before the file is complete.
+    private mutating func writeFile(_ cost: inout SnapshotCost) throws -> SnapshotSummary? {
+        rested = .zero
+        var throttle = Throttle(share: SnapshotWorker.processorShare)
+        _ = throttle.pause()
+        let (environment, directory, base) = (keyspace.environment, worker.directory, worker.base)
+        let writer = try SnapshotWriter.dump(environment, into: directory, base: base, cost: &cost) {
+            let isUrgent = worker.isAwaited || keyspace.isWaitingForDumps
+            throttle.share = isUrgent ? Self.urgentShare : SnapshotWorker.processorShare
+            rest(throttle.pause())
+            return !worker.isStopping
+        }
+        guard let writer else { return nil }
+        return try writer.finish()
+    }
+
+    /// Pauses, but ends at once when `stop` arrives.
+    private mutating func rest(_ pause: Duration) {
+        let end = MonotonicTime.now() + pause
+        rested += pause
+        while !worker.isStopping, MonotonicTime.now() < end {
+            if switchboard.snapshotBell.wait(timeout: end - MonotonicTime.now()) { takeInputs() }
+        }
+    }
+}

@@ -1,0 +1,205 @@
+import EtcdAPI
+import HTTP
+import MVCC
+import Store
+import Wire
+
+/// The KV service of one event loop. This file has the calls that go through the log.
+final class KVService {
+    let context: ServicesContext
+    let responder: Responder
+    let requests: EngineRequests
+    let access: Access
+    let reader: KeyspaceReader
+    private var compactions = PhysicalCompactions()
+    /// Large answers of which a part was sent in this pass.
+    var pulled: [RangeMessage] = []
+    let turns = ReadTurns()
+    let heldReads: HeldReads
+    let longRequests: LongRequests
+    /// The units that reads may still take in this pass without waiting for turns.
+    var immediateWork = KVService.immediateWorkMax
+
+    init(
+        _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
+        _ reader: KeyspaceReader
+    ) {
+        self.context = context
+        self.responder = responder
+        self.requests = requests
+        self.access = access
+        self.reader = reader
+        heldReads = HeldReads(requests)
+        longRequests = LongRequests(requests)
+    }
+
+    func put(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        guard let command = try? PutCommand(decoding: bytes) else {
+            return responder.finish(call, .put, .malformedRequest)
+        }
+        guard requests.fitsQuota(cost: command.quotaCost) else { return requests.refuseForSpace(call, .put) }
+        do { try command.validate() } catch { return responder.finish(call, .put, GRPCStatus(error)) }
+        requests.proposeOrRefuse(call, .put, .put, bytes, .put(call), isBrief: true)
+    }
+
+    func respondPut(_ call: GRPCCall, revision: Int64, previous: [UInt8]?) {
+        var message = responder.responses.begin(revision: revision, reserving: previous?.count ?? 0)
+        if let previous { message.appendField(PutResponse.Field.prevKv, always: previous) }
+        responder.respond(call, .put, message)
+    }
+
+    func deleteRange(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        guard let command = try? DeleteRangeCommand(decoding: bytes) else {
+            return responder.finish(call, .deleteRange, .malformedRequest)
+        }
+        do { try command.validate() } catch { return responder.finish(call, .deleteRange, GRPCStatus(error)) }
+        requests.proposeOrRefuse(
+            call, .deleteRange, .deleteRange, bytes, .deleteRange(call), changes: keyCount(of: command))
+    }
+
+    /// The number of keys that it would delete now. The index knows that without a walk.
+    private func keyCount(of command: DeleteRangeCommand) -> Int {
+        if command.rangeEnd.isEmpty { return 1 }
+        var options = SelectionOptions()
+        (options.isCountOnly, options.wantsRecords, options.keysMax) = (true, false, ReadWork.portion)
+        let range = KeyRange(key: command.key, rangeEnd: command.rangeEnd)
+        guard let selection = try? reader.select(range, options: options) else { return 1 }
+        defer { selection.release() }
+        return selection.count
+    }
+
+    func respondDeleteRange(_ call: GRPCCall, revision: Int64, deleted: Int64, previous: [[UInt8]]) {
+        var message = responder.responses.begin(
+            revision: revision, reserving: previous.reduce(16) { $0 + $1.count + 11 })
+        message.appendField(DeleteRangeResponse.Field.deleted, deleted)
+        for pair in previous {
+            message.appendField(DeleteRangeResponse.Field.prevKvs, always: pair)
+        }
+        responder.respond(call, .deleteRange, message)
+    }
+
+    func txn(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        let operationsMax = context.limits.txnOperationsMax
+        if RequestSchema.transaction.hasManyFields(bytes) {
+            let request = bytes.copied()
+            // The log has to refuse a nested Txn while this alarm is on.
+            let forLog = context.alarms.isActive(.corrupt)
+            // The spans do not outlive `request`.
+            return longRequests.add(for: call, .txn, holding: request.count) {
+                let request = request
+                return unsafe CheckedTransaction(
+                    request.span.bytes, operationsMax: operationsMax, isLong: true, forLog: forLog)
+            } then: { [unowned self] checked in
+                unsafe txn(call, request.span.bytes, checked)
+            }
+        }
+        txn(call, bytes, CheckedTransaction(bytes, operationsMax: operationsMax))
+    }
+
+    private func txn(_ call: GRPCCall, _ bytes: borrowing RawSpan, _ checked: CheckedTransaction?) {
+        guard let checked else { return responder.finish(call, .txn, .malformedRequest) }
+        guard requests.fitsQuota(cost: checked.quotaCost) else { return requests.refuseForSpace(call, .txn) }
+        switch checked.verdict {
+        case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
+        case .writes(let isBrief, let changes):
+            if checked.listsPairs, heldReads.hasRoomForWrites {
+                if heldReads.holds(.admission(call, .txn, bytes.copied()), of: call) { return }
+                call.reserveAnswer(bytes: ReadWork.copiedBytesMax)
+            }
+            requests.proposeOrRefuse(call, .txn, .txn, bytes, .txn(call), isBrief: isBrief, changes: changes)
+        case .reads(let transaction) where transaction.isSerializable:
+            if !heldReads.holds(.txn(call, transaction), of: call) { evaluate(call, transaction) }
+        case .reads(let transaction): requests.reads.gather(.txn(call, transaction))
+        }
+    }
+
+    func respondTxn(_ call: GRPCCall, revision: Int64, response: [UInt8]) {
+        var message = responder.responses.begin(revision: revision, reserving: response.count)
+        message.append(contentsOf: response)
+        responder.respond(call, .txn, message)
+    }
+
+    /// Answers a write whose pairs the apply thread has not read.
+    func respond(_ call: GRPCCall, _ method: Method, _ answer: DeferredAnswer) {
+        if context.audit != nil, call.isOpen {
+            let outline = responder.responses.begin(revision: answer.revision) + answer.outline
+            responder.endAudit(call, .ok, answer: outline)
+        }
+        turns.add(LongReadCall(self, call, .write(method), LongRead(answer, room: context.sortRoom)))
+    }
+
+    func compact(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
+        guard let request = CompactionShape(decoding: bytes) else {
+            return responder.finish(call, .compact, .malformedRequest)
+        }
+        requests.proposeOrRefuse(
+            call, .compact, .compaction, bytes, .compaction(call, physical: request.physical))
+    }
+
+    /// Answers a compaction that was applied. With `physical` the answer comes when the deletions are on the
+    /// disk.
+    func compactionApplied(_ call: GRPCCall, physical: Bool, revision: Int64, compacted: Int64) {
+        if physical, !compactions.isFinished(compacted) {
+            compactions.wait(call, revision: compacted)
+        } else {
+            responder.respond(call, .compact, responder.responses.begin(revision: revision))
+        }
+    }
+
+    private func respondCompacted(_ call: GRPCCall) {
+        responder.respond(
+            call, .compact, responder.responses.begin(revision: context.keyspace.currentRevision))
+    }
+
+    /// Answers calls that wait for the physical compaction through `revision`, which is now on the disk.
+    func compacted(through revision: Int64) {
+        responder.refreshTerm()
+        for call in compactions.finish(through: revision) { respondCompacted(call) }
+    }
+
+    func endAll(_ status: GRPCStatus) {
+        for call in compactions.removeAll() { responder.finish(call, .compact, status) }
+        heldReads.endAll(status)
+        turns.endAll(status)
+        longRequests.endAll(status)
+    }
+}
+
+/// The only field of a CompactionRequest that is needed before it is applied.
+private struct CompactionShape {
+    var physical = false
+
+    init?(decoding bytes: borrowing RawSpan) {
+        var cursor = WireCursor()
+        do {
+            while let field = try cursor.next(in: bytes) {
+                if field.number == 2, case .varint(let value) = field.value { physical = value != 0 }
+            }
+        } catch { return nil }
+    }
+}
+
+/// Calls of Compact with `physical` that wait for the deletions.
+struct PhysicalCompactions {
+    /// All deletions through this revision are on the disk. This may be known before the answer that names
+    /// the revision arrives.
+    private var finished: Int64 = -1
+    private var waiting: [(call: GRPCCall, revision: Int64)] = []
+
+    func isFinished(_ revision: Int64) -> Bool { revision <= finished }
+
+    mutating func wait(_ call: GRPCCall, revision: Int64) { waiting.append((call, revision)) }
+
+    /// The calls that a finished compaction answers.
+    mutating func finish(through revision: Int64) -> [GRPCCall] {
+        finished = max(finished, revision)
+        let done = waiting.filter { $0.revision <= finished }.map(\.call)
+        waiting.removeAll { $0.revision <= finished || !$0.call.isOpen }
+        return done
+    }
+
+    mutating func removeAll() -> [GRPCCall] {
+        defer { waiting.removeAll() }
+        return waiting.map(\.call)
+    }
+}

@@ -1,0 +1,150 @@
+import EtcdAPI
+import MVCC
+import Wire
+
+/// Put, DeleteRange, Range and Compaction (docs/protocol/requests.md).
+extension StateMachine {
+    func applyPut(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
+        guard let command = decode({ () throws(WireError) in try PutCommand(decoding: bytes, at: at) })
+        else { return nil }
+        if command.key.isEmpty { return .failure(.keyNotProvided) }
+        if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
+        if alarms.isActive(.noSpace) { return .failure(.noSpace) }
+        if command.lease != 0, !lessor.exists(id: command.lease) { return .failure(.leaseNotFound) }
+        var write = keyspace.beginWrite()
+        let previous = try command.needsPrevious ? record(of: bytes.copied(command.key), in: write) : nil
+        if previous == nil, command.ignoreValue || command.ignoreLease { return .failure(.keyNotFound) }
+        put(command, in: bytes, over: previous, to: &write)
+        let revision = write.revision
+        write.commit()
+        return .put(revision: revision, previous: command.wantsPrevious ? previous : nil)
+    }
+
+    /// Puts a pair whose conditions were checked. `previous` is the stored pair, if `needsPrevious`.
+    func put(
+        _ command: PutCommand, in bytes: borrowing RawSpan, over previous: [UInt8]?,
+        to write: inout KeyspaceWrite
+    ) {
+        let key = bytes.extracting(command.key)
+        counts.puts += 1
+        counts.putBytes += command.key.count + command.value.count
+        guard command.ignoreValue || command.ignoreLease, let previous,
+            let stored = unsafe StoredPair(previous.span.bytes)
+        else {
+            write.put(key: key, value: bytes.extracting(command.value), lease: command.lease)
+            lessor.attach(key, to: command.lease)
+            return
+        }
+        let lease = command.ignoreLease ? stored.lease : command.lease
+        if command.ignoreValue {
+            unsafe write.put(key: key, value: previous.span.bytes.extracting(stored.value), lease: lease)
+        } else {
+            write.put(key: key, value: bytes.extracting(command.value), lease: lease)
+        }
+        lessor.attach(key, to: lease)
+    }
+
+    /// The stored KeyValue of a key as the write sees it, or nil if the key does not exist.
+    func record(of key: [UInt8], in write: borrowing KeyspaceWrite) throws(MVCCError) -> [UInt8]? {
+        let selection = try write.select(KeyRange(key: key))
+        defer { selection.release() }
+        return selection.matches.isEmpty ? nil : try selection.record(0)
+    }
+
+    func applyDeleteRange(
+        in bytes: borrowing RawSpan, _ at: Range<Int>, isAwaited: Bool
+    ) throws(MVCCError) -> Outcome? {
+        guard
+            let command = decode({ () throws(WireError) in try DeleteRangeCommand(decoding: bytes, at: at) })
+        else { return nil }
+        if command.key.isEmpty { return .failure(.keyNotProvided) }
+        if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
+        return try write { (write) throws(MVCCError) in
+            var draft = AnswerDraft(isAwaited: isAwaited)
+            let (deleted, previous) = try delete(command, &draft, in: &write)
+            func outline() -> [UInt8] {
+                var outline: [UInt8] = []
+                outline.appendField(DeleteRangeResponse.Field.deleted, deleted)
+                return outline
+            }
+            let revision = write.revision
+            return draft.deferred(revision: revision, outline: outline(), isTransaction: false, in: keyspace)
+                ?? .deleteRange(revision: revision, deleted: deleted, previous: previous)
+        }
+    }
+
+    /// Returns the number of deleted keys, and their pairs if they are asked for and `draft` lists them now.
+    func delete(
+        _ command: DeleteRangeCommand, _ draft: inout AnswerDraft, in write: inout KeyspaceWrite
+    ) throws(MVCCError) -> (deleted: Int64, previous: [[UInt8]]) {
+        counts.deletes += 1
+        let (key, end, field) = (command.key, command.rangeEnd, DeleteRangeResponse.Field.prevKvs)
+        let previous = try command.wantsPrevious ? draft.previous(key, end, field: field, in: write) : []
+        let deletion = try write.delete(KeyRange(key: key, rangeEnd: end))
+        for key in deletion.leasedKeys { lessor.detach(key) }
+        return (Int64(deletion.count), previous)
+    }
+
+    /// Answers a Range in the log. This server never proposes one, but the log of an etcd may contain some.
+    func applyRange(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
+        guard let query = decode({ () throws(WireError) in try RangeQuery(decoding: bytes, at: at) })
+        else { return nil }
+        if query.key.isEmpty { return .failure(.keyNotProvided) }
+        if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
+        counts.ranges += 1
+        // Nothing is written: it reads as a write does, whose reader slot nobody can take.
+        let before = keyspace.beginWrite()
+        do throws(MVCCError) {
+            let answer = try RangeAnswer(query) { (range, revision, options) throws(MVCCError) in
+                try before.select(range, revision: revision, options: options)
+            }
+            defer { answer.release() }
+            var response: [UInt8] = []
+            try answer.append(to: &response)
+            return .range(revision: answer.revision, response: response)
+        } catch {
+            guard let refusal = StoreError(error) else { throw error }
+            return .failure(refusal)
+        }
+    }
+
+    func applyCompaction(in bytes: borrowing RawSpan, _ at: Range<Int>) throws(MVCCError) -> Outcome? {
+        guard let numbers = numbers(in: bytes, at) else { return nil }
+        if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
+        let revision = numbers[CompactionRequest.Field.revision] ?? 0
+        let compacted = self.compacted
+        do {
+            try keyspace.compact(at: revision, completion: { compacted(revision) })
+        } catch {
+            guard let refusal = StoreError(error) else { throw error }
+            return .failure(refusal)
+        }
+        events.append(.compacted(revision))
+        return .compaction(revision: keyspace.currentRevision, compacted: revision)
+    }
+
+    /// Decodes a request of the log. Fields of the wrong wire type are passed over here: earlier releases
+    /// let them into the log, and applied such requests.
+    func decode<Request>(_ body: () throws(WireError) -> Request) -> Request? {
+        do { return try body() } catch { return nil }
+    }
+
+    /// The varint fields of a small message, by number; the last of each holds.
+    func numbers(in bytes: borrowing RawSpan, _ at: Range<Int>) -> [Int: Int64]? {
+        var numbers: [Int: Int64] = [:]
+        var cursor = WireCursor(range: at)
+        do {
+            while let field = try cursor.next(in: bytes) {
+                if case .varint(let number) = field.value {
+                    numbers[field.number] = Int64(bitPattern: number)
+                }
+            }
+        } catch { return nil }
+        return numbers
+    }
+}
+
+extension PutCommand {
+    /// Whether the pair that is replaced has to be read.
+    var needsPrevious: Bool { wantsPrevious || ignoreValue || ignoreLease }
+}
