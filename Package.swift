@@ -16,6 +16,7 @@ let strict: [SwiftSetting] = common + [.strictMemorySafety()]
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
@@ -50,7 +51,7 @@ let package = Package(
         // Without its traits it needs FoundationEssentials only. Foundation would bring ICU: 45 MB.
         .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        // The heap of timers, of leases that are due, of watchers that wait, and of the simulation's events.
+        // Queues, and the heap of timers, of leases that are due and of the simulation's events.
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         // The tools' command lines; it needs FoundationEssentials only, and the daemon does not use it.
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
@@ -79,36 +80,37 @@ let package = Package(
         module("Backend", ["FileOwner", "CLMDB", "CPlatform"]),
         module("Bolt", ["CPlatform"]),
         module("HPACK", []),
+        module("Scheduling", [deque]),
         module("GoFlags", ["Wire"]),
         module("Net", ["CPlatform", heap]),
         module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform"]),
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
         module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", logging]),
 
-        // Floor 1.
+        // Core.
         module("Raft", []),
-        module("MVCC", ["Backend", "Wire", "CPlatform", heap]),
+        module("MVCC", ["Backend", "Wire", "CPlatform", "Scheduling", deque]),
 
-        // Floor 2.
+        // Components.
         module("Replication", ["Raft"]),
         module("Journal", ["FileOwner", "Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
-        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform"]),
+        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
 
-        module("Gateway", ["HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
+        module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
 
         module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
 
         module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
 
-        // Floor 3.
+        // Interfaces.
         module("Archive", ["Journal", "Raft", "Wire", "CPlatform"]),
         module(
             "Services",
             [
                 "Replication", "Raft", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire",
-                "Telemetry", protobuf, logging,
+                "Telemetry", "Scheduling", deque, protobuf, logging,
             ]),
         module(
             "Peers",
@@ -123,9 +125,10 @@ let package = Package(
                 "CPlatform", "FileOwner",
             ]),
         module(
-            "DaemonConfiguration", ["GoFlags", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
+            "DaemonConfiguration",
+            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
 
-        // Floor 4 and the roof.
+        // Subsystems and runtimes.
         module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
         module(
             "MemberCore",
@@ -133,19 +136,24 @@ let package = Package(
                 "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
                 logging,
             ]),
+        module(
+            "Undo",
+            ["EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", heap, protobuf]),
         module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
         .target(
             name: "Console",
             dependencies: [
                 "Doctor", "EtcdClient", "DaemonConfiguration", "Services", "Store", "HTTP", "Net", "Wire",
+                "Undo", "KubernetesObjects", "Archive", "Gateway", "EtcdAPI", "TLS",
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
+        module("KubernetesObjects", ["Archive", "Wire"]),
         // Puts the files of the console into the program.
-        .plugin(name: "PagesPlugin", capability: .buildTool(), path: "Sources/PagesPlugin"),
+        .plugin(name: "PagesPlugin", capability: .buildTool()),
         module(
             "Server",
             [
-                "MemberCore", "Archive", "FileOwner",
+                "MemberCore", "Archive", "FileOwner", "Scheduling",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
@@ -154,19 +162,20 @@ let package = Package(
             "GRPCProxy",
             [
                 "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                logging, protobuf,
+                "Scheduling", deque, logging, protobuf,
             ]),
         .executableTarget(
             name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
             swiftSettings: strict, plugins: ["CommitPlugin"]
         ),
         // For `etcd --version`.
-        .plugin(name: "CommitPlugin", capability: .buildTool(), path: "Sources/CommitPlugin"),
+        .plugin(name: "CommitPlugin", capability: .buildTool()),
         module(
             "Simulation",
             [
                 "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "EtcdAPI", "Wire", "Telemetry", "Archive", logging, heap,
+                "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", "Scheduling", logging,
+                heap,
             ]),
         .executableTarget(
             name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
@@ -184,7 +193,7 @@ let package = Package(
             "Inspection",
             [
                 "Transfer", "Backend", "Bolt", "MVCC", "Store", "Journal", "Raft", "Terminal", "Wire",
-                "CPlatform",
+                "EtcdAPI", "CPlatform",
             ]),
         .executableTarget(
             name: "etcd-dump-db", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict),
@@ -199,8 +208,9 @@ let package = Package(
         .executableTarget(
             name: "etcdctl",
             dependencies: [
+                "Console", "KubernetesObjects",
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", protobuf,
+                "Doctor", "Undo", "Archive", protobuf,
             ],
             swiftSettings: strict),
         .executableTarget(
@@ -239,6 +249,7 @@ let package = Package(
             name: "TestSupport", dependencies: ["Net", "Raft", logging], path: "Tests/TestSupport",
             swiftSettings: common),
         tests("WireTests", ["Wire"]),
+        tests("SchedulingTests", ["Scheduling"]),
         tests("GoFlagsTests", ["GoFlags"]),
         tests("EtcdAPITests", ["EtcdAPI", protobuf]),
         tests("BackendTests", ["Backend", "CLMDB"]),
@@ -256,7 +267,7 @@ let package = Package(
         tests("HPACKTests", ["HPACK", "CNgHTTP2"]),
         tests("HTTPTests", ["HTTP", "Net", "CNgHTTP2", "CPlatform"]),
         tests("TracingTests", ["Tracing", "HTTP", "Net", "Telemetry", logging]),
-        tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", protobuf]),
+        tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", "Wire", protobuf]),
         tests(
             "ServicesTests",
             [
@@ -281,7 +292,7 @@ let package = Package(
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
                 "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", logging,
             ]),
-        tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Telemetry", "Wire"]),
+        tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire"]),
         tests("ForwardingTests", ["Forwarding", "Net"]),
         tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
         tests("ArchiveTests", ["Archive", "Journal", "Raft"]),
@@ -295,6 +306,27 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// A module lies in the folder of its floor (docs/architecture.md).
+let floors = [
+    "C": "CLMDB CZlib COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
+    "Ground": "EtcdAPI Wire Backend Net HPACK TLS Telemetry Bolt Terminal GoFlags FileOwner Invariants"
+        + " Scheduling",
+    "Core": "Raft MVCC",
+    "Components": "Replication Journal Store HTTP",
+    "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",
+    "Subsystems":
+        "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Undo Console KubernetesObjects",
+    "Runtimes": "Server Simulation",
+    "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy",
+    "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",
+    "Plugins": "CommitPlugin PagesPlugin",
+]
+for (floor, modules) in floors {
+    for name in modules.split(separator: " ") {
+        package.targets.first { $0.name == name }?.path = "Sources/\(floor)/\(name)"
+    }
+}
 
 // The timing of the micro benchmarks brings packages that nothing else needs: `tools/benchmark micro` asks
 // for it.

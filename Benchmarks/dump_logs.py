@@ -36,8 +36,8 @@ def checksum_of(folder):
     """CRC-32C by the C function of the sources; in Python it would take hours."""
     library = folder / "crc32c.so"
     subprocess.run(
-        ["gcc", "-O2", "-shared", "-fPIC", "-I", REPOSITORY / "Sources/CPlatform/include",
-         REPOSITORY / "Sources/CPlatform/crc32c.c", "-o", library], check=True)
+        ["gcc", "-O2", "-shared", "-fPIC", "-I", REPOSITORY / "Sources/C/CPlatform/include",
+         REPOSITORY / "Sources/C/CPlatform/crc32c.c", "-o", library], check=True)
     function = ctypes.CDLL(str(library)).platform_crc32c
     function.argtypes = [ctypes.c_uint32, ctypes.c_char_p, ctypes.c_size_t]
     function.restype = ctypes.c_uint32

@@ -63,6 +63,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not keep its archive up to date"
+      - alert: EtcdArchiveCopy
+        expr: time() - (etcd_archive_copied_timestamp_seconds{job=~".*etcd.*"} > 0) > 600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the copy of the archive of {{ $labels.instance }} is missing or over 20 minutes old"
       - alert: EtcdSpace
         expr: >
           etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}

@@ -37,6 +37,7 @@ auto-compaction-retention: "0"
 # Access.
 # Without `cors` pages of all origins may send requests, or with `enable-ui` only the console.
 enable-ui: false
+ui-read-only: false
 cors:
 host-whitelist: "*"
 

@@ -1,5 +1,6 @@
 import Net
 import Raft
+import Scheduling
 import Services
 import Store
 import Synchronization
@@ -20,20 +21,20 @@ final class DirectEngine: Engine {
         waiting.withLock { swap(&$0, &emptied) }
     }
 
-    func propose(_ id: UInt64, _ data: [UInt8], isBrief: Bool) {
+    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
         waiting.withLock { $0.entries.append(Entry(id: .zero, data: data)) }
     }
 
     func readIndex(_ token: UInt64) { waiting.withLock { $0.tokens.append(token) } }
 
     func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8]) {
-        propose(id, data, isBrief: false)
+        propose(id, data, hasFewKeys: false)
     }
 
     func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) { refuse() }
     func perform(_ id: UInt64, _ operation: MaintenanceOperation) { refuse() }
     func askLeader(_ id: UInt64, _ request: LeaderQuery) { refuse() }
-    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) { refuse() }
+    func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) { refuse() }
     func transferLeadership(to target: MemberID) { refuse() }
 
     private func refuse() -> Never { preconditionFailure("no workload asks for it") }

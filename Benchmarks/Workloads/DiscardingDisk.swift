@@ -12,7 +12,6 @@ final class DiscardingDisk: Disk {
     func truncate(_ file: OpenFile, size: UInt64) {}
     func sync(_ file: OpenFile) {}
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {}
-    var backlog: UInt64 { 0 }
     func freeBytes(at path: String) -> UInt64? { nil }
     func lock(_ file: OpenFile) -> Bool { true }
     func list(_ directory: String) -> [String]? { nil }

@@ -18,6 +18,7 @@ private final class RangeOperation: Operation {
     private static let stored = 10_000
     private let store: LocalStore
     private let reader: KeyspaceReader
+    private let context: ReadContext
     private let keys: Int
     private let identity = [UInt8].responseIdentity(
         clusterID: LocalStore.clusterID, memberID: LocalStore.member.rawValue)
@@ -28,6 +29,7 @@ private final class RangeOperation: Operation {
     init(keys: Int) throws {
         store = try LocalStore(keys: Self.stored)
         reader = store.keyspace.makeReader()
+        context = ReadContext(reader)
         self.keys = keys
         query = RangeQuery(key: Sample.key(0), rangeEnd: keys > 1 ? Sample.key(keys) : [])
     }
@@ -37,33 +39,28 @@ private final class RangeOperation: Operation {
             number = (number + 7001) % (Self.stored - keys)
             query.key.write(number, at: Sample.prefix.count)
             if keys > 1 { query.rangeEnd.write(number + keys, at: Sample.prefix.count) }
-            let answer = try RangeAnswer.select(query, from: reader)
-            precondition(answer.length == keys, "all of them are there")
-            if keys > 1 { try pull(answer) } else { try copy(answer) }
+            let direct = try context.answerDirectly(query) { header(revision: $0, reserving: $1) }
+            let pairs = try direct?.pairs ?? pull()
+            precondition(pairs == keys, "all of them are there")
         }
     }
 
-    private func begin(_ answer: RangeAnswer, reserving size: Int) -> [UInt8] {
+    private func header(revision: Int64, reserving size: Int) -> [UInt8] {
         var message: [UInt8] = []
         message.reserveCapacity(48 + size)
-        message.appendResponseHeader(identity: identity, revision: answer.revision, raftTerm: 2)
+        message.appendResponseHeader(identity: identity, revision: revision, raftTerm: 2)
         return message
     }
 
-    private func copy(_ answer: RangeAnswer) throws {
-        let size = try answer.bodySize()
-        var message = begin(answer, reserving: size)
-        try answer.append(to: &message)
-        answer.release()
-        precondition(message.count > size, "header and body")
-    }
-
-    private func pull(_ answer: RangeAnswer) throws {
-        let body = try RangeBody(answer, header: begin(answer, reserving: 0))
-        var pulled = 0
-        while pulled < body.size {
-            pulled += try unsafe buffer.withUnsafeMutableBytes { try unsafe body.fill($0) }
+    /// Returns the number of pairs.
+    private func pull() throws -> Int {
+        let answer = try AnswerReader(query, context) { header(revision: $0, reserving: 0) }
+        while answer.canAdvance { _ = try answer.advance(workMax: .max) }
+        precondition(answer.readyBytes == answer.messageSize, "one walk is enough")
+        while answer.readyBytes > 0 {
+            _ = try unsafe buffer.withUnsafeMutableBytes { try unsafe answer.drain(into: $0) }
         }
-        body.release()
+        reader.closeView()
+        return answer.pairCount
     }
 }

@@ -3,6 +3,8 @@
 import background
 import beside_redis
 import clusters_of_three
+import disks
+import distant
 import frontends
 import leases
 import limits
@@ -28,8 +30,11 @@ GROUPS = {
     "cluster": ("Three members of each, all of a kind on one core.", clusters_of_three.throughput),
     "ordinary": ("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.plain),
     "ordinary-tls": ("The same with mutual TLS for clients and between the members.", ordinary.secure),
+    "wear": ("What the disk of three members sees, from 20 to 1,000 Puts/s.", disks.wear),
+    "slow-disk": ("Three members on disks of 500 write requests a second.", disks.slow),
     "redis": ("One member at saturation, beside etcd and a Redis that syncs every write.", beside_redis.saturated),
     "catch-up": ("Three members, of which one was down.", clusters_of_three.catching_up),
+    "distant": ("A member that catches up by a snapshot from far away.", distant.by_snapshot),
     "fan-out": ("A key that 100 clients watch.", watches.fan_out),
     "watchers": ("Many watchers.", watches.many),
     "leases": ("Leases granted and kept alive.", leases.rates),

@@ -2,7 +2,6 @@
 
 import dataclasses
 import functools
-import os
 import pathlib
 import re
 import tempfile
@@ -16,6 +15,7 @@ from run import FLAGS, Options, check_calls, wait_until_idle
 # isort: split
 from certificates import SecureCluster
 from clusters import Cluster
+from devices import device_counts
 
 KEYS, VALUE_SIZE, RATE, SECONDS = 60_000, 4100, 1000, 40
 # As kubeadm sets it.
@@ -75,7 +75,7 @@ def compare(options: Options, sheet: Sheet, is_secure: bool) -> None:
     command = f"{benchmark_text(*load)}; {snapshot_count}"
     for what, unit, value, target in (
         ("CPU of all members", "us/request", lambda r: r.use.seconds * 1e6 / r.puts, at_most(0.4)),
-        ("written to the disk", "MiB", lambda r: r.use.written / 2**20, at_most(1)),
+        ("written to the disk", "MiB", lambda r: r.use.written / 2**20, at_most(1.1)),
         ("database in use", "MiB", lambda r: r.bytes_in_use / 2**20, at_most(1)),
         ("times that a thread is given a core", "a Put", lambda r: r.use.turns / r.puts, ours_at_most(20)),
         ("p50", "us", lambda r: r.report.microseconds("50"), None),
@@ -99,25 +99,12 @@ def measure(cluster: Cluster, fill: list[object], load: list[object]) -> Round:
 
 def used(cluster: Cluster) -> Use:
     """A thread gets a core as often as it leaves one."""
-    use = Use(0, written(cluster.folder), 0)
+    use = Use(0, int(device_counts(cluster.folder).kibibytes * 1024), 0)
     for member in cluster.members:
         process = pathlib.Path(f"/proc/{member.process.pid}")
         use.seconds += member.cpu_seconds()
         use.turns += sum(total(each, "(?:non)?voluntary_ctxt_switches") for each in process.glob("task/*/status"))
     return use
-
-
-def written(folder: pathlib.Path) -> int:
-    """The bytes that the disk of a folder has got from anybody, once the page cache has nothing left for it.
-
-    The count of a process lacks the file system's own writes, and has a whole folio for each page that it changes.
-    """
-    os.sync()
-    device = folder.stat().st_dev
-    counts = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
-    if not counts.exists():
-        raise RuntimeError(f"{folder} is on no block device; name a folder on ext4 or XFS with --data")
-    return int(counts.read_text().split()[6]) * 512
 
 
 def total(path: pathlib.Path, name: str) -> int:

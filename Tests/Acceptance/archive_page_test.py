@@ -17,7 +17,7 @@ BEFORE = {
         ask put /app/empty ''
         ask put /app/again old
         ask put /app/leased value --lease="$(ask lease grant 600 | cut -d' ' -f2)"
-        ask get /app/binary /app/f -w json | jq -c '[.kvs[] | [.key, .value]]' >expected
+        ask get /app/binary /app/z -w json | jq -c '[.kvs[] | [.key, .value]]' >expected
         deletion=$(ask del --prefix /app/ -w json | jq .header.revision)
         ask put /app/again new
         export BEFORE_DELETION=$((deletion - 1))
@@ -47,10 +47,9 @@ def script():
         commands = commands.replace("REVISION=1041", "REVISION=${BEFORE_DELETION-}")
         for machines in PLACES.get(place, [place.removeprefix("on ")]):
             yield f"echo '== {heading}: {machines}'\n"
-            if "etcdctl watch" in commands:
-                # It runs until Ctrl-C, which here is the end of the script.
-                yield f"{{ on {machines} <<'BLOCK'\n{commands}BLOCK\n}} >found &\n"
-                yield 'until grep -sx "$deletion /app/binary" found; do kill -0 $!; sleep 0.1; done\n'
+            if "etcdctl history" in commands:
+                yield f"on {machines} >found <<'BLOCK'\n{commands}BLOCK\n"
+                yield 'grep -x "$deletion  .*Z  deleted  /app/binary" found\n'
             else:
                 yield f"on {machines} <<'BLOCK'\n{commands}BLOCK\n"
     assert not before

@@ -10,7 +10,7 @@ from servers import REPOSITORY
 
 pytestmark = pytest.mark.release
 
-PLATFORM = REPOSITORY / "Sources/CPlatform"
+PLATFORM = REPOSITORY / "Sources/C/CPlatform"
 # Prints the checksum of its input from each of eight alignments to every end, computed in two parts.
 PROGRAM = r"""
 #include <stdio.h>

@@ -10,6 +10,7 @@ from certificates import LOCAL, SecureServer, make
 from clusters import Cluster
 from events_test import wait_for
 from rpc import message
+from servers import eventually
 
 
 def entries(path, count, seconds=10):
@@ -83,6 +84,7 @@ def test_a_file_that_takes_nothing_holds_up_no_request():
         client = cluster.members[0].client()
         for number in range(200):
             client.kv("Put", message("PutRequest")(key=b"%d" % number))
+        eventually(lambda: "\netcd_server_audit_lines_dropped_total 200\n" in cluster.members[0].get("/metrics")[1])
 
 
 def test_a_file_that_cannot_be_made_ends_the_start(tmp_path):

@@ -24,6 +24,7 @@ class Gateway:
     """Calls in JSON at one member. Keys and values are texts or bytes."""
 
     def __init__(self, server):
+        self.server = server
         self.url = f"http://{server.endpoint}"
         self.token = None
 

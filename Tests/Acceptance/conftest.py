@@ -14,7 +14,7 @@ LONGEST = [
     "migrate_page", "write_once", "thresholds", "flow_control", "differential",
     "etcdctl_commands", "membership", "operations_members",
     "divergence", "names", "etcd_snapshots", "revert", "versions",
-    "last_copy", "own_files", "same_result", "other_history", "archive_history",
+    "last_copy", "own_files", "same_result", "other_history", "archive_history", "doctor_ways",
     "peer_healing", "archive", "moving_metrics", "crash", "snapshot", "operations_backup", "ends", "doctor",
     "benchmark_watch", "failover", "takeover", "benchmark", "cluster_etcdctl", "advice", "auth", "round_trip",
     "bad_input", "lifecycle", "proxy", "damaged_files", "operations_space", "operations_page", "tls_cluster",
@@ -22,10 +22,13 @@ LONGEST = [
 
 # With CI=true a test that is skipped for any other reason fails.
 MAY_SKIP = {
+    "no memory cgroup can be made",
     "one core has one loop",
     "the disk is too slow for the short way",
     "the judge allows only one learner",
+    "there is no helm",
     "there is no pwsh",
+    "there is no rclone",
 }
 
 

@@ -1,98 +1,34 @@
 """The console at /ui/, in headless Chromium."""
 
-import http.server
 import json
 import re
 import subprocess
-import threading
-import urllib.error
-import urllib.request
 
-import pytest
 from playwright.sync_api import expect
 
-from browsing import Gateway, chromium, encoded
+from browsing import Gateway, encoded
 from certificates import SecureCluster
 from clusters import Cluster
+from consoles import (
+    REBOUND,
+    WRITE,
+    ask,
+    browser,
+    click,
+    editor,
+    foreign_url,
+    guarded,
+    item,
+    log_in,
+    page,
+    region,
+    store,
+    value,
+    visit,
+)
 from servers import OURS, REPOSITORY, Server, eventually
 
-expect.set_options(timeout=30_000)
-# The browser takes this name for the loopback address, as it would after DNS rebinding.
-REBOUND = "rebound.test"
-
-
-@pytest.fixture(scope="module")
-def browser():
-    with chromium(f"--host-resolver-rules=MAP {REBOUND} 127.0.0.1") as browser:
-        yield browser
-
-
-@pytest.fixture
-def page(browser):
-    """A tab in which no script fails, no alert opens, and the content security policy has nothing to refuse."""
-    context = browser.new_context()
-    page = context.new_page()
-    faults = []
-    page.on("pageerror", lambda error: faults.append(error))
-    page.on("dialog", lambda dialog: (faults.append(dialog.message), dialog.dismiss()))
-    page.on("console", lambda line: "Content Security Policy" in line.text and faults.append(line.text))
-    yield page
-    context.close()
-    assert faults == []
-
-
-@pytest.fixture(scope="module")
-def store():
-    with Server(OURS, "--enable-ui").start() as server:
-        yield Gateway(server)
-
-
-@pytest.fixture(scope="module")
-def guarded():
-    """A member with authentication, as root."""
-    with Server(OURS, "--enable-ui", "--bcrypt-cost=4").start() as server:
-        root = Gateway(server)
-        root.enable_authentication()
-        yield root
-
-
-def visit(page, store, place=""):
-    page.goto(f"{store.url}/ui/#{place}")
-
-
-def click(scope, label):
-    scope.get_by_role("button", name=label, exact=True).click()
-
-
-def region(page, name):
-    return page.get_by_role("region", name=name, exact=True)
-
-
-def item(page, name):
-    return page.get_by_role("treeitem", name=name, exact=True)
-
-
-def value(page):
-    return region(page, "Key").get_by_label("Value", exact=True)
-
-
-def editor(page):
-    return page.get_by_role("textbox", name="Value")
-
-
-def log_in(page, user, password=None):
-    page.get_by_label("User").fill(user)
-    page.get_by_label("Password").fill(password or user)
-    click(page, "Log in")
-
-
-def ask(url, body=None, **headers):
-    """Status, headers and text of an answer."""
-    try:
-        answer = urllib.request.urlopen(urllib.request.Request(url, body, headers), timeout=30)
-    except urllib.error.HTTPError as error:
-        answer = error
-    return answer.status, answer.headers, answer.read().decode()
+__all__ = ["browser", "foreign_url", "guarded", "page", "store"]
 
 
 def test_a_user_logs_in_sees_the_cluster_and_logs_out(page, guarded):
@@ -346,34 +282,6 @@ def test_a_new_leader_no_leader_and_a_silent_member_are_told(page):
         expect(page.locator("#banner")).to_contain_text("The member does not answer")
 
 
-@pytest.fixture
-def foreign_url():
-    class Empty(http.server.BaseHTTPRequestHandler):
-        def do_GET(self):
-            self.send_response(200)
-            self.send_header("Content-Type", "text/html")
-            self.end_headers()
-
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Empty) as server:
-        threading.Thread(target=server.serve_forever, args=[0.01]).start()
-        yield f"http://127.0.0.1:{server.server_port}"
-        server.shutdown()
-
-
-# Tries each way in which a page can write a key, and returns whether it could read an answer.
-WRITE = """async ([url, body]) => {
-    const target = `${url}/v3/kv/put`;
-    await fetch(target, { method: "POST", body, mode: "no-cors" });
-    await new Promise((ended) => {
-        const socket = new WebSocket(target.replace("http", "ws"));
-        socket.onopen = () => socket.send(body);
-        socket.onmessage = socket.onclose = ended;
-    });
-    const headers = { "Content-Type": "application/json" };
-    return fetch(target, { method: "POST", body, headers }).then((answer) => answer.ok, () => false);
-}"""
-
-
 def test_a_page_of_another_origin_can_neither_write_nor_frame(browser, store, foreign_url):
     body = json.dumps({"key": encoded("/foreign")})
     with browser.new_context() as context:
@@ -388,7 +296,7 @@ def test_a_page_of_another_origin_can_neither_write_nor_frame(browser, store, fo
         assert not page.evaluate(WRITE, [rebound, body])
         assert store.pair("/foreign") is None
         page.goto(f"{store.url}/version")
-        assert page.evaluate(WRITE, [store.url, body]) and store.pair("/foreign")["version"] == "3"
+        assert page.evaluate(WRITE, [store.url, body]) and store.pair("/foreign")["version"] == "4"
 
 
 def test_without_the_flag_there_is_no_console_and_the_gateway_is_open_as_in_etcd():
@@ -421,7 +329,7 @@ def test_programs_use_the_gateway_beside_the_console_by_any_name(store):
 
 
 def test_the_program_serves_each_file_as_it_is_in_the_sources_and_no_other(store):
-    pages = REPOSITORY / "Sources/Console/Pages"
+    pages = REPOSITORY / "Sources/Subsystems/Console/Pages"
     for path in (each for each in pages.rglob("*.*") if each.suffix != ".json"):
         status, headers, text = ask(f"{store.url}/ui/{path.relative_to(pages)}")
         assert (status, text) == (200, path.read_text())
@@ -447,3 +355,6 @@ def test_a_member_examines_the_others_over_mutual_tls(tmp_path):
             return [each["answers"] for each in report["members"]]
 
         eventually(lambda: answering() == [True, True])
+        own = cluster.members[0].own
+        files = f"--cacert={own}/ca.crt --cert={own}/server.crt --key={own}/server.key"
+        eventually(lambda: files in subprocess.run(command, capture_output=True, text=True, check=True).stdout)

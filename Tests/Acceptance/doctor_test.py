@@ -50,7 +50,7 @@ def test_members_that_are_down_are_to_be_started():
         for each in cluster.members[1:]:
             each.kill()
         command = advice(cluster, "has no majority:", "--command-timeout=1s")
-        assert command.startswith("systemctl start etcd") and "restore" not in command
+        assert all(each.name in command for each in cluster.members[1:]) and "restore" not in command
 
 
 def test_a_member_that_never_started_is_removed_and_a_learner_is_added_and_promoted():
@@ -81,11 +81,13 @@ def test_a_full_database_is_freed(text, by_variable):
         client = member.client()
         eventually(lambda: outcome(client.kv, "Put", PUT(key=b"large", value=bytes(50_000)))[0] != "ok")
         client.close()
+        if text == "of its quota":
+            assert member.etcdctl("alarm", "disarm")[0] == 0
         options = {"by_variable": True} if by_variable else {}
         export = f"export ETCDCTL_ENDPOINTS={cluster.endpoints}" if by_variable else ""
         shell(export, advice(cluster, text, **options))
         assert member.status().dbSize < 1_000_000 and count_keys(member) == KEYS + 1
-        assert (member.etcdctl("put", "later", "1")[0] == 0) == (text == "has no space left")
+        assert member.etcdctl("put", "later", "1")[0] == 0
 
 
 def test_a_member_with_the_alarm_corrupt_is_removed():

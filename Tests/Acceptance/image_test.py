@@ -8,7 +8,6 @@ import functools
 import json
 import os
 import pathlib
-import shlex
 
 import pytest
 import yaml
@@ -67,10 +66,10 @@ def dockerd(tmp_path):
     return start
 
 
-def passes_probes(container, address=None):
+def passes_probes(container):
     ports = {each["name"]: each["containerPort"] for each in container["ports"]}
     probes = [container[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")]
-    return all(succeeds(f"curl -sf {each.get('host', address)}:{ports[each['port']]}{each['path']}") for each in probes)
+    return all(succeeds(f"curl -sf {each['host']}:{ports[each['port']]}{each['path']}") for each in probes)
 
 
 @on_own_machine
@@ -101,7 +100,8 @@ def test_the_image_names_its_media_types_and_its_platform():
     def read(name):
         return json.loads(shell(f"tar --extract --to-stdout --file *.oci.tar {name}", cwd=PACKAGE))
 
-    (entry,) = read("index.json")["manifests"]
+    entry, for_kubeadm = read("index.json")["manifests"]
+    assert {**for_kubeadm, "annotations": entry["annotations"]} == entry
     assert read("index.json")["mediaType"] == "application/vnd.oci.image.index.v1+json"
     assert read("blobs/" + entry["digest"].replace(":", "/"))["mediaType"] == entry["mediaType"]
     assert entry["platform"] == {"os": "linux", "architecture": shell("dpkg --print-architecture").strip()}
@@ -159,31 +159,3 @@ def test_compose_starts_three_members_that_keep_their_data(dockerd):
         for port in (2379, 22379, 32379):
             eventually(lambda port=port: succeeds(f"etcdctl --endpoints=127.0.0.1:{port} get a | grep -x b"), 120)
         shell(down, cwd=REPOSITORY / "conf")
-
-
-@on_own_machine
-def test_the_pods_of_the_stateful_set_form_a_cluster_and_one_comes_back_at_another_address(dockerd):
-    *_, stateful_set = yaml.safe_load_all((REPOSITORY / "conf/statefulset.yaml").read_text())
-    pod = stateful_set["spec"]["template"]["spec"]
-    (container,) = pod["containers"]
-    user = "{runAsUser}:{runAsGroup}".format(**pod["securityContext"])
-
-    def start(number, address):
-        name = f"etcd-{number}"
-        command = shlex.join(container["command"]).replace("$(POD)", name).replace("$(NAMESPACE)", "default")
-        shell(f"""install -d -m 2770 -g {pod["securityContext"]["fsGroup"]} /var/lib/{name}
-            docker run --detach --name {name} --network pods --network-alias {name}.etcd --ip {address} \\
-              --user {user} --read-only --cap-drop ALL --volume /var/lib/{name}:/var/lib/etcd \\
-              {container["image"]} {command}""")
-
-    with dockerd():
-        shell("docker network create --subnet 10.1.0.0/24 pods")
-        for number in range(3):
-            start(number, f"10.1.0.1{number}")
-        eventually(lambda: all(passes_probes(container, f"10.1.0.1{number}") for number in range(3)), 120)
-        shell("docker rm --force etcd-0")
-        eventually(lambda: succeeds("etcdctl --endpoints=10.1.0.11:2379 put a b"))
-        start(0, "10.1.0.20")
-        eventually(lambda: passes_probes(container, "10.1.0.20"), 120)
-        assert shell("etcdctl --endpoints=10.1.0.20:2379 get a") == "a\nb\n"
-        shell("docker rm --force etcd-0 etcd-1 etcd-2")

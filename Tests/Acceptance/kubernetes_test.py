@@ -15,6 +15,7 @@ from certificates import LOCAL, make
 from moving import MovingCluster
 from servers import OURS, REAL, REPOSITORY, eventually, free_ports
 from shipped import KUBERNETES, running, shell
+from tools import run
 
 pytestmark = pytest.mark.release
 
@@ -37,7 +38,7 @@ class ControlPlane:
         self.sizes = itertools.count(2)
 
     @contextlib.contextmanager
-    def started(self):
+    def apiserver(self, *flags):
         cluster, (certificate, key) = self.cluster, self.server
         self.kubectl(f"config set-cluster test --server https://127.0.0.1:{self.port} "
                      f"--certificate-authority {cluster.trusted}")
@@ -51,15 +52,20 @@ class ControlPlane:
             f"--secure-port={self.port}", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
             f"--client-ca-file={cluster.trusted}", "--authorization-mode=RBAC", "--service-account-issuer=test",
             f"--service-account-key-file={certificate}", f"--service-account-signing-key-file={key}",
-            "--service-cluster-ip-range=10.96.0.0/16"]
+            "--service-cluster-ip-range=10.96.0.0/16", *flags]
+        with running(apiserver, self.folder / "apiserver.log") as process:
+            eventually(lambda: self.attempt("GET", "/readyz"), 300)
+            self.processes = [process]
+            yield self
+            process.kill()
+
+    @contextlib.contextmanager
+    def started(self):
         manager = [KUBERNETES / "kube-controller-manager", f"--kubeconfig={self.kubeconfig}", "--secure-port=0",
                    f"--flex-volume-plugin-dir={self.folder}/plugins"]
-        with running(apiserver, self.folder / "apiserver.log") as first:
-            eventually(lambda: self.attempt("GET", "/readyz"), 300)
-            with running(manager, self.folder / "controller-manager.log") as second:
-                self.processes = [first, second]
-                yield self
-            first.kill()
+        with self.apiserver(), running(manager, self.folder / "controller-manager.log") as process:
+            self.processes.append(process)
+            yield self
 
     def kubectl(self, arguments):
         return shell(f"{KUBERNETES}/kubectl --kubeconfig {self.kubeconfig} --cache-dir {self.folder} {arguments}")
@@ -161,6 +167,35 @@ def test_a_new_cluster_serves_through_a_killed_leader_and_takes_the_stateful_set
         eventually(lambda: [each["spec"]["hostname"] for each in plane.items("/api/v1/namespaces/store/pods")] == [
             "etcd-0", "etcd-1", "etcd-2"], 120)
         plane.kubectl("delete namespace store --timeout 5m")
+
+
+def test_a_deleted_namespace_is_brought_back_from_behind_a_compaction(tmp_path):
+    archive = tmp_path / "archive"
+    with (MovingCluster(tmp_path, OURS, *FLAGS, f"--archive-dir={archive}") as cluster,
+          ControlPlane(cluster, tmp_path).started() as plane):
+        def objects():
+            listed = plane.kubectl("get configmaps,secrets,deployments --namespace shop --output json")
+            return {each["metadata"]["name"]: (each["metadata"]["uid"], each.get("data"))
+                    for each in json.loads(listed)["items"] if each["metadata"]["name"] != "kube-root-ca.crt"}
+
+        def undo(*words):
+            return run("etcdctl", f"--endpoints={cluster.endpoints}", *cluster.credentials, "--command-timeout=60s",
+                       "undo", f"--to-revision={revision}", *words)
+
+        for made in ("namespace shop", "configmap prices --from-literal tea=3", "deployment till --image till",
+                     "secret generic safe --from-literal code=42"):
+            plane.kubectl(f"--namespace shop create {made}")
+        before, revision = objects(), max(each.status().header.revision for each in cluster.members)
+        plane.kubectl("delete namespace shop --timeout 5m")
+        assert len(before) == 3 and not objects()
+        eventually(lambda: "is compacted" in undo("/registry/namespaces/shop")[2], 120)
+        kinds = [[f"/registry/{each}/shop/", "--prefix"] for each in ("configmaps", "secrets", "deployments")]
+        for keys in (["/registry/namespaces/shop"], *kinds):
+            # A controller may be quicker with kube-root-ca.crt, which the next plan then keeps.
+            eventually(lambda keys=keys: undo(*keys, "--keep-newer", f"--archive={archive}", "--yes")[0] == 0, 120)
+        eventually(lambda: objects() == before)
+        assert "Active" in plane.kubectl("get namespace shop")
+        eventually(lambda: plane.items("/api/v1/namespaces/shop/pods"), 300)
 
 
 def test_a_cluster_moves_over_from_etcd_under_kubernetes(tmp_path):

@@ -20,7 +20,7 @@ class Writers:
     `acknowledged`: what was answered, by revision. `slow`: the longest time between two answers of anybody.
     """
 
-    def __init__(self, members, count=4, seed=1, pause=0.0, timeout=0.6):
+    def __init__(self, members, count=4, seed=1, pause=0.0, timeout=0.6, keys=100):
         self.members = list(members)
         self.acknowledged = {}
         self.latencies = []
@@ -28,6 +28,7 @@ class Writers:
         self.last_answer = time.monotonic()
         self.longest_gap = 0.0
         self._pause = pause
+        self._keys = keys
         self.timeout = timeout
         self._lock = threading.Lock()
         self._stop = threading.Event()
@@ -70,7 +71,7 @@ class Writers:
             if client is None:
                 client = connect(self.members[turn % len(self.members)])
             serial += 1
-            key, value = b"load/%d" % rng.randrange(100), b"%d-%d-" % (number, serial) + rng.randbytes(20)
+            key, value = b"load/%d" % rng.randrange(self._keys), b"%d-%d-" % (number, serial) + rng.randbytes(20)
             begun = time.monotonic()
             try:
                 answer = client.kv("Put", message("PutRequest")(key=key, value=value), timeout=self.timeout)

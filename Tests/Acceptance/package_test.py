@@ -1,55 +1,21 @@
 """The package and the tar archive on a clean Debian, booted with its systemd, by the commands of the manual alone."""
 
-import contextlib
-import pathlib
 import re
+import shlex
 import shutil
 
 import pytest
 
+from machine import booted
+from operations_page_test import blocks
+from s3 import rclone_conf, serve_command
 from servers import eventually
-from shipped import PACKAGE, examples, running, shell, shipped, succeeds
+from shipped import examples, shell, shipped
 
 pytestmark = pytest.mark.release
 
 # The last package without a version of its own had such a one.
 EARLIER = "3.7.1+git20261226.120000.5706f5d"
-
-
-@pytest.fixture(scope="module")
-def debian(tmp_path_factory):
-    """The release of this machine, from its mirror. The shells and man are for what the package has for them."""
-    root = tmp_path_factory.mktemp("debian")
-    root.chmod(0o755)
-    shell(f"""
-        . /etc/os-release
-        mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
-        debootstrap --variant=minbase --include=systemd "$VERSION_CODENAME" {root} "$mirror"
-        chroot {root} apt-get install --yes --no-install-recommends bash-completion fish zsh mandoc
-        chroot {root} apt-get install --yes --no-install-recommends --download-only etcd-server etcd-client
-        echo 127.0.0.1 localhost >{root}/etc/hosts
-        echo 'APT::Get::Assume-Yes "true";' >{root}/etc/apt/apt.conf.d/yes""")
-    yield root
-    shutil.rmtree(root)
-
-
-@contextlib.contextmanager
-def booted(root, folder):
-    """Boots a copy without a network. Gives a function that runs commands in /root, which has the release's files."""
-    copy = folder / "root"
-    shell(f"cp --archive {root} {copy} && cp {PACKAGE}/swift-etcd* {PACKAGE}/SHA256SUMS {copy}/root")
-    boot = ["systemd-nspawn", "--boot", "--private-network", "--register=no", "--keep-unit", "--directory", copy]
-    with running(boot, folder / "console.log") as nspawn:
-        children = pathlib.Path(f"/proc/{nspawn.pid}/task/{nspawn.pid}/children")
-
-        def inside():
-            return ["nsenter", "--all", "--target", (children.read_text().split() or ["0"])[-1],
-                    "env", "--ignore-environment", "--chdir=/root", "HOME=/root",
-                    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"]
-
-        eventually(lambda: succeeds("test -e SHA256SUMS && systemctl is-active multi-user.target", *inside()), 300)
-        yield lambda commands: shell(commands, *inside())
-    shutil.rmtree(copy)
 
 
 def assert_serves_and_helps(run):
@@ -72,8 +38,8 @@ def assert_serves_and_helps(run):
             zpty -w z $'{line}\\t\\C-aecho \\C-e; echo ov""er'; zpty -r z seen '*over*'; print -r -- $seen\nEND""")
 
 
-def test_the_package_serves(debian, tmp_path):
-    with booted(debian, tmp_path) as run:
+def test_the_package_serves(tmp_path):
+    with booted(tmp_path) as run:
         assert run(examples("install", "The files")[0]).count(": OK\n") == 3
         run(examples("install", "One member")[0])
         assert_serves_and_helps(run)
@@ -82,26 +48,26 @@ def test_the_package_serves(debian, tmp_path):
         assert "ready to serve" in run("journalctl --sync && journalctl -t etcd")
 
 
-def test_the_tar_archive_serves(debian, tmp_path):
-    with booted(debian, tmp_path) as run:
+def test_the_tar_archive_serves(tmp_path):
+    with booted(tmp_path) as run:
         run("".join(examples("install", "From the tar archive")))
         assert_serves_and_helps(run)
 
 
-def test_the_package_upgrades_one_that_had_the_version_of_etcd(debian, tmp_path):
+def test_the_package_upgrades_one_that_had_the_version_of_etcd(tmp_path):
     shell(f"""dpkg-deb --raw-extract {shipped("*.deb")} earlier
         sed -i 's/^Version: .*/Version: {EARLIER}/' earlier/DEBIAN/control
         dpkg-deb -Znone --build earlier earlier.deb""", cwd=tmp_path)
-    with booted(debian, tmp_path) as run:
-        shutil.move(tmp_path / "earlier.deb", tmp_path / "root/root")
+    with booted(tmp_path) as run:
+        run.copy(tmp_path / "earlier.deb")
         run("apt-get install ./earlier.deb && echo ETCD_MAX_WALS=7 >>/etc/etcd/etcd.conf")
         run("systemctl enable --now etcd && etcdctl put a b && systemctl stop etcd")
         assert "1 upgraded" in run("apt-get install ./swift-etcd_*.deb")
         assert run("systemctl start etcd && etcdctl get a && tail -1 /etc/etcd/etcd.conf") == "a\nb\nETCD_MAX_WALS=7\n"
 
 
-def test_data_of_debians_etcd_survives_root_a_purge_and_a_kill(debian, tmp_path):
-    with booted(debian, tmp_path) as run:
+def test_data_of_debians_etcd_survives_root_a_purge_and_a_kill(tmp_path):
+    with booted(tmp_path) as run:
         run("""apt-get install --no-install-recommends etcd-server etcd-client; systemctl stop etcd
             echo ETCD_DATA_DIR=/srv/etcd >>/etc/default/etcd
             systemd-run --unit by-hand --service-type=notify etcd --data-dir /srv/etcd
@@ -113,8 +79,8 @@ def test_data_of_debians_etcd_survives_root_a_purge_and_a_kill(debian, tmp_path)
         assert eventually(lambda: run("etcdctl get a || true"), 60) == "a\nb\n"
 
 
-def test_the_check_and_systemd_agree_on_what_the_sandbox_allows(debian, tmp_path):
-    with booted(debian, tmp_path) as run:
+def test_the_check_and_systemd_agree_on_what_the_sandbox_allows(tmp_path):
+    with booted(tmp_path) as run:
         run("""apt-get install ./swift-etcd_*.deb
             install -d -o etcd /var/log/etcd
             echo ETCD_AUDIT_LOG=/var/log/etcd/audit >>/etc/etcd/etcd.conf""")
@@ -125,8 +91,23 @@ def test_the_check_and_systemd_agree_on_what_the_sandbox_allows(debian, tmp_path
             etcd --check; systemctl daemon-reload; systemctl restart etcd; etcdctl put a b""")
 
 
-def test_lintian_accepts_the_changelog_the_fields_and_the_scripts():
-    """Its other checks are for Debian's own archive, which wants shared libraries and a maintainer with an address."""
-    parts = "debian/changelog,fields/built-using,fields/description,md5sums,scripts,systemd"
-    shell(f"lintian --allow-root --fail-on error --check-part {parts} "
-          f"--suppress-tags bogus-mail-host-in-debian-changelog {shipped('*.deb')}")
+def test_the_unit_copies_the_archive_to_s3_and_the_manual_brings_it_back(tmp_path):
+    archive_on = next(commands for heading, _, commands in blocks("archive") if heading == "Turn it on")
+    restore, start = examples("offsite", "Bring the cluster back")
+    with booted(tmp_path) as run:
+        # The client is Debian's rclone, which is too old to be the server.
+        run.copy(shutil.which("rclone"))
+        run(f"mkdir /srv/s3; systemd-run ./{shlex.join(serve_command('/srv/s3', '127.0.0.1:9000'))}")
+        run.write("rclone.conf", rclone_conf("127.0.0.1:9000"))
+        run(examples("install", "One member")[0] + archive_on + "echo INTERVAL=1s >>/etc/etcd/etcd.conf")
+        run(examples("offsite", "Turn it on")[0] + "etcdctl put a b; touch --date='2 seconds' archived")
+        run.until("test /srv/etcd-archive/copied -nt archived")
+        run("systemctl stop etcd")
+        assert not run.succeeds(restore)
+        run("rm -r fetched /var/lib/etcd/* /srv/etcd-archive/*\n" + restore + start)
+        assert run("etcdctl get a") == "a\nb\n"
+        run("apt-get remove swift-etcd; ! systemctl is-active etcd-archive-copy")
+
+
+def test_lintian_accepts_the_package():
+    shell(f"lintian --allow-root --fail-on error,warning {shipped('*.deb')}")

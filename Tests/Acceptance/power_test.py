@@ -1,4 +1,4 @@
-"""The power fails under real processes on ext4: see power-disk.c. POWER_ROUNDS (40) and POWER_SEED choose the run."""
+"""The power fails under real processes: see power-disk.c. POWER_ROUNDS (50) and POWER_SEED choose each run."""
 
 import contextlib
 import functools
@@ -10,17 +10,25 @@ import pytest
 
 from check_test import check
 from clusters import Cluster, in_own_network
-from damage import count_keys, put_many
+from damage import count_keys, put_many, segments
 from load import Watcher, Writers, assert_nothing_lost
 from operations import start_together
+from rpc import message, outcome
 from servers import OURS, Server, eventually
 from shipped import running, shell, succeeds
 from tools import run
 
 pytestmark = pytest.mark.release
 
-ROUNDS = int(os.environ.get("POWER_ROUNDS", "40"))
+ROUNDS = int(os.environ.get("POWER_ROUNDS", "50"))
 SEED = int(os.environ.get("POWER_SEED", "1"))
+
+# How a file system is made and mounted. Its journal is to be committed by the programs' syncs, not by its clock.
+FILE_SYSTEMS = {
+    "ext4": ("mkfs.ext4 -q -F -E lazy_journal_init,lazy_itable_init", "loop,commit=600,noinit_itable"),
+    "xfs": ("mkfs.xfs -q -f", "loop"),
+}
+SEGMENT_SIZE = 64_000_000
 
 # A mount namespace that another process makes meanwhile would keep the disks mounted.
 with_own_mounts = functools.partial(in_own_network, more=["--mount"])
@@ -29,15 +37,15 @@ with_own_mounts = functools.partial(in_own_network, more=["--mount"])
 class Disks:
     """Three disks with one supply of power. `folders` are the places at which they are mounted."""
 
-    def __init__(self, parent):
+    def __init__(self, parent, kind="ext4"):
+        self.maker, self.options = FILE_SYSTEMS[kind]
         self.control = parent / "disks/control"
         self.images = [parent / f"disks/{number}" for number in range(3)]
         self.folders = [parent / f"mounted-{number}" for number in range(3)]
 
     def mount(self):
         for image, folder in zip(self.images, self.folders, strict=True):
-            # The journal of ext4 is to be committed by the syncs of the programs, and not by its clock.
-            shell(f"mount --mkdir -o loop,commit=600,noinit_itable {image} {folder}")
+            shell(f"mount --mkdir -o {self.options} {image} {folder}")
 
     def unmount(self):
         for folder in self.folders:
@@ -58,38 +66,58 @@ class Disks:
 
 
 @contextlib.contextmanager
-def powered(tmp_path):
-    source, disks = pathlib.Path(__file__).with_name("power-disk.c"), Disks(tmp_path)
+def powered(tmp_path, kind="ext4"):
+    source, disks = pathlib.Path(__file__).with_name("power-disk.c"), Disks(tmp_path, kind)
     shell(f"gcc -O2 -Wall -Werror -I/usr/include/fuse3 {source} -lfuse3 -o power-disk && mkdir disks", cwd=tmp_path)
     with running([tmp_path / "power-disk", tmp_path / "disks"], tmp_path / "power-disk.log"):
         eventually(disks.control.exists)
         try:
             for image in disks.images:
-                shell(f"mkfs.ext4 -q -F -E lazy_journal_init,lazy_itable_init {image}")
+                shell(f"{disks.maker} {image}")
             disks.mount()
             yield disks
         finally:
             disks.unmount()
 
 
+def fill_segment(member, room):
+    """Leaves about so many bytes of its last segment, by Txns whose large branch is not taken."""
+    last, client = segments(member)[-1], member.client()
+    while segments(member)[-1] == last:
+        synced = int.from_bytes(last.with_name("synced").read_bytes()[16:24], "little")
+        if (size := min(SEGMENT_SIZE - room - synced, 250_000)) <= 0:
+            break
+        put = {"request_put": {"key": b"never", "value": b"v" * size}}
+        outcome(client.kv, "Txn", message("TxnRequest")(failure=[put]))
+    client.close()
+
+
+@pytest.mark.parametrize("kind", FILE_SYSTEMS)
 @pytest.mark.parametrize("size", [1, 3])
 @with_own_mounts
-def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(tmp_path, size):
-    chance, cluster = random.Random(SEED), Cluster("--snapshot-count=100", size=size)
+def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(tmp_path, size, kind):
+    chance, cluster = random.Random(SEED), Cluster("--max-wals=2", "--snapshot-count=100", size=size)
     for member, folder in zip(cluster.members, Disks(tmp_path).folders, strict=False):
         member.data = folder
-    with powered(tmp_path) as disks, cluster:
+    with powered(tmp_path, kind) as disks, cluster:
         with Writers(cluster.members, seed=SEED, timeout=5) as writers:
-            for _ in range(ROUNDS):
+            for number in range(ROUNDS):
                 writers.wait_for_more(20, seconds=120)
-                disks.cut(chance.randrange(1, 150))
+                if is_at_end := number % 10 == 1:
+                    fill_segment(cluster.leader(), room=chance.randrange(2000))
+                disks.cut(chance.randrange(1, 15 * size if is_at_end else 150))
                 if chance.randrange(3) == 0:
                     chance.choice(cluster.members).etcdctl("defrag")
                 eventually(lambda: disks.state()[0], 120)
                 for member in cluster.members:
                     member.kill()
+                    # Without snapshots the database is seconds behind the log.
+                    member.flags[-1] = f"--snapshot-count={chance.choice([100, 100_000])}"
                 disks.reboot(chance.randrange(1 << 30))
                 start_together(cluster.members)
+                # These copies of torn segments would fill the disks.
+                for copy in tmp_path.glob("mounted-*/d/member/wal/*.broken"):
+                    copy.unlink()
         assert len(writers.latencies) == writers.count, "a revision was acknowledged twice"
         with contextlib.ExitStack() as stack:
             assert_nothing_lost(writers, [stack.enter_context(Watcher(each)) for each in cluster.members], cluster)

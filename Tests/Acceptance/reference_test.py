@@ -27,8 +27,8 @@ def test_the_program_its_metric_and_the_manual_name_one_release():
     release = re.fullmatch(r"Release: swift-etcd (\d+\.\d+\.\d+)", lines[4])[1]
     with Server(OURS) as server:
         assert f'\netcd_server_release{{release="{release}"}} 1\n' in server.start().get("/metrics")[1]
-    files = [REPOSITORY / "README.md", *REPOSITORY.glob("docs/**/*.md"), *REPOSITORY.glob("conf/*.yaml")]
-    named = r'(?:swift-etcd/etcd:|swift-etcd-v|swift-etcd |imageTag: |from: ")(\d+\.\d+\.\d+)'
+    files = [REPOSITORY / "README.md", *REPOSITORY.glob("docs/**/*.md"), *REPOSITORY.glob("conf/**/*.yaml")]
+    named = r'(?:swift-etcd/etcd:|swift-etcd-v|swift-etcd |-swift\.|\nversion: |appVersion: |from: ")(\d+\.\d+\.\d+)'
     assert {found for each in files for found in re.findall(named, each.read_text())} == {release}
 
 

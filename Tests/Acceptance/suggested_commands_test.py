@@ -1,14 +1,13 @@
 """The commands within the sentences of the manual, and those by which `doctor` suggests to look closer."""
 
-import os
+import itertools
 import re
-import signal
 
 import pytest
 
 from advice_test import KEYS, commands, has_keys, refusal, shell
 from certificates import LOCAL, SecureServer, flags, make
-from clusters import Cluster
+from clusters import Cluster, NamespaceCluster, in_own_network
 from damage import count_keys, put_many
 from doctor_test import advice, findings
 from rpc import message
@@ -67,16 +66,16 @@ def test_a_removed_member_is_added_again_as_its_refusal_says():
         cluster.assert_equal_hashes()
 
 
+@in_own_network
 def test_the_status_that_doctor_suggests_shows_a_member_without_a_leader():
-    with Cluster() as cluster:
-        left, *others = cluster.members
-        for each in others:
-            os.kill(each.process.pid, signal.SIGSTOP)
-        command = advice(cluster, "knows of no leader", "--command-timeout=1s")
-        for each in others:
-            os.kill(each.process.pid, signal.SIGCONT)
-        cluster.leader()
-        assert left.endpoint in shell(command)
+    with NamespaceCluster() as cluster:
+        for each, other in itertools.permutations(cluster.members, 2):
+            cluster.mute(each, other)
+        command = advice(cluster, "knows of no leader at", "--command-timeout=1s")
+        cluster.heal()
+        for each in cluster.members:
+            each.wait_until_healthy()
+        assert cluster.members[0].endpoint in shell(command)
 
 
 def test_the_hashes_that_doctor_suggests_are_those_of_all_members():

@@ -16,7 +16,7 @@ import time
 import pytest
 
 from clusters import Member, NamespaceCluster, in_own_network, ip
-from damage import count_keys, put_many, refused
+from damage import count_keys, flush, put_many, refused
 from servers import OURS, Server, eventually
 
 SHIM = r"""
@@ -127,7 +127,7 @@ def test_syncs_that_signals_interrupt_are_made_again(faults):
         faults.begin("interrupted syncs")
         for count in (200, 300, 400):
             put_many(server, count)
-            time.sleep(0.3)  # the database is written every 0.1 s
+            flush(server)
         eventually(lambda: list((server.data / "d/member/snap").glob("0*.snap")))
         server.kill()
         faults.end("interrupted syncs")

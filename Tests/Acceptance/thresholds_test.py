@@ -45,27 +45,26 @@ def event_bytes(size):
 
 # The constant in the sources: what it measures of a value, and its size.
 SIZES = {
-    "ProposalQueue.uncountedLoadMax": (request_bytes, KIB),
-    "RangeBody.pieceRecordMax": (record_bytes, 4 * KIB),
-    "MemoryBudget.smallBytesMax": (request_bytes, 16 * KIB),
-    "MemoryBudget.smallBytesMax of a body": (json_bytes, 16 * KIB),
-    "WatchHub.sharedBytesMin": (event_bytes, 16 * KIB),
+    "ServingLimits.uncountedEntryCostMax": (request_bytes, KIB),
+    "StateMachine.previousBytesMax": (record_bytes, 4 * KIB),
+    "ServingLimits.unreservedRequestBytesMax": (request_bytes, 16 * KIB),
+    "ServingLimits.unreservedRequestBytesMax of a body": (json_bytes, 16 * KIB),
+    "ServingLimits.sharedEventBytesMin": (event_bytes, 16 * KIB),
     "Gateway.loopBytesMax": (json_bytes, 64 * KIB),
-    "ReadWork.copiedBytesMax": (answer_bytes, 64 * KIB),
-    "WatchHub.pendingBytesMax": (event_bytes, 64 * KIB),
+    "ReadLimits.copiedBytesMax": (answer_bytes, 64 * KIB),
+    "ServingLimits.watchBatchBytes": (event_bytes, 64 * KIB),
     "NetLimits.writeBytes": (json_bytes, 256 * KIB),
-    "WatchStream.queuedBytesMax, UnaryExchange.wholeBytesMax": (event_bytes, 256 * KIB),
+    "ServingLimits.watchStreamBytesMax, UnaryExchange.wholeBytesMax": (event_bytes, 256 * KIB),
     "HTTPLimits.windowBytes": (request_bytes, MIB),
 }
 # Some constants also count a header or an envelope, which is smaller than this.
 ENVELOPE = 300
 # The constant in the sources, and the number of keys that reaches it.
 COUNTS = {
-    "Transaction.briefMax": 8,
-    "AnswerAssembly.keptPiecesMax": 512,
+    "Transaction.fewKeysMax": 8,
     "RequestSchema.fewFields": 4096 // 5,
-    "ReadWork.portion, LeaseService.listedMax": 1024,
-    "KVService.immediateWorkMax": 2048,
+    "ReadLimits.portionWork, LeaseService.listedMax": 1024,
+    "KVService.immediateWork": 2048,
 }
 
 

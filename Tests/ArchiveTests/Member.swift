@@ -52,7 +52,6 @@ final class QuickDisk: Disk {
     func allocate(_ file: OpenFile, size: UInt64) throws(DiskError) {}
     func truncate(_ file: OpenFile, size: UInt64) throws(DiskError) { try real.truncate(file, size: size) }
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {}
-    var backlog: UInt64 { 0 }
     func lock(_ file: OpenFile) throws(DiskError) -> Bool { true }
     func list(_ directory: String) throws(DiskError) -> [String]? { try real.list(directory) }
     func remove(_ path: String) throws(DiskError) { try real.remove(path) }

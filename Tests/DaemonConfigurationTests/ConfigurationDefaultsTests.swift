@@ -1,3 +1,4 @@
+import Net
 import Testing
 
 @testable import DaemonConfiguration
@@ -20,7 +21,6 @@ private func problem(of cluster: InitialCluster, _ configuration: ServerConfigur
         expected.member.dataDirectory = "default.etcd"
         expected.member.walDirectory = "default.etcd/member/wal"
         expected.storage.quotaBackendBytes = 2 << 30
-        expected.storage.batchInterval = .milliseconds(100)
         expected.storage.batchLimit = 10_000
         expected.compaction.batchLimit = 1000
         expected.compaction.sleepInterval = .milliseconds(10)

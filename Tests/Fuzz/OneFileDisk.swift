@@ -34,7 +34,6 @@ final class OneFileDisk: Disk {
     func truncate(_ file: OpenFile, size: UInt64) throws(DiskError) { refuse() }
     func sync(_ file: OpenFile) throws(DiskError) { refuse() }
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) { refuse() }
-    var backlog: UInt64 { 0 }
     func freeBytes(at path: String) -> UInt64? { nil }
     func lock(_ file: OpenFile) throws(DiskError) -> Bool { refuse() }
     func createDirectory(_ path: String) throws(DiskError) { refuse() }

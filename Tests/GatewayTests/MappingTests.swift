@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import SwiftProtobuf
 import Testing
+import Wire
 
 @testable import Gateway
 

@@ -13,6 +13,7 @@ import Testing
                 .with { ($0.key, $0.version) = (Data("k\(number)".utf8), 300) }
             }
             $0.responseRange.count = 50
+            $0.responseRange.kvs[7].value = Data((0..<size + 500).map { UInt8(truncatingIfNeeded: $0) })
         }
         let answer = TxnResponse.with {
             ($0.header.revision, $0.succeeded) = (7, true)
@@ -27,7 +28,7 @@ import Testing
         while !writer.isFinished {
             let before = text.count
             let hasWritten = writer.write(into: &text, limit: before + 10)
-            #expect(size > 100 || text.count < before + 1000)
+            #expect(text.count < before + (size > 100 ? 70_000 : 1000))
             if hasWritten { continue }
             try #require(!rest.isEmpty && writer.heldBytes < 10)
             writer.add(Array(rest.prefix(size)))

@@ -20,31 +20,25 @@ import Testing
         #expect(disk.syncedBacklogs.allSatisfy { $0 < 2 << 20 })
     }
 
-    @Test func `large saves get few zeros, and a segment that is needed waits for no more`() throws {
+    @Test func `large saves get no zeros, and a segment that is needed waits for no more`() throws {
         let preparation = SegmentPreparation(disk: disk, path: "/0.tmp", options: LogOptions())
         for _ in 0..<8 { preparation.follow(saveOf: 6 << 20) }
         disk.close(try preparation.finish())
-        #expect((1...4 << 20).contains(disk.syncedBacklogs.reduce(0, +)))
+        #expect(disk.syncedBacklogs.reduce(0, +) <= Limits.fillChunkSize)
     }
 
     @Test(arguments: [false, true])
     func `a snapshot is synced in small portions unless the log is`(isLogSynced: Bool) throws {
-        let log = try disk.open("/log", .create(permissions: 0o600))
         try disk.createDirectory("/snap")
         let metadata = SnapshotMetadata(id: entryID(1, 1), configuration: ConfigurationState(voters: []))
         var writer = try SnapshotWriter(in: SnapshotDirectory("/snap", disk: disk), metadata: metadata)
         var chance = Seeded(seed: 1)
         let value = (0..<256 << 10).map { _ in UInt8(truncatingIfNeeded: chance.next()) }
-        var syncs = 0
         for _ in 0..<24 {
             try unsafe writer.append(
                 bucket: "key", key: value.span.bytes.extracting(first: 8), value: value.span.bytes)
-            let steps = disk.steps
-            try writer.limitBacklog()
-            syncs += disk.steps - steps
-            #expect(disk.backlog <= 1 << 20)
-            if isLogSynced { try disk.sync(log) }
+            if isLogSynced { disk.pacer.with { $0.logSynced(bytes: 0, in: .zero, at: .zero) } }
         }
-        #expect(syncs == (isLogSynced ? 0 : 6))
+        #expect(disk.syncedBacklogs.count == (isLogSynced ? 0 : 6))
     }
 }

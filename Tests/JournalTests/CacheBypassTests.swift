@@ -82,6 +82,15 @@ import Testing
         }
     }
 
+    @Test(arguments: [(512, 1024..<2048), (4096, 0..<4096)])
+    func `a save writes only the blocks that it changes`(unit: Int, expected: Range<Int>) {
+        var buffer = RecordBuffer(checksum: 0, tail: [UInt8](repeating: 1, count: 1200))
+        buffer.append(entry(1, [UInt8](repeating: 7, count: 600)))
+        var written = 0..<0
+        buffer.withBlocks(of: unit) { offset, bytes in written = Int(offset)..<Int(offset) + bytes.byteCount }
+        #expect(written == expected)
+    }
+
     /// Bytes of an entry's record.
     private static func size(_ entry: Entry) -> UInt64 {
         var buffer = RecordBuffer(checksum: 0)

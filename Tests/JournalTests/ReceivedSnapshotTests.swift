@@ -1,8 +1,9 @@
-import Journal
 import Raft
 import Simulation
 import TestSupport
 import Testing
+
+@testable import Journal
 
 @Suite struct `Received snapshot` {
     private let metadata = SnapshotMetadata(
@@ -44,6 +45,18 @@ import Testing
             #expect(try contents(summary.path, on: survivor) == bytes)
             #expect(survivor.list("/snap")?.count == 1)
         }
+    }
+
+    @Test(arguments: [1, 100, 1 << 20]) func `a sound file needs no second reading`(pieceSize: Int) throws {
+        let (bytes, disk) = (try snapshot(), SimulatedDisk())
+        try disk.createDirectory("/snap")
+        let file = try UnfinishedFile("/snap/tmp", disk: disk)
+        let blocks = try ArrivingBlocks(of: file.path, on: disk)
+        for start in stride(from: 0, to: bytes.count, by: pieceSize) {
+            try file.append(Array(bytes[start...].prefix(pieceSize)))
+            blocks.verify(upTo: file.size)
+        }
+        #expect(try withExtendedLifetime(file) { try blocks.endsWithTheirFooter() })
     }
 
     @Test func `a flipped byte, a cut or another position leaves nothing behind`() throws {

@@ -233,36 +233,3 @@ private let metadata = SnapshotMetadata(
         #expect(disk.list("/snap") == [])
     }
 }
-
-@Suite struct ThrottleTests {
-    @Test func `work is stretched to its share of one core`() {
-        var throttle = Throttle(share: 0.1)
-        #expect(throttle.pause(processor: 500, wall: 0) == .zero)
-        // 5 ms of work in 5 ms: 45 ms of rest.
-        #expect(throttle.pause(processor: 5_000_500, wall: 5_000_000) == .milliseconds(45))
-        // Rested 45 ms and worked 1 ms more.
-        #expect(throttle.pause(processor: 6_000_500, wall: 51_000_000) == .milliseconds(9))
-    }
-
-    @Test func `short pauses are added up`() {
-        var throttle = Throttle(share: 0.5)
-        let pauses = (0...4).map { throttle.pause(processor: $0 * 250_000, wall: $0 * 250_000) }
-        #expect(pauses == [.zero, .zero, .zero, .zero, .milliseconds(1)])
-    }
-
-    @Test func `a long wait excuses only a short burst`() {
-        var throttle = Throttle(share: 0.5)
-        _ = throttle.pause(processor: 0, wall: 0)
-        #expect(throttle.pause(processor: 0, wall: 60_000_000_000) == .zero)
-        #expect(throttle.pause(processor: 30_000_000, wall: 60_030_000_000) == .milliseconds(20))
-    }
-
-    @Test func `the clocks it reads move`() {
-        var throttle = Throttle(share: 0.00001)
-        _ = throttle.pause()
-        var sum: UInt64 = 0
-        for number: UInt64 in 0..<200_000 { sum &+= number }
-        #expect(sum > 0)
-        #expect(throttle.pause() > .zero)
-    }
-}

@@ -79,7 +79,7 @@ import Testing
         try keyspace.compact(at: 25_000)
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
-        // The writes of two transactions allow the second more pages than it needs.
+        flusher.compactionPagesMax = 250
         for _ in 0..<250 { keyspace.put("other", "1") }
         keyspace.enqueueFlush([], position: 2)
         _ = try flusher.flush()
@@ -92,13 +92,7 @@ import Testing
         #expect(try stored(keyspace).count == 511)
     }
 
-    @Test(arguments: [
-        ([0, 0], [32, 32]), ([150, 150], [32, 150]), ([200, 0], [32, 32]), ([5, 200], [32, 32]),
-        ([40, 200], [32, 80]),
-    ])
-    func `scattered records are deleted from few pages at a time, or as fast as others keep being written`(
-        written: [Int], deleted: [Int]
-    ) throws {
+    @Test func `scattered records are deleted from as many pages at a time as are allowed`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
         let keyspace = try Keyspace(in: scratch)
@@ -111,15 +105,15 @@ import Testing
         try keyspace.compact(at: revision)
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
-        for (turn, (written, deleted)) in zip(written, deleted).enumerated() {
-            for number in 0..<written { keyspace.put("other\(number)", "1") }
-            keyspace.enqueueFlush([], position: UInt64(2 + turn))
+        for deleted in [32, 150] {
+            flusher.compactionPagesMax = deleted
             let slice = try flusher.compact()
             #expect(slice.isFlushDue && slice.sliceShare == Double(deleted) / 1000)
-            #expect(try flusher.flush().deleted == deleted)
+            let report = try flusher.flush()
+            #expect(report.deleted == deleted && report.compactedPages == deleted)
         }
         try drain(keyspace, &flusher)
-        #expect(try stored(keyspace).count == 1600 + written.reduce(0, +))
+        #expect(try stored(keyspace).count == 1600)
         #expect(keyspace.hashes.withLock { $0.traces(from: revision)?.first?.deleted.count } == 400)
         keyspace.checkInvariants()
     }
@@ -148,8 +142,7 @@ import Testing
         #expect(try flusher.flush().deleted == 0)
         #expect(try !flusher.compact().isFlushDue, "a flush would be for nothing")
         keyspace.endDump()
-        let floor = WatchFloor(50, succession: 0)
-        keyspace.watchFloors.withLock { $0.add(floor) }
+        let floor = WatchFloor(50, succession: 0, in: keyspace.needed)
         #expect(try flusher.flush().deleted == 0)
         floor.move(to: 101)
         #expect(try flusher.flush().deleted == 98)

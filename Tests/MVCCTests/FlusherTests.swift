@@ -68,17 +68,18 @@ import Testing
         defer { withExtendedLifetime(scratch) {} }
         let keyspace = try Keyspace(in: scratch)
         var flusher = Flusher(keyspace)
-        #expect(!keyspace.isFlushDue() && !keyspace.isOverfull)
+        #expect(keyspace.flushDelay() == nil && !keyspace.isOverfull)
         let value = [UInt8](repeating: 1, count: 1 << 20)
         for number in 0..<9 { keyspace.put(bytes("k\(number)"), value) }
-        #expect(keyspace.isFlushDue() && !keyspace.isOverfull)
+        keyspace.enqueueFlush([], position: 1)
+        #expect(keyspace.flushDelay() == .zero && !keyspace.isOverfull)
         for number in 0..<60 { keyspace.put(bytes("k\(number)"), value) }
         #expect(keyspace.isOverfull)
         keyspace.enqueueFlush([], position: 1)
         let waiter = TestThread { keyspace.awaitRoom() }
         _ = try flusher.flush()
         waiter.join()
-        #expect(!keyspace.isOverfull && !keyspace.isFlushDue())
+        #expect(!keyspace.isOverfull && keyspace.flushDelay() == nil)
         #expect(keyspace.memory.unflushedBytes == 0)
         #expect(keyspace.memory.tailBytes < 3 << 20)
     }
@@ -88,7 +89,29 @@ import Testing
         defer { withExtendedLifetime(keyspaceScratch) {} }
         let keyspace = try Keyspace(in: keyspaceScratch)
         for number in 0..<10_000 { keyspace.put("k\(number % 10)", "") }
-        #expect(keyspace.isFlushDue() && !keyspace.isFlushDue(records: 10_001))
+        keyspace.enqueueFlush([], position: 1)
+        #expect(keyspace.flushDelay() == .zero)
+        #expect(keyspace.flushDelay(FlushPolicy(limit: 10_001)) == .milliseconds(100))
+        #expect(keyspace.flushDelay(FlushPolicy(interval: .seconds(60), limit: 10_001)) == .seconds(60))
+    }
+
+    @Test(arguments: [
+        (1_000_000, 2499, Bucket.lease, 5000), (1 << 20, 1, .lease, 100), (1, 2500, .lease, 100),
+        (1, 1, .members, 100),
+    ])
+    func `a flush waits until it pays`(size: Int, entries: Int, bucket: Bucket, delay: Int) throws {
+        let scratch = Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        let keyspace = try Keyspace(in: scratch)
+        var flusher = Flusher(keyspace)
+        keyspace.put([1], [UInt8](repeating: 1, count: size))
+        keyspace.enqueueFlush([BucketChange(bucket, key: [1], value: [2])], position: UInt64(entries))
+        #expect(keyspace.flushDelay() == .milliseconds(delay))
+        #expect(keyspace.flushDelay(FlushPolicy(interval: .milliseconds(7))) == .milliseconds(7))
+        _ = try flusher.flush()
+        #expect(keyspace.flushDelay() == nil && keyspace.unflushedBytes == 0)
+        keyspace.enqueueFlush([], position: UInt64(entries + 1))
+        #expect(keyspace.flushDelay() == .seconds(5))
     }
 
     @Test func `a compaction makes a flush due, because somebody may wait for its end`() throws {
@@ -98,11 +121,11 @@ import Testing
         var flusher = Flusher(keyspace)
         keyspace.put("k", "")
         try keyspace.compact(at: keyspace.currentRevision)
-        #expect(!keyspace.isFlushDue())
+        #expect(keyspace.flushDelay() == nil)
         keyspace.enqueueFlush([], position: 1)
-        #expect(keyspace.isFlushDue())
+        #expect(keyspace.flushDelay() == .zero)
         _ = try flusher.flush()
-        #expect(!keyspace.isFlushDue())
+        #expect(keyspace.flushDelay() == nil)
     }
 
     @Test func `a selection reads its records after flush, compaction and defragmentation`() throws {
@@ -128,5 +151,11 @@ import Testing
             selection.release()
             #expect(throws: MVCCError.self) { try selection.record(0) }
         }
+    }
+}
+
+extension Keyspace {
+    fileprivate func flushDelay(_ policy: FlushPolicy = FlushPolicy()) -> Duration? {
+        unflushedWork.map { policy.delay(at: policy.urgency(of: $0)) }
     }
 }

@@ -19,7 +19,7 @@ import Testing
             expected.append(match)
         }
         #expect(Array(list) == expected)
-        #expect(list.fieldBytes(from: 1) == matches[1].fieldSize + matches[2].fieldSize)
-        #expect(list.fieldBytes(from: 3) == 0)
+        #expect(list.fieldBytes(of: 1..<3) == matches[1].fieldSize + matches[2].fieldSize)
+        #expect(list.fieldBytes(of: 3..<3) == 0)
     }
 }

@@ -111,8 +111,8 @@ import Testing
     @Test func `a pin keeps its revision through a compaction, and sees a part of a write`() throws {
         let keyspace = try filled(3)
         var flusher = Flusher(keyspace)
-        let pin = keyspace.pin()
         _ = try keyspace.delete(.all)
+        let pin = keyspace.pin(from: 2)
         keyspace.put("z", "later")
         try keyspace.compact(at: 4)
         keyspace.enqueueFlush([], position: 1)
@@ -120,7 +120,8 @@ import Testing
         var options = SelectionOptions()
         options.keysMax = 100
         for changes in 0...2 {
-            let portion = try pin.select(.all, revision: 2, changes: Int64(changes), options: options)
+            let portion = pin.select(
+                .all, revision: 2, changes: Int64(changes), options: options, through: keyspace.makeReader())
             #expect(portion.count == 3 - changes)
             #expect(try Model.Pair(portion.record(0))?.key == Self.key(changes))
         }
@@ -131,16 +132,40 @@ import Testing
         #expect(keyspace.memory.keys == 1)
     }
 
-    @Test func `a pin lapses when one wait for the client is too long, and in any case`() {
-        let second: Int64 = 1_000_000_000
-        var reads = ParkedReads()
-        let (slow, busy) = (reads.pin(revision: 2, now: 0), reads.pin(revision: 2, now: 0))
-        reads.setWaiting(true, slow, now: 40 * second)
-        reads.setWaiting(false, slow, now: 60 * second)
-        reads.setWaiting(true, slow, now: 100 * second)
-        #expect(reads.holds(slow, now: 129 * second) && !reads.holds(slow, now: 131 * second))
-        reads.setWaiting(false, slow, now: 132 * second)
-        #expect(!reads.holds(slow, now: 133 * second))
-        #expect(reads.holds(busy, now: 299 * second) && !reads.holds(busy, now: 301 * second))
+    private let second: Int64 = 1_000_000_000
+
+    @Test(arguments: [(false, 30), (true, 2)])
+    func `a stalled read lapses only when a compaction passes it`(isUrgent: Bool, seconds: Int64) {
+        let needed = NeededRevisions()
+        let (stalled, working) = (needed.hold(2, mayLapse: true), needed.hold(3, mayLapse: true))
+        needed.setStalled(stalled, since: 0)
+        if isUrgent { needed.makeUrgent(through: 4) }
+        #expect(needed.allowsCompaction(at: 2, now: 0) && needed.isOperatorWaiting == isUrgent)
+        #expect(!needed.allowsCompaction(at: 3, now: seconds * second - 1))
+        #expect(!needed.allowsCompaction(at: 4, now: seconds * second) && needed.isHeld(stalled))
+        #expect(needed.allowsCompaction(at: 3, now: seconds * second))
+        #expect(!needed.isHeld(stalled) && needed.isHeld(working) && needed.lapsedCount == 1)
+    }
+
+    @Test(arguments: [false, true])
+    func `a compaction waits five minutes for a client, and for ever for the member`(isClient: Bool) {
+        let needed = NeededRevisions()
+        _ = needed.hold(2, mayLapse: isClient)
+        let allowed = [1000, 1299, 1300].map { needed.allowsCompaction(at: 3, now: $0 * second) }
+        #expect(allowed == [false, false, isClient])
+    }
+
+    @Test func `a defragmentation finishes the compaction that a stalled read held back`() throws {
+        let keyspace = try filled(3)
+        var flusher = Flusher(keyspace, clock: { 3_000_000_000 })
+        let pin = keyspace.pin()
+        pin.setStalled(since: 0)
+        _ = try keyspace.delete(.all)
+        keyspace.put("z", "later")
+        try keyspace.compact(at: 4)
+        keyspace.enqueueFlush([], position: 1)
+        for _ in 0..<3 { #expect(try flusher.flush().deleted == 0) }
+        try flusher.defragment()
+        #expect(try keyspace.environment.read().count(.key) == 1 && !pin.isIntact)
     }
 }

@@ -64,13 +64,13 @@ import Testing
         let keyspace = try Keyspace(in: scratch)
         var flusher = Flusher(keyspace)
         for round in 0..<2 { for number in 0..<100 { keyspace.put(Self.key(number), [UInt8(round)]) } }
-        keyspace.walks.withLock { $0.begin(101) }
+        let hold = keyspace.needed.hold(101)
         try keyspace.compact(at: 201)
         keyspace.enqueueFlush([], position: 1)
         for _ in 0..<5 { _ = try flusher.flush() }
         #expect(keyspace.memory.olderChanges == 100)
         #expect(try keyspace.environment.read().count(.key) == 200)
-        keyspace.walks.withLock { $0.end(101) }
+        keyspace.needed.release(hold)
         try drain(keyspace, &flusher)
         #expect(try keyspace.environment.read().count(.key) == 100)
         #expect(keyspace.memory.olderChanges == 0)

@@ -1,4 +1,5 @@
 import Backend
+import Scheduling
 import TestSupport
 import Testing
 
@@ -47,9 +48,11 @@ private func key(_ number: Int) -> String { "k" + String(10_000 + number).dropFi
 @Suite struct WatchTurnTests {
     @Test func `the many watchers of one client are served in portions, behind the one of another`() throws {
         let stage = try Stage()
-        let leaked = (0..<5000).map { _ in stage.watch("k", "l") { $0.client = 1 } }
-        let same = stage.watch("k", "l") { $0.client = 2 }
-        let other = stage.watch("x") { $0.client = 2 }
+        let leaked = (0..<5000).map { number in
+            stage.watch("k", "l") { $0.lane = Lane(client: 1, part: number % 1000) }
+        }
+        let same = stage.watch("k", "l") { $0.lane = Lane(client: 2, part: 0) }
+        let other = stage.watch("x") { $0.lane = Lane(client: 2, part: 0) }
         for value in 1...3 { stage.keyspace.put("k", "\(value)") }
         stage.keyspace.put("x", "1")
         try stage.turns { stage.sink.events(same).count == 3 && stage.sink.events(other).count == 1 }
@@ -61,8 +64,8 @@ private func key(_ number: Int) -> String { "k" + String(10_000 + number).dropFi
 
     @Test func `many watchers of a busy key do not keep the others behind`() throws {
         let stage = try Stage()
-        for _ in 0..<1000 { _ = stage.watch("k") { $0.client = 1 } }
-        let other = stage.watch("x") { $0.client = 2 }
+        for _ in 0..<1000 { _ = stage.watch("k") { $0.lane = Lane(client: 1, part: 0) } }
+        let other = stage.watch("x") { $0.lane = Lane(client: 2, part: 0) }
         for value in 1...1000 { stage.keyspace.put("k", "\(value)") }
         stage.keyspace.put("x", "1")
         #expect(try stage.turns { !stage.sink.events(other).isEmpty }.count < 20)
@@ -82,7 +85,7 @@ private func key(_ number: Int) -> String { "k" + String(10_000 + number).dropFi
         let watcher = stage.watch("k", "l", from: 1)
         stage.sink.full = [watcher]
         #expect(try stage.turns().count == 1)
-        #expect(stage.hub.work < 2 * WatchHub.Cost.move)
+        #expect(stage.hub.work < 2 * Cost.step)
     }
 
     @Test func `a large deletion comes in parts of one response, though it is compacted meanwhile`() throws {
@@ -169,9 +172,9 @@ private func key(_ number: Int) -> String { "k" + String(10_000 + number).dropFi
                 }
             case 3:
                 let from = [0, max(1, current - Int64(random.below(9))), current + 3][random.below(3)]
-                let (wantsPrevious, client) = (random.one(in: 2), UInt64(random.below(3)))
+                let (wantsPrevious, client) = (random.one(in: 2), random.below(3))
                 let id = stage.watch(key(keys.lowerBound), key(keys.upperBound), from: from) {
-                    ($0.wantsPrevious, $0.client) = (wantsPrevious, client)
+                    ($0.wantsPrevious, $0.lane) = (wantsPrevious, Lane(client: client, part: step % 2))
                 }
                 watchers.append((id, keys, from == 0 ? current + 1 : from, wantsPrevious))
             case 4 where watchers.count > 5: stage.hub.cancel(watchers.remove(at: random.below(5)).id)
@@ -204,7 +207,7 @@ private func key(_ number: Int) -> String { "k" + String(10_000 + number).dropFi
             let isEnded = stage.sink.compacted[watcher.id].map { $0 > watcher.from } ?? false
             #expect(isRight && (events.count == expected.count || isEnded && events.count < expected.count))
         }
-        #expect(stage.hub.laggingCount == 0 && stage.hub.passages.isEmpty)
+        #expect(stage.hub.laggingCount == 0 && stage.hub.heavyReads.isEmpty)
         #expect(stage.hub.floor?.revision == stage.keyspace.currentRevision + 1)
     }
 }

@@ -50,7 +50,7 @@ import Testing
 
     /// Runs `reader` while a thread writes that has no place for a file. Returns the failure of that thread.
     private func besidePatientWriter(_ reader: () -> Void) -> DiskError? {
-        let writing = Meanwhile("backup") { [copy, bytes] () -> DiskError? in
+        let writing = BackgroundValue("backup") { [copy, bytes] () -> DiskError? in
             defer { copy.end() }
             let writer = BackupWriter(to: copy, directory: "/nonexistent", patience: .seconds(600))
             do throws(DiskError) { try Self.write(bytes, with: writer) } catch { return error }

@@ -51,7 +51,7 @@ private final class Loopless {
             bell.wait(timeout: .milliseconds(5))
         }
         // Beside other tests the disk is slow.
-        try path.replica.work { $0.worker.shortPath.briskWrite = .max }
+        try path.replica.work { $0.worker.shortPath.writeTimeMax = .max }
     }
 
     deinit { member.stop() }

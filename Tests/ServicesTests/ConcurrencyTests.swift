@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import HTTP
+import Scheduling
 import SwiftProtobuf
 import Testing
 
@@ -149,6 +150,6 @@ import Testing
             $0.value = data(String(repeating: "v", count: 1 << 20))
         }
         for _ in 0..<10 { let _: ProclaimResponse = try member.call(.proclaim, proclaim) }
-        #expect(member.services.concurrency.open.count == 1 && member.memory.usedBytes < 3 << 20)
+        #expect(member.services.concurrency.open.count == 1 && member.scheduler.held.bytes < 3 << 20)
     }
 }

@@ -176,7 +176,7 @@ import Testing
                 $0.physical = true
             }, end: true)
         #expect(member.status(stream) == nil)
-        member.services.take(.compacted(through: 5))
+        member.services.handle(.compacted(through: 5))
         member.run()
         #expect(member.status(stream)?.code == 0)
     }

@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import Raft
+import Scheduling
 import Store
 import SwiftProtobuf
 import Synchronization
@@ -38,7 +39,7 @@ import Testing
         member.workPasswords()
         let answer = try #require(try member.responses(keys, LeaseTimeToLiveResponse.self).first)
         #expect(Set(answer.keys.map(text)) == Set(Self.keys) && answer.grantedTtl == 100)
-        #expect(member.services.isDrained && member.memory.usedBytes == 0)
+        #expect(member.services.isDrained && member.scheduler.held.bytes == 0)
     }
 
     @Test func `does not show a lease without its keys that is revoked meanwhile`() throws {

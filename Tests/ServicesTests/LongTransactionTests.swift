@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import HTTP
+import Scheduling
 import Store
 import SwiftProtobuf
 import Testing
@@ -23,7 +24,7 @@ import Testing
         }
         #expect(try ask("c").responses.count == 51)
         #expect(throws: TestMember.Failure(code: 7, text: "etcdserver: permission denied")) { try ask("z") }
-        #expect(member.services.isDrained && member.memory.usedBytes == 0)
+        #expect(member.services.isDrained && member.scheduler.held.bytes == 0)
     }
 
     @Test func `is refused while the store is corrupt, as by etcd`() throws {

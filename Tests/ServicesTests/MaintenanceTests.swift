@@ -82,7 +82,7 @@ import Testing
         let stream = member.open(.snapshot)
         try member.send(stream, SnapshotRequest(), end: true)
         let id = try #require(member.engine.take(\.operations).first?.0)
-        member.services.take(.performed(id, .snapshot(copy, size: size)))
+        member.services.handle(.performed(id, .snapshot(copy, size: size)))
         member.run()
         return (stream, copy, id)
     }
@@ -93,7 +93,7 @@ import Testing
         let (stream, copy, id) = try beginSnapshot(of: 30 * 32_768 + 3, on: member)
         for blob in blobs {
             #expect(copy.offer(blob))
-            member.services.take(.copied(id))
+            member.services.handle(.copied(id))
             member.run()
         }
         copy.end()
@@ -112,7 +112,7 @@ import Testing
         let member = try TestMember()
         let (stream, copy, id) = try beginSnapshot(of: 1 << 20, on: member)
         copy.end(failure: "snapshot: no space left on device")
-        member.services.take(.copied(id))
+        member.services.handle(.copied(id))
         member.run()
         #expect(member.status(stream) == Failure(code: 2, text: "snapshot: no space left on device"))
     }

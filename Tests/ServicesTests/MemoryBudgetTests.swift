@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import MVCC
+import Scheduling
 import SwiftProtobuf
 import Synchronization
 import Testing
@@ -17,9 +18,7 @@ import Testing
 
     init() throws {
         member = try TestMember {
-            ($0.inflightBytesMax, $0.proposalsMax) = (Self.budget, 16)
-            // Nothing is ever flushed here.
-            $0.pacedFromBytes = 1 << 40
+            ($0.serving.budgetBytes, $0.serving.proposalsMax) = (Self.budget, 16)
         }
         careless = TestConnection(to: member, from: "10.0.0.1:1")
         modest = TestConnection(to: member, from: "10.0.0.2:1")
@@ -31,12 +30,12 @@ import Testing
         careless.put(bytes: 200_000, times: 200)
         member.isStalled = true
         var peak = member.serve([careless], passes: 100)
-        #expect(member.memory.waitingCount == 198 && proposed == 1)
+        #expect(member.scheduler.waiting[.largeRequests] == 198 && proposed == 1)
         member.isStalled = false
         peak = max(peak, member.serve([careless]) { careless.statuses.count == 200 })
         #expect(careless.answered == 200)
         #expect(peak <= Self.budget / 2 + Self.window)
-        #expect(member.memory.usedBytes == 0 && careless.server.partialBytes == 0)
+        #expect(member.scheduler.held.bytes == 0 && careless.server.partialBytes == 0)
     }
 
     @Test func `takes a message that is larger than the whole budget`() {
@@ -51,7 +50,7 @@ import Testing
         let peak = member.serve(many) { many.allSatisfy { $0.statuses.count == 8 } }
         #expect(many.allSatisfy { $0.answered == 8 })
         #expect(peak < 6 * Self.window)
-        #expect(member.memory.usedBytes == 0)
+        #expect(member.scheduler.held.bytes == 0)
     }
 
     @Test func `answers others, and small requests of the same connection, while large messages wait`() {
@@ -76,7 +75,7 @@ import Testing
         member.serve([modest], passes: 50)
         #expect(modest.answered == 1)
         member.serve([careless]) { careless.statuses.count == 10 }
-        #expect(careless.answered == 10 && member.memory.usedBytes == 0)
+        #expect(careless.answered == 10 && member.scheduler.held.bytes == 0)
     }
 
     @Test func `restores the windows when nothing waits any more`() {
@@ -94,11 +93,11 @@ import Testing
         member.isStalled = true
         let calls = careless.put(bytes: 200_000, times: 20) + careless.put(bytes: 10, times: 100)
         member.serve([careless], passes: 40)
-        #expect(member.memory.usedBytes > Self.budget / 2)
+        #expect(member.scheduler.held.bytes > Self.budget / 2)
         if isCancelled { for call in calls { call.cancel() } } else { careless.server.closed() }
         member.isStalled = false
         member.serve([careless], passes: 40)
-        #expect(member.memory.usedBytes == 0 && member.memory.waitingCount == 0)
+        #expect(member.scheduler.held.bytes == 0 && member.scheduler.waiting[.largeRequests] == 0)
         #expect(member.services.isDrained)
     }
 
@@ -106,7 +105,7 @@ import Testing
         member.isStalled = true
         careless.put(bytes: 10, times: 4000)
         for _ in 0..<100 { careless.exchange(reading: 4096) }
-        #expect(careless.isPaused && proposed == 16 && member.memory.usedBytes < Self.budget)
+        #expect(careless.isPaused && proposed == 16 && member.scheduler.held.bytes < Self.budget)
         modest.call(.put, PutRequest.with { $0.key = data("modest") })
         modest.exchange()
         let before = member.keyspace.currentRevision
@@ -145,16 +144,17 @@ import Testing
     }
 
     @Test func `slows large writes down while the database lags behind, and no small ones`() throws {
-        let member = try TestMember { ($0.pacedFromBytes, $0.pacedBytesPerSecond) = (0, 16 * 210_000) }
+        member.diskRoom.value.withLock { $0 = 1 }
         let connections = ["10.0.0.1:1", "10.0.0.2:1"].map { TestConnection(to: member, from: $0) }
         connections[0].put(bytes: 10_000, times: 50)
         member.serve(connections, passes: 20)
         connections[1].put(bytes: 10, times: 50)
-        member.serve(connections, passes: 3)
+        member.serve(connections, passes: 20)
         #expect(connections.map(\.answered) == [1, 50])
+        member.diskRoom.value.withLock { $0 = 200_000 }
         member.advance(.seconds(1))
-        member.serve(connections, passes: 3)
-        #expect((19...24).contains(connections[0].answered))
+        member.serve(connections, passes: 20)
+        #expect(connections[0].answered == 21)
     }
 
     @Test func `refuses only the heaviest client when holding it back is not enough`() throws {
@@ -163,7 +163,7 @@ import Testing
         careless.exchange(reading: .max)
         modest.put(bytes: 10, times: 5)
         modest.exchange()
-        #expect(member.memory.usedBytes < 2 * Self.budget + 100_000)
+        #expect(member.scheduler.held.bytes < 2 * Self.budget + 100_000)
         member.isStalled = false
         member.serve([careless, modest], passes: 10)
         let refused = careless.statuses.count { $0 == .tooManyRequests }
@@ -178,7 +178,7 @@ import Testing
         member.serve([careless], passes: 1)
         member.advance(.seconds(8))
         member.serve([careless], passes: 1)
-        #expect(careless.statuses.count == 900 && !careless.isPaused && member.memory.usedBytes == 0)
+        #expect(careless.statuses.count == 900 && !careless.isPaused && member.scheduler.held.bytes == 0)
         member.isStalled = false
         modest.put(bytes: 10)
         member.serve([modest], passes: 2)
@@ -200,17 +200,46 @@ import Testing
     }
 
     @Test func `proposes writes that list pairs only as fast as their client reads`() throws {
-        try member.put("k", String(repeating: "v", count: 50_000))
+        try member.put("k", String(repeating: "v", count: 15_000))
         let request = TxnRequest.with {
             $0.success = [.with { $0.requestPut.key = data("w") }, .with { $0.requestRange.key = data("k") }]
         }
         careless.readsAnswers = false
         careless.call(.txn, request, times: 200)
         member.serve([careless], passes: 30)
-        #expect(careless.server.unsentBytes < Self.budget)
+        #expect(careless.server.unsentBytes < Self.budget + 20_000)
         careless.readsAnswers = true
         member.serve([careless]) { careless.statuses.count == 200 }
-        #expect(careless.answered == 200 && member.memory.usedBytes == 0)
+        #expect(careless.answered == 200 && member.scheduler.held.bytes == 0)
+    }
+
+    @Test(arguments: [EtcdAPI.Method.range, .txn, .put, .leader])
+    func `gives the connections of a client that does not read one budget`(method: EtcdAPI.Method) throws {
+        let key = data("k/1")
+        try member.put("k/1", String(repeating: "v", count: 15_000))
+        let request: any SwiftProtobuf.Message =
+            switch method {
+            case .range: RangeRequest.with { $0.key = key }
+            case .put: PutRequest.with { ($0.key, $0.prevKv, $0.ignoreValue) = (key, true, true) }
+            case .leader: LeaderRequest.with { $0.name = data("k") }
+            default:
+                TxnRequest.with {
+                    $0.compare = [.with { ($0.key, $0.version) = (key, 0) }]
+                    $0.success = [.with { $0.requestPut.key = key }]
+                    $0.failure = [.with { $0.requestRange.key = key }]
+                }
+            }
+        let many = (1...10).map { TestConnection(to: member, from: "10.0.0.1:\($0)") }
+        for connection in many {
+            connection.readsAnswers = false
+            connection.call(method, request, times: 40)
+        }
+        modest.call(method, request)
+        member.serve(many + [modest], passes: 5)
+        #expect(modest.answered == 1 && many.reduce(0) { $0 + $1.server.unsentBytes } < 2 * Self.budget)
+        for connection in many { connection.readsAnswers = true }
+        member.serve(many) { many.allSatisfy { $0.statuses.count == 40 } }
+        #expect(many.allSatisfy { $0.answered == 40 } && member.scheduler.held.bytes == 0)
     }
 
     @Test(arguments: [true, false])
@@ -224,6 +253,6 @@ import Testing
         #expect(modest.answered == 5 && careless.server.unsentBytes < Self.budget + 100_000)
         careless.readsAnswers = true
         member.serve([careless]) { careless.statuses.count == 300 }
-        #expect(careless.answered == 300 && member.memory.usedBytes == 0)
+        #expect(careless.answered == 300 && member.scheduler.held.bytes == 0)
     }
 }

@@ -56,7 +56,7 @@ import Testing
 
     @Test func `remembers a bounded number of clients, the busiest among them`() {
         let now = MonotonicTime(nanoseconds: 0)
-        let ledger = ClientLedger(memoryBytes: 1 << 20, now: now)
+        let ledger = ClientLedger(now: now)
         for number in 0..<10_000 {
             let account = ledger.open(remote: "host\(number):1", commonName: nil)
             account.countCall()
@@ -70,7 +70,7 @@ import Testing
 
     @Test func `charges the delivery of events to those who watch`() {
         let now = MonotonicTime(nanoseconds: 0)
-        let ledger = ClientLedger(memoryBytes: 1 << 20, now: now)
+        let ledger = ClientLedger(now: now)
         let accounts = ["a:1", "b:1", "c:1"].map { ledger.open(remote: $0, commonName: nil) }
         ledger.chargeWatches(until: now + .seconds(1))
         let report = ledger.report(watches: [accounts[0].number: 1, accounts[1].number: 999], now: now)
@@ -79,7 +79,7 @@ import Testing
 
     @Test func `charges a watcher that has left for its events, and not those who stay`() {
         let now = MonotonicTime(nanoseconds: 0)
-        let ledger = ClientLedger(memoryBytes: 1 << 20, now: now)
+        let ledger = ClientLedger(now: now)
         let accounts = ["a:1", "b:1"].map { ledger.open(remote: $0, commonName: nil) }
         ledger.chargeWatches(until: now + .seconds(1))
         accounts[1].countCall()
@@ -132,16 +132,6 @@ import Testing
         try member.put("4-4/large", String(repeating: "v", count: 1000))
         let rows = try prefixes(member, depth: 1)
         #expect(rows.count == PrefixCensus.rowsMax && rows.prefix(2) == [" 9001 9001", "4-4/ 2 2"])
-    }
-
-    @Test func `lets clients take turns, and the connections of each`() {
-        var queue = FairQueue<String>()
-        for (name, client, part) in [
-            ("a1", 1, 1), ("a2", 1, 1), ("a3", 1, 1), ("b1", 1, 2), ("c1", 2, 1), ("c2", 2, 1),
-        ] {
-            queue.append(name, to: Lane(client: client, part: part))
-        }
-        #expect((0..<7).map { _ in queue.popFirst() } == ["a1", "c1", "b1", "c2", "a2", "a3", nil])
     }
 }
 

@@ -1,5 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
+import MVCC
+import Scheduling
 import SwiftProtobuf
 import Testing
 
@@ -197,7 +199,7 @@ private final class TestStream {
         let value = String(repeating: "v", count: 10_000)
         for _ in 0..<100 { try member.put("k", value) }
         let call = try #require(member.services.watches.streams.values.first)
-        #expect(call.queuedBytes < WatchStream.queuedBytesMax + 128 * 1024)
+        #expect(call.queuedBytes < call.limits.watchStreamBytesMax + 128 * 1024)
         for _ in 0..<40 { member.allow(stream.id, 64 * 1024) }
         let revisions = try stream.next().flatMap(\.events).map(\.kv.modRevision)
         #expect(revisions == Array(2...101))
@@ -230,7 +232,7 @@ private final class TestStream {
         try stream.create("k") { ($0.rangeEnd, $0.prevKv, $0.fragment) = (data("l"), true, fragment) }
         try deleteAll(member)
         let call = try #require(member.services.watches.streams.values.first)
-        #expect(call.queuedBytes < WatchStream.queuedBytesMax + 128 * 1024)
+        #expect(call.queuedBytes < call.limits.watchStreamBytesMax + 128 * 1024)
         try stream.create("x")
         try stream.cancel(0)
         try member.put("x", "1")
@@ -253,7 +255,7 @@ private final class TestStream {
         let stream = TestStream(member)
         try stream.create("k") { ($0.rangeEnd, $0.prevKv) = (data("l"), true) }
         try deleteAll(member)
-        member.advance(WatchStream.keepingTime + .seconds(1))
+        member.advance(.seconds(31))
         let _: CompactionResponse = try member.call(.compact, CompactionRequest.with { $0.revision = 32 })
         for _ in 0..<30 { member.allow(stream.id, 64 * 1024) }
         #expect(member.status(stream.id)?.code == 14 && member.watcherCount == 0)
@@ -267,9 +269,27 @@ private final class TestStream {
         for stream in streams { try stream.create("k") }
         for _ in 0..<40 { try member.put("k", String(repeating: "v", count: 10_000)) }
         let queued = member.services.watches.streams.values.reduce(0) { $0 + $1.queuedBytes }
-        #expect(queued < WatchStream.connectionBytesMax + 100_000)
+        #expect(queued < ServingLimits().watchConnectionBytesMax + 100_000)
         member.allow(streams[0].id, 1 << 20)
         #expect(try streams[0].next().flatMap(\.events).count == 40)
+    }
+
+    @Test(arguments: [true, false])
+    func `large events wait for room in the budget, and all come`(isHistory: Bool) throws {
+        let member = try TestMember(window: 1024) { $0.serving.budgetBytes = 1 << 20 }
+        let streams = (0..<40).map { _ in TestStream(member) }
+        for (number, stream) in streams.enumerated() {
+            if !isHistory { try stream.create("k\(number)") }
+            var write = member.keyspace.beginWrite()
+            write.put(key: Array("k\(number)".utf8), value: Array(repeating: 1, count: 100_000), lease: 0)
+            write.commit()
+            if isHistory { try stream.create("k\(number)") { $0.startRevision = 1 } }
+        }
+        try member.put("other", "1")
+        #expect(member.scheduler.held[.answers] < 1_200_000 && member.scheduler.waiting[.answers] > 20)
+        for stream in streams { member.allow(stream.id, 1 << 20) }
+        #expect(try streams.allSatisfy { try $0.next().flatMap(\.events).count == 1 })
+        #expect(member.scheduler.isEmpty && member.scheduler.held.bytes == 0)
     }
 
     @Test func `the watchers of a stream that has ended are ended in portions`() throws {

@@ -18,8 +18,9 @@ import Testing
         let cluster = try Cluster(scenario, trace: Trace())
         let added = try cluster.addMember(isFounder: false, Chance(seed: 2))
         added.isWaiting = true
-        let request = Request(client: 0, call: 1_000_000, member: 0, operation: .change(.add(added.record())))
-        cluster.queue.add(.request(request), at: cluster.calmBegins + 1)
+        cluster.advance { cluster.phase == .calm }
+        let leader = cluster.members[0]
+        _ = leader.propose(.add(added.record()), try #require(leader.running))
         let report = cluster.run()
         #expect(report.violation == nil, "\(report.text)")
         #expect(cluster.referee.model.members[added.id] == false)

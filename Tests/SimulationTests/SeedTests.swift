@@ -26,3 +26,14 @@ import Testing
         #expect(traced.traceHash == (try Runs.run(seed: 4)).traceHash)
     }
 }
+
+@Suite struct LongPathTests {
+    /// Every fourth seed is crowded. About ten of them are needed.
+    @Test func `the runs take every long path of the services`() throws {
+        var missing = Set(LongPath.allCases)
+        for seed in stride(from: 4 as UInt64, through: 200, by: 4) where !missing.isEmpty {
+            missing.subtract(try Runs.run(seed: seed).longPaths)
+        }
+        #expect(missing == [])
+    }
+}

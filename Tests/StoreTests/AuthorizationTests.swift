@@ -49,6 +49,24 @@ import Testing
         #expect(try machine.delete("a", "\0") != .failure(.permissionDenied))
     }
 
+    @Test func `the permissions for the Ranges of a Txn are checked without decoding them`() throws {
+        let machine = try machine()
+        asUser(machine)
+        func decode(_ last: RequestOp) throws -> Transaction? {
+            let reads = Array(repeating: get("a", "d"), count: 100) + [last, last]
+            let entry = try machine.request(.txn, txn(then: [put("a")], else: reads)).data
+            let bytes = unsafe entry.span.bytes
+            return try machine.machine.permittedTransaction(EntryRequest(decoding: bytes), in: bytes)
+        }
+        #expect(try decode(get("c"))?.failure == [])
+        #expect(try decode(get("c", "a"))?.hasReversedRange == true)
+        for denied in [get("d"), get("a", "e"), get("a", "\0"), nested(else: [get("a"), get("0")])] {
+            #expect(throws: StoreError.permissionDenied) { try decode(denied) }
+        }
+        machine.asker = AuthIdentity()
+        #expect(try machine.perform(.txn, txn(then: [nested(then: [get("a")])])) == .failure(.userEmpty))
+    }
+
     @Test func `the pair before a write is for those who may read it`() throws {
         let machine = try machine()
         try machine.addRole("w")

@@ -32,7 +32,7 @@ import Testing
                         let expected =
                             isOpenCovered
                             && probes.allSatisfy { key in [a, b, c].contains { holds($0, key) } }
-                        let found = merged.contain(wanted)
+                        let found = merged.contain(key: wanted.start, rangeEnd: wanted.end ?? [0])
                         if found != expected { Issue.record("\(a) \(b) \(c): \(wanted) is \(found)") }
                     }
                 }
@@ -57,13 +57,13 @@ import Testing
 
     @Test func `a key stands for itself, a zero byte as end for all that follow`() {
         let key = KeyIntervals(merging: [KeyInterval(key: bytes("k"), rangeEnd: [])])
-        #expect(key.contain(KeyInterval(key: bytes("k"), rangeEnd: [])))
-        #expect(!key.contain(KeyInterval(key: bytes("k\0"), rangeEnd: [])))
-        #expect(!key.contain(KeyInterval(key: bytes("j"), rangeEnd: [])))
+        #expect(key.contain(key: bytes("k"), rangeEnd: []))
+        #expect(!key.contain(key: bytes("k\0"), rangeEnd: []))
+        #expect(!key.contain(key: bytes("j"), rangeEnd: []))
         let open = KeyIntervals(merging: [KeyInterval(key: bytes("k"), rangeEnd: [0])])
-        #expect(open.contain(KeyInterval(key: [0xff, 0xff], rangeEnd: [])))
-        #expect(open.contain(KeyInterval(key: bytes("k"), rangeEnd: [0])))
-        #expect(!open.contain(KeyInterval(key: [0], rangeEnd: [0])))
-        #expect(!KeyIntervals(merging: []).contain(KeyInterval(key: bytes("k"), rangeEnd: [])))
+        #expect(open.contain(key: [0xff, 0xff], rangeEnd: []))
+        #expect(open.contain(key: bytes("k"), rangeEnd: [0]))
+        #expect(!open.contain(key: [0], rangeEnd: [0]))
+        #expect(!KeyIntervals(merging: []).contain(key: bytes("k"), rangeEnd: []))
     }
 }

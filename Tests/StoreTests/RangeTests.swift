@@ -132,16 +132,15 @@ import Testing
 
     @Test func `the header revision is the store's, not the one asked for`() throws {
         let machine = try filled()
-        let answer = try RangeAnswer.select(query { $0.revision = 3 }, from: machine.reader)
-        #expect(answer.revision == 8)
-        answer.release()
+        let answer = try AnswerReader(query { $0.revision = 3 }, machine.reads) { [UInt8($0)] }
+        #expect(try machine.drain(answer).first == 8)
     }
 
     @Test(arguments: [1, 2, 7, 64, 4096, 1 << 20])
     func `a body pulled in pieces of any size is the whole response`(_ piece: Int) throws {
         let machine = try Machine()
         for number in 0..<300 { try machine.put("key\(number)", String(repeating: "v", count: number)) }
-        for size in [4080, 9000] { try machine.put("long\(size)", String(repeating: "l", count: size)) }
+        for size in [4080, 17_000] { try machine.put("long\(size)", String(repeating: "l", count: size)) }
         let whole = query { $0.limit = 299 }
         let keys = query {
             $0.limit = 299; $0.keysOnly = true
@@ -150,23 +149,10 @@ import Testing
             $0.sortTarget = .mod; $0.sortOrder = .descend
         }
         for all in [whole, keys, sorted] {
-            let header: [UInt8] = [0x0a, 0x00]
-            let body = try RangeBody(RangeAnswer.select(all, from: machine.reader), header: header)
-            var pulled: [UInt8] = []
-            let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: piece, alignment: 1)
-            defer { unsafe buffer.deallocate() }
-            while true {
-                let count = try unsafe body.fill(buffer)
-                if pulled.count % 3 == 0 { body.park() }
-                unsafe pulled.append(contentsOf: buffer[..<count])
-                if count < piece { break }
-            }
-            #expect(pulled.count == body.size)
-            var whole = header
-            let answer = try RangeAnswer.select(all, from: machine.reader)
-            try answer.append(to: &whole)
-            answer.release()
-            #expect(pulled == whole)
+            machine.limits.copiedBytesMax = 1 << 20
+            let copied = try machine.drain(machine.answer(all))
+            machine.limits.copiedBytesMax = 100
+            #expect(try machine.drain(machine.answer(all), piece: piece) == copied)
         }
     }
 }
@@ -184,28 +170,20 @@ import Testing
         try machine.flush()
     }
 
-    /// The next `count` bytes.
-    private func pull(_ count: Int, from body: RangeBody) throws -> [UInt8] {
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: count, alignment: 1)
-        defer { unsafe buffer.deallocate() }
-        let pulled = try unsafe body.fill(buffer)
-        return unsafe Array(buffer[..<pulled])
-    }
-
     @Test func `one that waits holds no reader slot, and compaction leaves it what it needs`() throws {
         let machine = try Machine()
         try fill(machine, "x")
         let all = RangeQuery(key: bytes("a"), rangeEnd: [0])
-        let body = try RangeBody(RangeAnswer.select(all, from: machine.reader), header: [])
-        var pulled = try pull(30_000, from: body)
-        body.park()
+        machine.limits.copiedBytesMax = 1000
+        let body = try machine.answer(all)
+        _ = try body.advance(workMax: .max)
         #expect(machine.environment.openReads == 0)
         try fill(machine, "y")
         try machine.compact(machine.revision)
         var deleted = 0
         for _ in 0..<5 { deleted += try machine.flusher.flush().deleted }
         #expect(deleted == 0)
-        pulled += try pull(100_000, from: body)
+        let pulled = try machine.drain(body)
         let answer = try RangeResponse(serializedBytes: pulled)
         let value = String(repeating: "x", count: 20_000)
         #expect(answer.kvs.map { text($0.value) } == [value, value, value])
@@ -216,20 +194,16 @@ import Testing
     @Test func `a missing or recent key is read without a reader slot, whatever happens meanwhile`() throws {
         let machine = try Machine()
         try fill(machine, "x")
-        func select(_ key: String) throws -> RangeAnswer {
-            try RangeAnswer.select(RangeQuery(key: bytes(key)), from: machine.reader)
+        func select(_ key: String) throws -> Selection {
+            try machine.reader.select(KeyRange(key: bytes(key)))
         }
-        let (missing, recent, parked) = (try select("d"), try select("a"), try select("b"))
-        #expect(machine.environment.openReads == 0 && missing.length == 0)
-        parked.park()
+        let (missing, recent) = (try select("d"), try select("a"))
+        #expect(machine.environment.openReads == 0 && missing.count == 0)
         try leaveOnlyInDatabase(machine)
         let stored = try select("c")
         #expect(machine.environment.openReads == 1)
-        for answer in [recent, parked, stored] {
-            var encoded: [UInt8] = []
-            try answer.append(to: &encoded)
-            answer.release()
-            #expect(try RangeResponse(serializedBytes: encoded).kvs.map(\.value.count) == [20_000])
+        for selection in [recent, stored] {
+            #expect(try KeyValue(serializedBytes: selection.record(0)).value.count == 20_000)
         }
     }
 
@@ -240,6 +214,7 @@ import Testing
         var selections: [Selection] = []
         while let selection = try? machine.reader.select(.all) { selections.append(selection) }
         #expect(selections.count > 900 && selections.count < 1024)
+        machine.machine.previousBytesMax = .max
         let changed = try machine.perform(
             .put,
             PutRequest.with {

@@ -55,11 +55,8 @@ import Wire
     @Test func `a delete counts, and gives pairs back in key order`() throws {
         let machine = try Machine()
         for key in ["c", "a", "b", "d"] { try machine.put(key, "v" + key) }
-        guard case .deleteRange(6, 3, let previous) = try machine.delete("a", "d") else {
-            Issue.record("wrong answer")
-            return
-        }
-        #expect(try previous.map { try text(KeyValue(serializedBytes: $0).key) } == ["a", "b", "c"])
+        let answer: DeleteRangeResponse = try machine.read(deferred: machine.delete("a", "d"))
+        #expect(answer.deleted == 3 && answer.prevKvs.map { text($0.key) } == ["a", "b", "c"])
         #expect(try machine.delete("a", "d") == .deleteRange(revision: 6, deleted: 0, previous: []))
     }
 

@@ -30,6 +30,8 @@ final class Machine {
     var now = Duration.zero
     /// Whose the requests are while authentication is on.
     var asker = AuthIdentity()
+    var limits = ReadLimits()
+    var room = SortRoom()
     var log: [Entry] = []
 
     /// `scratch`: of an earlier machine, to open its database again.
@@ -131,13 +133,45 @@ final class Machine {
         return try range(query).kvs.first.map { text($0.value) }
     }
 
+    var reads: ReadContext { ReadContext(reader, limits: limits, room: room) }
+
+    /// All bytes that a reader makes, drained in pieces. `between` is called after each step.
+    func drain(_ answer: any MessageReader, piece: Int = 10_000, between: () throws -> Void = {}) throws
+        -> [UInt8]
+    {
+        defer { answer.pin.release() }
+        var (message, buffer) = ([UInt8](), [UInt8](repeating: 0, count: piece))
+        while answer.canAdvance || answer.readyBytes > 0 {
+            do {
+                if answer.canAdvance {
+                    // A portion may end with a whole leaf, and has keys and bytes.
+                    #expect(try answer.advance(workMax: .max) <= 3 * 1024)
+                } else {
+                    let count = try unsafe buffer.withUnsafeMutableBytes { try unsafe answer.drain(into: $0) }
+                    message += buffer[..<count]
+                }
+            } catch let error as MVCCError { throw ReadError(error) }
+            reader.closeView()
+            try between()
+        }
+        #expect(answer is ChunkReader || answer.messageSize == message.count)
+        return message
+    }
+
+    func answer(_ query: RangeQuery) throws -> AnswerReader { try AnswerReader(query, reads) { _ in [] } }
+
+    func answer(deferred outcome: Outcome) throws -> AnswerReader {
+        let deferred: DeferredAnswer? = if case .deferred(let answer) = outcome { answer } else { nil }
+        return AnswerReader(try #require(deferred), reads) { _ in [] }
+    }
+
+    func read<Response: SwiftProtobuf.Message>(deferred outcome: Outcome) throws -> Response {
+        try Response(serializedBytes: drain(answer(deferred: outcome)))
+    }
+
     func range(_ query: RangeQuery) throws -> RangeResponse {
-        let answer = try RangeAnswer.select(query, from: reader)
-        defer { answer.release() }
-        var body: [UInt8] = []
-        try answer.append(to: &body)
-        #expect(try answer.bodySize() == body.count)
-        return try RangeResponse(serializedBytes: body)
+        try RangeResponse(
+            serializedBytes: reads.answerDirectly(query) { _, _ in [] }?.message ?? drain(answer(query)))
     }
 
     /// Validates and applies a Txn, or reads it when it only reads; throws what the client would be told.
@@ -148,18 +182,12 @@ final class Machine {
         let transaction = try unsafe Transaction(decoding: encoded.span.bytes)
         try unsafe transaction.validate(operationsMax: operationsMax, in: encoded.span.bytes)
         if transaction.isReadOnly {
-            var allowance = ReadAllowance()
-            if let answer = try transaction.read(from: reader, within: &allowance) {
-                return (answer.revision, try TxnResponse(serializedBytes: answer.response))
-            }
             let reading = ReadOnlyTransaction(transaction, request: encoded, isLong: false)
-            let read = LongRead(reading, in: keyspace, room: SortRoom())
-            while !read.isMeasured { try read.measure(&allowance.work) }
-            return (read.revision, try TxnResponse(serializedBytes: read.body(header: []).readAll()))
+            let answer = AnswerReader(reading, reads) { _ in [] }
+            return (answer.pin.currentRevision, try TxnResponse(serializedBytes: drain(answer)))
         }
-        var outcome = try perform(.txn, request)
-        if case .deferred(let answer) = outcome { outcome = try answer.whole() }
-        switch outcome {
+        switch try perform(.txn, request) {
+        case .deferred(let answer): return (answer.revision, try read(deferred: .deferred(answer)))
         case .txn(let revision, let response): return (revision, try TxnResponse(serializedBytes: response))
         case .failure(let error): throw error
         default: throw StoreError.keyNotFound

@@ -111,14 +111,14 @@ import Wire
     }
 
     @Test func `a Txn is brief while it names a few keys`() throws {
-        #expect(try decoded(txn(then: [get("a"), put("b"), del("c")], else: [get("a")])).isBrief)
-        #expect(try !decoded(txn(then: [get("a", "b")])).isBrief)
-        #expect(try !decoded(txn(then: [put("b")], else: [del("a", "b")])).isBrief)
-        #expect(try !decoded(txn(then: [nested(then: [put("a")])])).isBrief)
-        #expect(try !decoded(txn(then: (0..<9).map { put("k\($0)") })).isBrief)
+        #expect(try decoded(txn(then: [get("a"), put("b"), del("c")], else: [get("a")])).hasFewKeys)
+        #expect(try !decoded(txn(then: [get("a", "b")])).hasFewKeys)
+        #expect(try !decoded(txn(then: [put("b")], else: [del("a", "b")])).hasFewKeys)
+        #expect(try !decoded(txn(then: [nested(then: [put("a")])])).hasFewKeys)
+        #expect(try !decoded(txn(then: (0..<9).map { put("k\($0)") })).hasFewKeys)
         var ranged = Compare()
         (ranged.key, ranged.rangeEnd) = (Data("a".utf8), Data("z".utf8))
-        #expect(try !decoded(txn([ranged], then: [put("b")])).isBrief)
+        #expect(try !decoded(txn([ranged], then: [put("b")])).hasFewKeys)
     }
 
     @Test func `a Txn of ranges only is read-only, with a nested Txn it is not`() throws {

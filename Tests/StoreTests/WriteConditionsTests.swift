@@ -28,12 +28,12 @@ import Testing
         let reader = machine.keyspace.makeReader()
         var visited = 0
         var path = try TransactionPath(of: decoded(txn(compares))) {
-            (range, revision, options) throws(MVCCError) in
-            let selection = try reader.select(range, revision: revision, options: options)
+            (range, options) throws(MVCCError) in
+            let selection = try reader.select(range, options: options)
             visited += selection.visited
             return selection
         }
-        let holds = path.take()
+        let holds = path.nextChoice()
         return (holds, visited)
     }
 
@@ -84,8 +84,8 @@ import Testing
         }
         let pairs = try machine.range(RangeQuery(key: [0], rangeEnd: [0])).kvs
         let reader = machine.keyspace.makeReader()
-        let select: Selecting = { (range, revision, options) throws(MVCCError) in
-            try reader.select(range, revision: revision, options: options)
+        let select: Selecting = { (range, options) throws(MVCCError) in
+            try reader.select(range, options: options)
         }
         for target in Compare.CompareTarget.allCases + [.UNRECOGNIZED(9)] {
             let compares = (0..<200).map { _ in comparison(of: target, &random) }

@@ -1,6 +1,7 @@
 import MVCC
 import Net
 import Raft
+import Scheduling
 import Store
 import Synchronization
 import TestSupport
@@ -14,7 +15,7 @@ final class LocalEngine: Engine {
         var entries: [(id: UInt64, kind: Entry.Kind, data: [UInt8])] = []
         var tokens: [UInt64] = []
         var operations: [(id: UInt64, operation: MaintenanceOperation)] = []
-        var passwords: [(id: UInt64, work: PasswordWork)] = []
+        var passwords: [(id: UInt64, work: SlowWork)] = []
         var transfers: [MemberID] = []
         var asked: [(id: UInt64, request: LeaderQuery)] = []
         var active: [MemberID: MonotonicTime] = [:]
@@ -26,12 +27,12 @@ final class LocalEngine: Engine {
 
     let state = Mutex(State())
 
-    func propose(_ id: UInt64, _ data: [UInt8], isBrief: Bool) {
+    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
         state.withLock { $0.entries.append((id, .normal, data)) }
     }
 
     func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8]) {
-        propose(id, data, isBrief: false)
+        propose(id, data, hasFewKeys: false)
     }
 
     func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) {
@@ -49,7 +50,7 @@ final class LocalEngine: Engine {
         state.withLock { $0.operations.append((id, operation)) }
     }
 
-    func work(_ id: UInt64, _ work: PasswordWork, in lane: Lane) {
+    func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) {
         state.withLock { $0.passwords.append((id, work)) }
     }
 

@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import Net
+import Scheduling
 import SwiftProtobuf
 
 @testable import HTTP
@@ -92,7 +93,7 @@ final class TestConnection: GRPCResponseHandler {
 }
 
 extension TestMember {
-    var memory: MemoryBudget { services.responder.clients.memory }
+    var scheduler: Scheduler { services.requests.scheduler }
 
     /// Runs passes with a read of each connection, and returns the most memory that was in use.
     @discardableResult
@@ -102,7 +103,7 @@ extension TestMember {
         var peak = 0
         for _ in 0..<passes where !isDone() {
             for connection in connections { connection.exchange() }
-            peak = max(peak, memory.usedBytes)
+            peak = max(peak, scheduler.held.bytes)
             run()
         }
         return peak

@@ -43,6 +43,8 @@ final class TestMember: SessionHost {
     private let workTime = Mutex<Duration>.Box(.zero)
     /// The stages of the calls that have ended.
     private let ended = Mutex<[[CallStage]]>.Box([])
+    /// The bytes of large entries after which further ones have to wait.
+    let diskRoom = Mutex<Int>.Box(.max)
     /// Work with passwords waits while true.
     var holdsPasswords = false
 
@@ -77,6 +79,12 @@ final class TestMember: SessionHost {
                     return time
                 }
             })
+        context.entryPause = { [diskRoom] bytes in
+            diskRoom.value.withLock { room in
+                room -= bytes
+                return room > 0 ? .zero : .seconds(1)
+            }
+        }
         context.trace = { [ended] report in ended.value.withLock { $0.append(report.stages) } }
         services = LoopServices(context: context, index: 0, reader: keyspace.makeReader())
         try bootstrap(role)
@@ -148,7 +156,7 @@ final class TestMember: SessionHost {
 
     /// Lets the worker end the one operation it was given.
     func perform(_ body: (MaintenanceOperation) -> MaintenanceResult) {
-        for (id, operation) in engine.take(\.operations) { services.take(.performed(id, body(operation))) }
+        for (id, operation) in engine.take(\.operations) { services.handle(.performed(id, body(operation))) }
         run()
     }
 
@@ -158,7 +166,7 @@ final class TestMember: SessionHost {
         request.appendField(1, version)
         var entry: [UInt8] = []
         unsafe entry.appendInternalRaftRequest(.clusterVersionSet, request.span.bytes, id: 1)
-        engine.propose(1, entry, isBrief: false)
+        engine.propose(1, entry, hasFewKeys: false)
         run()
     }
 
@@ -234,7 +242,7 @@ final class TestMember: SessionHost {
 
     private func doPasswords() -> Bool {
         let passwords = engine.take(\.passwords)
-        for (id, work) in passwords { services.take(.worked(id, work.perform())) }
+        for (id, work) in passwords { services.handle(.worked(id, work.perform())) }
         return !passwords.isEmpty
     }
 

@@ -1,0 +1,48 @@
+import Net
+import Scheduling
+
+/// What a call asks of the `Scheduler`. Its application must have a `ClientLedger`.
+extension GRPCCall {
+    /// What a call that waits holds besides the bytes of its request.
+    private static let callBytes = 1024
+
+    package var share: Share {
+        guard let account else { fatalError("A call was scheduled whose application counts no clients.") }
+        return account.share
+    }
+
+    /// When the client last took bytes from the connection. Nil if it has closed the window of this call,
+    /// which then does not merely wait behind others.
+    package var progressAhead: MonotonicTime? {
+        isInner || sendWindow > 0 ? account?.session?.lastProgress : nil
+    }
+
+    /// Queues a task in the lane of this call's connection.
+    package func schedule(_ task: any ScheduledTask, needing amount: Int = 0, of resource: Resource = .time) {
+        share.scheduler.submit(task, for: share, needing: amount, of: resource)
+    }
+
+    /// Counts a request that has arrived and waits for another thread or member.
+    package func reserveRequest(bytes: Int) -> Reservation {
+        let share = share
+        let isLarge = bytes > share.scheduler.limits.unreservedRequestBytesMax
+        // A body that comes whole in one read is not held back.
+        if isInner, let ledger = account?.ledger, ledger.isFullOfRequests { ledger.loop?.readsLittle = true }
+        return Reservation(bytes + Self.callBytes, of: isLarge ? .largeRequests : .smallRequests, for: share)
+    }
+
+    /// Whether an answer may be begun at once. In the same step it has to be sent, or reserved.
+    package func admitsAnswer(bytes: Int) -> Bool { share.admits(bytes, of: .answers) }
+
+    /// Whether an answer that was admitted may grow by so much.
+    package func hasRoom(forAnswer bytes: Int) -> Bool { share.hasRoom(forAnswer: bytes) }
+
+    /// Reserves the memory that its answer takes outside the queue, in place of its earlier reservation. That
+    /// ends when the whole answer is queued, or with the stream.
+    package func reserveAnswer(bytes: Int) {
+        guard bytes > 0, isOpen || outbound.sourceCount > 0 else { return answerMemory = nil }
+        if answerMemory?.resize(to: bytes) == nil {
+            answerMemory = Reservation(bytes, of: .answers, for: share)
+        }
+    }
+}

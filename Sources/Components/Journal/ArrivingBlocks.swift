@@ -1,0 +1,70 @@
+/// Verifies the blocks of a `.snap` file of version 1 while the file still grows, so that little is left to
+/// do when its last byte has come.
+///
+/// It can only confirm a file. For any other, `SnapshotReader.verify` says what is wrong and where.
+final class ArrivingBlocks {
+    private let disk: any Disk
+    private let file: OpenFile
+    private let digest = Digest()
+    /// Nil until the header has come.
+    private var blocks: BlockReader?
+    /// The end of what is verified.
+    private var offset: UInt64 = 0
+    private var seen = SnapshotFooter()
+    private var hasFailed = false
+
+    init(of path: String, on disk: any Disk) throws(JournalError) {
+        self.disk = disk
+        file = try onDisk { () throws(DiskError) in try disk.open(path, .read) }
+    }
+
+    deinit { disk.close(file) }
+
+    /// Reads the blocks that lie whole within the first `size` bytes.
+    func verify(upTo size: UInt64) {
+        guard !hasFailed else { return }
+        do {
+            if blocks == nil { try readHeader(upTo: size) }
+            // The footer looks like the header of a block that reaches beyond the end of the file.
+            while let blocks, let stored = try length(at: offset + 4),
+                offset + UInt64(SnapshotFormat.blockHeaderSize + stored) <= size,
+                let raw = try blocks.nextExpanded()
+            {
+                var items = ItemReader(raw)
+                while try items.next() { seen.recordCount += 1 }
+                unsafe digest.update(raw.span.bytes)
+                seen.blockCount += 1
+                seen.rawSize += UInt64(raw.count)
+                offset += UInt64(blocks.encoded.count)
+            }
+        } catch {
+            hasFailed = true
+        }
+    }
+
+    /// Whether the file ends with the footer of the verified blocks. It can be asked once.
+    func endsWithTheirFooter() throws(JournalError) -> Bool {
+        seen.digest = digest.finish()
+        seen.fileSize = offset + UInt64(SnapshotFormat.footerSize)
+        let rest = try disk.bytes(of: file, at: offset, count: SnapshotFormat.footerSize + 1)
+        return !hasFailed && rest == seen.bytes
+    }
+
+    private func readHeader(upTo size: UInt64) throws(JournalError) {
+        guard let metadataSize = try length(at: 12), metadataSize <= SnapshotFormat.metadataSizeMax else {
+            return
+        }
+        let count = SnapshotFormat.fixedHeaderSize + metadataSize + 4
+        guard count <= size else { return }
+        let header = try disk.bytes(of: file, at: 0, count: count)
+        unsafe digest.update(header.span.bytes)
+        offset = UInt64(count)
+        blocks = BlockReader(file, range: offset..<UInt64.max, disk: disk)
+    }
+
+    /// Nil while these four bytes have not come.
+    private func length(at position: UInt64) throws(JournalError) -> Int? {
+        let bytes = try disk.bytes(of: file, at: position, count: 4)
+        return bytes.count == 4 ? Int(unsafe bytes.span.bytes.littleEndianHalf(at: 0)) : nil
+    }
+}

@@ -1,0 +1,43 @@
+import Raft
+
+/// A `.snap` file that another member sends, on its way to disk.
+///
+///     begun ──append: written, read back and verified…──▶ finish: synced, renamed, directory synced
+///
+/// The file bears a temporary name until `finish`; one that is not finished is removed. One thread owns it:
+/// `append` writes into the page cache and inflates what it wrote, `finish` waits for the disk.
+package struct ReceivedSnapshot: ~Copyable {
+    private let directory: SnapshotDirectory
+    private let file: UnfinishedFile
+    private let blocks: ArrivingBlocks
+
+    /// Begins a file in `directory`; no other one of the same `number` may be open.
+    package init(in directory: SnapshotDirectory, number: UInt64) throws(JournalError) {
+        let file = try UnfinishedFile(directory.receivingPath(number), disk: directory.disk)
+        let blocks = try ArrivingBlocks(of: file.path, on: directory.disk)
+        self.blocks = blocks
+        file.isPaced = false
+        self.directory = directory
+        self.file = file
+    }
+
+    package mutating func append(_ bytes: [UInt8]) throws(JournalError) {
+        try file.append(bytes)
+        blocks.verify(upTo: file.size)
+    }
+
+    /// Completes the file: returns when it is verified by its digest and on disk under its own name. Throws
+    /// `.snapshotCorrupt` where it is damaged or not of `position`.
+    package consuming func finish(position: EntryID) throws(JournalError) -> SnapshotSummary {
+        var reader = try SnapshotReader(path: file.path, disk: directory.disk)
+        if try !blocks.endsWithTheirFooter() { try reader.verify() }
+        guard reader.metadata.id == position else {
+            throw .snapshotCorrupt(path: file.path, offset: 0, .name)
+        }
+        var summary = reader.summary
+        summary.path = directory.usualPath(of: position)
+        try file.name(summary.path)
+        try directory.sync()
+        return summary
+    }
+}

@@ -1,0 +1,123 @@
+import Raft
+
+/// The program that another member runs, as its streams tell.
+package struct PeerProgram: Sendable, Equatable {
+    package var isEtcd: Bool
+    /// The version of the program, with its patch number. A member of this server may tell a lower one.
+    package var version: ClusterVersion
+
+    package init(isEtcd: Bool, version: ClusterVersion) {
+        self.isEtcd = isEtcd
+        self.version = version
+    }
+
+    /// Whether it is this server in a release that can be of any cluster version. Earlier ones are 3.5.
+    package var isThisRelease: Bool { !isEtcd && version >= .newest }
+}
+
+/// What a member has to allow for when it proposes an entry, because every other member must be able to apply
+/// it (docs/protocol/peers.md).
+///
+/// It depends on connections, so it must never decide what an entry does.
+package struct Compatibility: Sendable {
+    private let membership: Membership
+    private let clusterVersion: ClusterVersion?
+    private let programsByID: [MemberID: PeerProgram?]
+    private var programs: some Collection<PeerProgram?> { programsByID.values }
+    /// Whether a voter that may run etcd is not connected.
+    private let missesEtcd: Bool
+    /// Whether a member runs etcd, or did so when it was last heard of.
+    package let hasEtcd: Bool
+
+    /// The version of a cluster whose members have never all answered.
+    package static let provisionalVersion = ClusterVersion(major: 3, minor: 0)
+
+    /// `programs` has every other member, with nil for one that is not connected.
+    package init(_ membership: Membership, programs: [MemberID: PeerProgram?]) {
+        clusterVersion = membership.clusterVersion
+        self.membership = membership
+        programsByID = programs
+        hasEtcd = membership.hasEtcd || programs.values.contains { $0?.isEtcd == true }
+        missesEtcd = hasEtcd && programs.contains { $1 == nil && membership.member($0)?.isLearner == false }
+    }
+
+    /// The releases of etcd that are connected.
+    private var releases: [EtcdRelease] {
+        programs.compactMap { $0.flatMap { $0.isEtcd ? EtcdRelease($0.version) : nil } }
+    }
+
+    /// Whether a member that runs etcd is connected.
+    package var meetsEtcd: Bool { !releases.isEmpty }
+
+    /// Whether requests have to pass the `ProposalScreen`. Before 3.4 they always do, because entries are
+    /// then applied by some of etcd's rules.
+    package var screensProposals: Bool {
+        membership.servedVersion < .v3_4 || hasEtcd && programs.contains { $0?.isEtcd != false }
+    }
+
+    /// The field `password` of an entry. etcd 3.4 ignores the hash and hashes this field, so without it the
+    /// empty password would be valid there. While such a member is only possible, it gets one that nobody
+    /// knows.
+    package func logged(password: [UInt8]) -> [UInt8] {
+        guard !password.isEmpty, mayHaveEtcd3_4 else { return [] }
+        return hasEtcd3_4 ? password : SimpleTokens.drawLetters()
+    }
+
+    /// Names the member for whose sake a request that depends on these differences must not be proposed.
+    ///
+    /// A member that is not connected may run etcd. It does not count while the members of this server can
+    /// commit without it, because it then gets a snapshot instead of the entry. That is no help with a
+    /// learner, which the snapshot would contain.
+    package func obstacle(to differences: EtcdDifferences) -> String? {
+        guard hasEtcd, !differences.isEmpty else { return nil }
+        let members = membership.members
+        let program = { (member: ClusterMember) in programsByID[member.id] ?? nil }
+        func text(_ member: ClusterMember, _ state: String, _ version: ClusterVersion) -> String? {
+            differences.first(of: EtcdRelease(version)).map {
+                "member \(member.isStarted ? member.name : member.id.hex) \(state), which would apply this "
+                    + "request differently: \($0.text)"
+            }
+        }
+        for member in members {
+            guard let known = program(member), known.isEtcd else { continue }
+            if let found = text(member, "runs etcd \(known.version.text)", known.version) { return found }
+        }
+        let voters = members.filter { !$0.isLearner }
+        let own = voters.count { $0.id == membership.localID || program($0)?.isEtcd == false }
+        if 2 * own > voters.count, !meetsEtcd, !differences.contains(.init(.learner)) { return nil }
+        let version = membership.servedVersion
+        return voters.first { $0.id != membership.localID && program($0) == nil }
+            .flatMap { text($0, "is not connected and may run etcd \(version.shortText)", version) }
+    }
+
+    /// Whether simple tokens are given out with the index of the entry before their own, which is the only
+    /// form that etcd knows from 3.5.3 on.
+    package var numbersTokensEarly: Bool {
+        meetsEtcd ? releases.contains(where: \.numbersTokensEarly) : missesEtcd && !mayHaveEtcd3_4
+    }
+
+    /// Whether a member may take a learner for a voter once its URLs are updated.
+    package var forgetsUpdatedLearners: Bool {
+        let isOld = clusterVersion.map { EtcdRelease($0).forgetsUpdatedLearners } ?? true
+        return meetsEtcd ? releases.contains(where: \.forgetsUpdatedLearners) : missesEtcd && isOld
+    }
+
+    /// Whether that has happened. Such a member of etcd would refuse the promotion that this server applies,
+    /// and the two would then count different quorums.
+    package func isMistaken(_ member: ClusterMember) -> Bool { member.wasUpdated && forgetsUpdatedLearners }
+
+    /// Whether a member may run etcd 3.4, which ends on every kind of request that 3.5 added.
+    package var mayHaveEtcd3_4: Bool {
+        if let clusterVersion, clusterVersion > Self.provisionalVersion { return clusterVersion < .v3_5 }
+        // No cluster has both 3.4 and 3.7, and 3.7 ends on the entries that only 3.4 needs.
+        if programs.contains(where: { $0.map { $0.isEtcd && $0.version >= .v3_7 } ?? false }) { return false }
+        return programs.contains { $0.map { $0.version < .v3_5 } ?? true }
+    }
+
+    /// Whether a member is connected with etcd 3.4, or the cluster has that version: any member may then be
+    /// turned into one, and apply the entries that it has not applied yet.
+    package var hasEtcd3_4: Bool {
+        let isOld = clusterVersion.map { $0 > Self.provisionalVersion && $0 < .v3_5 } ?? false
+        return isOld || programs.contains { $0.map { $0.version < .v3_5 } ?? false }
+    }
+}

@@ -1,0 +1,92 @@
+import Invariants
+import MVCC
+
+/// The next bytes of a message. A few pairs are copied. Of the others only the matches are kept, and their
+/// records go from the database straight into the buffers of the connection.
+///
+/// It is filled, then drained to its end, then filled again.
+struct AnswerBuffer {
+    /// A place in the buffer; by default its start.
+    struct Mark {
+        var bytes = 0
+        var portions = 0
+    }
+
+    private var bytes: [UInt8]
+    /// Pairs that are not copied, and the offsets in `bytes` at which they belong.
+    private var portions: [(offset: Int, pairs: PairPortion)] = []
+    private var portionFootprint = 0
+    private var drained = Mark()
+    /// The bytes that are still to be drained.
+    private(set) var size: Int
+    private(set) var isDraining = false
+
+    init(_ bytes: consuming [UInt8] = []) {
+        size = bytes.count
+        self.bytes = bytes
+    }
+
+    var end: Mark { Mark(bytes: bytes.count, portions: portions.count) }
+    /// Its bytes in memory.
+    var footprint: Int { bytes.count + portionFootprint }
+    /// All of it, if all pairs are copied.
+    var copy: [UInt8]? { portions.isEmpty ? bytes : nil }
+
+    /// Lets `body` append bytes, and returns how many.
+    @discardableResult mutating func write(_ body: (inout [UInt8]) -> Void) -> Int {
+        invariant(!isDraining, "Bytes were added to a part of an answer that is being sent.")
+        let before = bytes.count
+        body(&bytes)
+        size += bytes.count - before
+        return bytes.count - before
+    }
+
+    /// The same, but the bytes are moved to an earlier place. A length is known only after what it counts.
+    @discardableResult mutating func insert(at mark: Mark, _ body: (inout [UInt8]) -> Void) -> Int {
+        var head: [UInt8] = []
+        head.reserveCapacity(16)
+        body(&head)
+        for place in mark.portions..<portions.count { portions[place].offset += head.count }
+        return write { $0.insert(contentsOf: head, at: mark.bytes) }
+    }
+
+    /// `size` is `pairs.size()`.
+    mutating func append(_ pairs: PairPortion, size: Int, _ limits: ReadLimits) throws(MVCCError) {
+        invariant(!isDraining, "Pairs were added to a part of an answer that is being sent.")
+        self.size += size
+        let end = bytes.count + size
+        guard pairs.isKeysOnly || end <= limits.copiedBytesMax else {
+            portions.append((bytes.count, pairs))
+            // The objects around the matches take about 1 KiB.
+            portionFootprint += pairs.selection.footprint + min(size, 1024)
+            return
+        }
+        if end > bytes.capacity { bytes.reserveCapacity(max(end + 16, 2 * bytes.count)) }
+        try pairs.append(to: &bytes)
+        invariant(bytes.count == end, "The pairs of an answer have another size than was computed.")
+    }
+
+    /// Drops all but the first bytes.
+    mutating func truncate(to count: Int) { self = AnswerBuffer(Array(bytes[..<count])) }
+
+    /// Moves bytes to the start of `buffer`, and returns how many.
+    mutating func drain(into buffer: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
+        var written = 0
+        while written < min(buffer.count, size) {
+            let room = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[written...])
+            let end = drained.portions < portions.count ? portions[drained.portions].offset : bytes.count
+            let part = drained.bytes..<min(end, drained.bytes + room.count)
+            if part.isEmpty {
+                written += try unsafe portions[drained.portions].pairs.drain(into: room)
+                if portions[drained.portions].pairs.count == 0 { drained.portions += 1 }
+            } else {
+                // The part is no longer than the room.
+                unsafe bytes.withUnsafeBytes { unsafe room.copyMemory(from: .init(rebasing: $0[part])) }
+                (drained.bytes, written) = (part.upperBound, written + part.count)
+            }
+        }
+        (size, isDraining) = (size - written, true)
+        if size == 0 { self = AnswerBuffer() }
+        return written
+    }
+}

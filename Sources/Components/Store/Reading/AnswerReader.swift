@@ -1,0 +1,211 @@
+import EtcdAPI
+import Invariants
+import MVCC
+import Wire
+
+/// Makes the one message that answers a Range, a Txn, or a write with previous pairs.
+///
+/// gRPC sends the size of a message first, so a first walk measures it. Most answers are kept during that
+/// walk, and are complete at its end. One that takes too much memory is dropped, and made by a second walk
+/// while the client reads. That walk goes on after the pin has lapsed, as long as it finds the same pairs.
+package final class AnswerReader: MessageReader {
+    /// Returns the header of the response for a revision.
+    package typealias Header = (Int64) -> [UInt8]
+
+    private enum Stage { case keeping, measuring, remaking, complete }
+
+    /// A number of bytes, and the checksum of all pairs and counts of the answer up to their end.
+    private struct Measure: Equatable {
+        var size = 0
+        var checksum: Int64 = 0
+    }
+
+    /// A response inside a TxnResponse that has begun and not ended.
+    private struct OpenResponse {
+        let kind: Int
+        /// Its place in `measures`. One that is made in a single step needs none.
+        let number: Int?
+        let start: Int
+        let mark: AnswerBuffer.Mark
+    }
+
+    package let pin: ReadPin
+    package private(set) var listingCount = 0
+    package private(set) var pairCount = 0
+    private let context: ReadContext
+    private var steps: TransactionSteps?
+    /// The listing of an answer that is no TxnResponse.
+    private let listing: Listing?
+    private var range: RangeReader?
+    private var stage = Stage.keeping
+    private var buffer: AnswerBuffer
+    private let headerSize: Int
+    /// What the present walk has made.
+    private var made: Measure
+    private var open: [OpenResponse] = []
+    private var begunCount = 0
+    /// What the first walk has found: the responses in the order in which they begin, and the whole.
+    private var measures: [Measure] = []
+    private var whole: Measure?
+
+    private init(
+        _ listing: Listing?, _ steps: TransactionSteps?, _ pin: ReadPin, _ context: ReadContext,
+        header: consuming [UInt8]
+    ) {
+        (self.listing, self.steps, self.pin, self.context) = (listing, steps, pin, context)
+        range = listing.map { RangeReader($0, context) }
+        (headerSize, made) = (header.count, Measure(size: header.count))
+        buffer = AnswerBuffer(header)
+    }
+
+    /// A Range on the newest state. Refuses with `compacted` or `futureRevision`.
+    package convenience init(_ query: RangeQuery, _ context: ReadContext, header: Header) throws(ReadError) {
+        let pin = try context.pin(for: query)
+        let listing = Listing(query, current: pin.currentRevision)
+        self.init(listing, nil, pin, context, header: header(pin.currentRevision))
+    }
+
+    /// A read-only Txn on the newest state.
+    package convenience init(_ transaction: ReadOnlyTransaction, _ context: ReadContext, header: Header) {
+        let pin = context.reader.keyspace.pin(from: transaction.oldestRevision)
+        let steps = TransactionSteps(transaction.request, before: pin.currentRevision)
+        self.init(nil, steps, pin, context, header: header(pin.currentRevision))
+    }
+
+    /// A write that has been applied.
+    package convenience init(_ answer: DeferredAnswer, _ context: ReadContext, header: Header) {
+        switch answer.content {
+        case .previous(let listing):
+            self.init(listing, nil, answer.pin, context, header: header(answer.revision) + answer.outline)
+        case .transaction(let steps):
+            self.init(nil, steps, answer.pin, context, header: header(answer.revision))
+        }
+    }
+
+    package var messageSize: Int? { whole?.size }
+    package var isLastMessage: Bool { true }
+    package var readyBytes: Int { whole == nil ? 0 : buffer.size }
+    package var copiedMessage: [UInt8]? {
+        stage == .complete && buffer.size == messageSize ? buffer.copy : nil
+    }
+
+    package var workingBytes: Int { max(footprint, stage == .complete ? 0 : context.limits.workingBytes) }
+
+    /// The bytes that it holds in memory.
+    var footprint: Int {
+        buffer.footprint + (range?.footprint ?? 0) + measures.count * MemoryLayout<Measure>.stride
+    }
+
+    package var canAdvance: Bool {
+        guard stage == .remaking else { return stage != .complete }
+        return !buffer.isDraining && buffer.size < context.limits.copiedBytesMax
+    }
+
+    package func drain(into room: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
+        invariant(whole != nil, "The bytes of an answer were asked for before its size was known.")
+        return try unsafe buffer.drain(into: room)
+    }
+
+    package func advance(workMax: Int) throws(MVCCError) -> Int {
+        invariant(canAdvance, "An answer was made faster than it is sent.")
+        var step = ReadStep(pin, context, workMax: workMax)
+        if range == nil, let part = try steps?.next(&step) { try add(part) }
+        if range != nil { try list(&step) }
+        let isAtEnd = range == nil && steps?.isDone != false
+        if stage == .remaking {
+            try verify(isAtEnd: isAtEnd)
+            if isAtEnd { stage = .complete }
+            return step.work
+        }
+        guard pin.isIntact else { throw .compacted(pin.currentRevision) }
+        if isAtEnd {
+            endFirstWalk()
+        } else if buffer.footprint > headerSize + context.limits.keptBytesMax
+            || range?.abandonLongSort() == true
+        {
+            stage = .measuring
+            buffer.truncate(to: headerSize)
+        }
+        return step.work
+    }
+
+    private func add(_ part: TransactionSteps.Part) throws(MVCCError) {
+        switch part {
+        case .verdict(let holds):
+            made.size += buffer.write { $0.appendField(TxnResponse.Field.succeeded, holds) }
+        case .nestedBegins:
+            beginResponse(ResponseOp.Field.responseTxn, takesSteps: true)
+            made.size += buffer.write { $0.appendOperationStart() }
+        case .nestedEnds: try endResponse()
+        case .response(let kind, let revision, let deleted, let listing):
+            beginResponse(kind, takesSteps: listing?.query.rangeEnd.isEmpty == false)
+            made.size += buffer.write { $0.appendOperationStart(revision: revision, deleted: deleted) }
+            if let listing { range = RangeReader(listing, context) } else { try endResponse() }
+        }
+    }
+
+    private func list(_ step: inout ReadStep) throws(MVCCError) {
+        let pairs = try range?.next(&step)
+        let totals = range?.isDone == true ? range?.totals : nil
+        if let pairs {
+            let size = try pairs.size()
+            made.size += size
+            // An answer that ends here, and is kept, has no second walk to be compared with.
+            if stage != .keeping || totals == nil || listing == nil { made.checksum &+= pairs.checksum }
+            if stage != .remaking { pairCount += pairs.count }
+            if stage != .measuring { try buffer.append(pairs, size: size, context.limits) }
+        }
+        guard let (more, count) = totals else { return }
+        made.size += buffer.write { $0.appendTotals(more: more, count: count) }
+        made.checksum &+= count
+        range = nil
+        if stage != .remaking { listingCount += 1 }
+        if listing == nil { try endResponse() }
+    }
+
+    private func beginResponse(_ kind: Int, takesSteps: Bool) {
+        let number = takesSteps ? begunCount : nil
+        if let number, stage == .remaking {
+            made.size += buffer.write { $0.appendOperationHead(kind, size: measures[number].size) }
+        } else if takesSteps {
+            measures.append(Measure())
+        }
+        if takesSteps { begunCount += 1 }
+        open.append(OpenResponse(kind: kind, number: number, start: made.size, mark: buffer.end))
+    }
+
+    private func endResponse() throws(MVCCError) {
+        let response = open[open.count - 1]
+        defer { open.removeLast() }
+        let size = made.size - response.start
+        if let number = response.number {
+            if stage == .remaking { return try verify(isAtEnd: true) }
+            measures[number] = Measure(size: size, checksum: made.checksum)
+        }
+        let mark = stage == .measuring ? buffer.end : response.mark
+        made.size += buffer.insert(at: mark) { $0.appendOperationHead(response.kind, size: size) }
+    }
+
+    private func endFirstWalk() {
+        whole = made
+        guard stage == .measuring else {
+            invariant(buffer.size == made.size, "An answer has another size than was measured.")
+            (stage, steps) = (.complete, nil)
+            return
+        }
+        buffer.truncate(to: headerSize)
+        (stage, made, begunCount) = (.remaking, Measure(size: headerSize), 0)
+        steps?.rewind()
+        range = listing.map { RangeReader($0, context) }
+    }
+
+    /// The last byte of a response is not sent unless the response is the one that was measured.
+    private func verify(isAtEnd: Bool) throws(MVCCError) {
+        let found = Measure(size: made.size - (open.last?.start ?? 0), checksum: made.checksum)
+        guard let measured = open.last?.number.map({ measures[$0] }) ?? whole,
+            found != measured, isAtEnd || found.size >= measured.size
+        else { return }
+        invariant(!pin.isIntact, "Two walks over the same pinned state have found different answers.")
+        throw .compacted(pin.currentRevision)
+    }
+}

@@ -1,0 +1,39 @@
+import MVCC
+
+/// Makes messages with pairs in bounded steps, from a pinned state. Its memory does not grow with them.
+package protocol MessageReader: AnyObject {
+    var pin: ReadPin { get }
+    /// The memory that it holds, or may take in later steps.
+    var workingBytes: Int { get }
+    /// The Ranges and other listings in the present message, and their pairs.
+    var listingCount: Int { get }
+    var pairCount: Int { get }
+    /// False when all is made, or when the ready bytes have to be drained first.
+    var canAdvance: Bool { get }
+    /// The size of the present message, once that is known.
+    var messageSize: Int? { get }
+    /// Whether no message follows the present one.
+    var isLastMessage: Bool { get }
+    /// The present message, if it is complete and all its pairs are copied.
+    var copiedMessage: [UInt8]? { get }
+    /// The bytes that `drain` can write now.
+    var readyBytes: Int { get }
+
+    /// Does at most one portion, of about `workMax` units at most, and returns the units that it took. Throws
+    /// `compacted` if the pin has lapsed and pairs may be lost. After an error nothing more may be drained.
+    func advance(workMax: Int) throws(MVCCError) -> Int
+    /// Moves ready bytes to the start of `buffer`, and returns how many.
+    func drain(into buffer: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int
+}
+
+extension MessageReader {
+    /// Appends the ready bytes to a message that is collected whole.
+    package func drain(onto message: inout [UInt8]) throws(MVCCError) {
+        let start = message.count
+        message += repeatElement(0, count: readyBytes)
+        // The buffer does not leave the closure.
+        try unsafe message.withUnsafeMutableBufferPointer { (all) throws(MVCCError) in
+            _ = try unsafe drain(into: .init(rebasing: UnsafeMutableRawBufferPointer(all)[start...]))
+        }
+    }
+}

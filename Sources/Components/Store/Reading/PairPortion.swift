@@ -1,0 +1,113 @@
+import EtcdAPI
+import Invariants
+import MVCC
+import Wire
+
+/// Consecutive matches of a selection as fields of a message. Records are read only when they are written.
+struct PairPortion {
+    let selection: Selection
+    private(set) var positions: Range<Int>
+    /// A pair without its value is composed from the index. Others are sent as they are stored.
+    let isKeysOnly: Bool
+    private let tag: UInt8
+    /// The bytes of the first pair that `drain` has written.
+    private var offset = 0
+
+    init(_ selection: Selection, count: Int, isKeysOnly: Bool, field: Int = RangeResponse.Field.kvs) {
+        (self.selection, positions, self.isKeysOnly) = (selection, 0..<count, isKeysOnly)
+        tag = UInt8(field << 3 | 2)
+    }
+
+    var count: Int { positions.count }
+
+    /// Identifies the pairs. The sum over portions depends neither on their order nor on their lengths.
+    var checksum: Int64 {
+        // A checksum may overflow.
+        positions.reduce(0) { [matches = selection.matches] sum, position in
+            let mixed =
+                (matches[position].modRevision &* 0x1e37_79b9_7f4a_7c15) &+ Int64(matches[position].modSub)
+            return sum &+ (mixed ^ mixed >> 29) &* 0x3f58_476d_1ce4_e5b9
+        }
+    }
+
+    mutating func removeFirst(upTo count: Int) -> PairPortion {
+        var first = self
+        (first.positions, positions) = (positions.prefix(count), positions.dropFirst(count))
+        return first
+    }
+
+    /// The bytes of the fields.
+    func size() throws(MVCCError) -> Int {
+        guard isKeysOnly else {
+            // Mostly no match is left out, or only the one that shows that there are more.
+            let matches = selection.matches
+            return selection.fieldBytes - matches.fieldBytes(of: 0..<positions.lowerBound)
+                - matches.fieldBytes(of: positions.upperBound..<matches.count)
+        }
+        var size = 0
+        for position in positions { size += fieldSize(keyOnlySize(at: position, try lease(at: position))) }
+        return size
+    }
+
+    func append(to bytes: inout [UInt8]) throws(MVCCError) {
+        for position in positions {
+            let match = selection.matches[position]
+            bytes.append(tag)
+            guard isKeysOnly else {
+                bytes.appendVarint(UInt64(match.size))
+                try selection.appendRecord(position, to: &bytes)
+                continue
+            }
+            let lease = try lease(at: position)
+            bytes.appendVarint(UInt64(keyOnlySize(at: position, lease)))
+            selection.withKey(position) { bytes.appendField(KeyValue.Field.key, always: $0) }
+            bytes.appendField(KeyValue.Field.createRevision, match.createRevision)
+            bytes.appendField(KeyValue.Field.modRevision, match.modRevision)
+            bytes.appendField(KeyValue.Field.version, match.version)
+            bytes.appendField(KeyValue.Field.lease, lease)
+        }
+    }
+
+    /// Moves bytes from the database to the start of `buffer`, and returns how many: whole pairs, or a part
+    /// of one that does not fit.
+    mutating func drain(into buffer: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
+        invariant(!isKeysOnly, "Stored records were sent in an answer that must not have values.")
+        if offset == 0 {
+            let whole = try unsafe selection.copyFields(positions, tag: tag, into: buffer)
+            positions = positions.dropFirst(whole.count)
+            if whole.count > 0 { return whole.bytes }
+        }
+        let match = selection.matches[positions.lowerBound]
+        let headSize = match.fieldSize - Int(match.size)
+        var count = 1
+        // The buffer is not empty, and `count` is bounded by what is left of it and of the record.
+        if offset == 0 {
+            unsafe buffer[0] = tag
+        } else if offset < headSize {
+            let digit = UInt8(match.size >> (7 * (offset - 1)) & 0x7f)
+            unsafe buffer[0] = offset + 1 < headSize ? digit | 0x80 : digit
+        } else {
+            count = min(buffer.count, match.fieldSize - offset)
+            let (record, start) = try unsafe (selection.find(match), offset - headSize)
+            unsafe buffer.copyMemory(from: .init(rebasing: record[start..<start + count]))
+        }
+        offset += count
+        if offset == match.fieldSize { (positions, offset) = (positions.dropFirst(), 0) }
+        return count
+    }
+
+    private func fieldSize(_ size: Int) -> Int { 1 + varintSize(UInt64(size)) + size }
+
+    private func keyOnlySize(at position: Int, _ lease: Int64) -> Int {
+        func size(_ number: Int64) -> Int { number == 0 ? 0 : 1 + varintSize(UInt64(bitPattern: number)) }
+        let match = selection.matches[position]
+        return fieldSize(selection.withKey(position) { $0.byteCount }) + size(match.createRevision)
+            + size(match.modRevision) + size(match.version) + size(lease)
+    }
+
+    /// Only the record knows the lease.
+    private func lease(at position: Int) throws(MVCCError) -> Int64 {
+        guard selection.matches[position].hasLease else { return 0 }
+        return try selection.withRecord(position) { StoredPair($0)?.lease ?? 0 }
+    }
+}

@@ -1,0 +1,56 @@
+import MVCC
+
+/// The order a Range asks for, where it is another than by key ascending.
+///
+/// Ties keep the order of the keys, also when descending. (etcd's sort is not stable; for the few pairs
+/// for which it is, the result is the same.)
+struct Sorting: Equatable {
+    /// What a pair is sorted by. A value is not copied, so a key is valid only within one step.
+    @safe struct Key {
+        fileprivate var number: Int64 = 0
+        fileprivate var value = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
+        /// The place of the pair in the order of the keys.
+        let ordinal: Int
+
+        fileprivate init(_ ordinal: Int) { self.ordinal = ordinal }
+
+        var valueSize: Int { unsafe value.count }
+    }
+
+    var target: RangeQuery.SortTarget
+    var isDescending: Bool
+
+    /// Nil when the selection's own order, by key ascending, will do. A target without an order means
+    /// ascending.
+    init?(_ query: borrowing RangeQuery) {
+        let target = query.sortTarget ?? .key
+        let order = query.sortOrder ?? .none
+        if target == .key && order != .descend || query.rangeEnd.isEmpty || query.countOnly { return nil }
+        self.target = target
+        isDescending = order == .descend
+    }
+
+    func key(of match: Match, ordinal: Int, in selection: Selection) throws(MVCCError) -> Key {
+        var key = Key(ordinal)
+        switch target {
+        case .key: key.number = Int64(ordinal)
+        case .version: key.number = match.version
+        case .create: key.number = match.createRevision
+        case .mod: key.number = match.modRevision
+        case .value:
+            let record = try unsafe selection.find(match)
+            let value = unsafe StoredPair(RawSpan(_unsafeBytes: record))?.value ?? 0..<0
+            unsafe key.value = UnsafeRawBufferPointer(rebasing: record[value])
+        }
+        return key
+    }
+
+    func precedes(_ a: Key, _ b: Key) -> Bool {
+        var order = a.number < b.number ? -1 : a.number > b.number ? 1 : 0
+        if target == .value {
+            order = unsafe KeyRange.compare(RawSpan(_unsafeBytes: a.value), RawSpan(_unsafeBytes: b.value))
+        }
+        if order == 0 { return a.ordinal < b.ordinal }
+        return isDescending ? order > 0 : order < 0
+    }
+}

@@ -1,0 +1,255 @@
+import Backend
+import Invariants
+import Synchronization
+
+/// What one flush did.
+package struct FlushReport: Sendable, Equatable {
+    /// Records of changes written.
+    package var records = 0
+    /// Their bytes.
+    package var bytes = 0
+    /// The position of the last enqueued batch that is durable now; nil when none was ever flushed.
+    package var position: UInt64? = nil
+    /// Records of compactions it deleted.
+    package var deleted = 0
+    /// The pages on which they lay.
+    package var compactedPages = 0
+    /// Whether a compaction can go on only after a flush has deleted what it found.
+    package var isFlushDue = false
+    /// Whether a compaction has more to do, so that another flush should follow soon.
+    package var hasMore = false
+    /// Nanoseconds of the transaction that wrote; nil when there was nothing to write.
+    package var writeTime: Int64? = nil
+    /// Nanoseconds of the slice of compaction; nil when there was none.
+    package var compactionTime: Int64? = nil
+    /// The records of that slice as a share of the most that one may have; nil when there was none.
+    package var sliceShare: Double? = nil
+    /// The longest time in nanoseconds for which pruning locked the index, and so kept all writes waiting;
+    /// nil when nothing was pruned.
+    package var pruneHold: Int64? = nil
+    /// Nanoseconds from the first slice to the last of a compaction that this flush ended.
+    package var endedCompaction: Int64? = nil
+}
+
+/// Moves the pending tail into LMDB: one synced transaction per `flush`. Compactions go in slices, which
+/// only look for what to delete; the next flush deletes it in its transaction, together with the
+/// writes. Owned by the flush thread.
+package struct Flusher: ~Copyable {
+    /// The records that are given to a transaction at once. Each takes about 100 bytes meanwhile.
+    private static let editsMax = 4096
+
+    let keyspace: Keyspace
+    let compactionBatch: Int
+    let clock: @Sendable () -> Int64
+    private var flushedThrough: Int64
+    private var position: UInt64? = nil
+    var compactions: [Compaction] = []
+    var scan: CompactionScan? = nil
+    /// The pages from which the next transaction may delete records. Each is written again, and a sync of the
+    /// log waits meanwhile. A member asks the pacer of its disk for this number.
+    package var compactionPagesMax = 32
+
+    /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
+    /// records that a slice may find. `clock` gives the time of `NeededRevisions`; without one no pin lapses.
+    package init(
+        _ keyspace: Keyspace, compactionBatch: Int = 1000, clock: @escaping @Sendable () -> Int64 = { 0 }
+    ) {
+        invariant(compactionBatch > 0, "a compaction moves on")
+        self.keyspace = keyspace
+        self.compactionBatch = compactionBatch
+        self.clock = clock
+        flushedThrough = keyspace.currentRevision
+        compactions = keyspace.pending.withLock { pending in
+            defer { pending.compactions = [] }
+            return pending.compactions
+        }
+    }
+
+    /// Does one slice of compaction, then writes everything that was enqueued, and deletes the records
+    /// that were found, in one durable transaction.
+    ///
+    /// After an error nothing of the batch is lost and nothing of it is in the database; the next
+    /// flush tries again. (`full` may pass, for example after files were removed; what to do about other
+    /// errors is the caller's decision.)
+    package mutating func flush() throws(MVCCError) -> FlushReport {
+        keyspace.writerLock.lock()
+        defer { keyspace.writerLock.unlock() }
+        return try flushInTurn()
+    }
+
+    private mutating func flushInTurn() throws(MVCCError) -> FlushReport {
+        var report = FlushReport()
+        startOverIfReplaced()
+        do throws(BackendError) {
+            try lookForDeletions(&report)
+            try write(&report)
+        } catch {
+            throw .backend(error)
+        }
+        report.position = position
+        finish(&report)
+        return report
+    }
+
+    /// Does only one slice of compaction, between two flushes. The `position` of the report is nil.
+    package mutating func compact() throws(MVCCError) -> FlushReport {
+        keyspace.writerLock.lock()
+        defer { keyspace.writerLock.unlock() }
+        var report = FlushReport()
+        startOverIfReplaced()
+        do throws(BackendError) {
+            try lookForDeletions(&report)
+        } catch {
+            throw .backend(error)
+        }
+        finish(&report)
+        return report
+    }
+
+    /// Notes in the report what is left to do.
+    private func finish(_ report: inout FlushReport) {
+        // This holds also while the compaction has to wait, or a thread that waits for more writes might wait
+        // for ever.
+        report.hasMore = !compactions.isEmpty
+        report.isFlushDue =
+            scan.map { $0.isFull(pagesMax: compactionPagesMax) && mayDelete($0.compaction) } ?? false
+    }
+
+    /// True while compactions wait for the end of a dump, see `Keyspace.beginDump`.
+    var isHeld: Bool { keyspace.isWaitingForDumps }
+
+    /// Rewrites the database file without its free pages (`Environment.defragment`). Flush thread;
+    /// applies go on until the tail is full, reads go on.
+    package mutating func defragment() throws(MVCCError) {
+        keyspace.writerLock.lock()
+        defer { keyspace.writerLock.unlock() }
+        _ = try flushInTurn()
+        // Compactions that stalled readers have held back are finished first, or no space would be freed.
+        let compacted = keyspace.compactedRevision
+        keyspace.needed.makeUrgent(through: compacted)
+        if keyspace.needed.isOperatorWaiting {
+            while let next = compactions.first, next.revision <= compacted {
+                let report = try flushInTurn()
+                if report.deleted == 0, report.endedCompaction == nil { break }
+            }
+        }
+        do throws(BackendError) {
+            try keyspace.environment.defragment()
+        } catch {
+            throw .backend(error)
+        }
+    }
+
+    private mutating func write(_ report: inout FlushReport) throws(BackendError) {
+        let work = keyspace.pending.withLock { pending in
+            defer {
+                pending.changes = []
+                pending.rolePlaces = [:]
+                pending.compactions = []
+                pending.through = nil
+                (pending.leaseBytes, pending.hasSettings, pending.entryCount) = (0, false, 0)
+            }
+            return pending
+        }
+        let deletions = dueDeletions
+        if work.through == nil, deletions == nil { return }
+        let (began, size) = (clock(), keyspace.environment.sizeOnDisk)
+        do throws(BackendError) {
+            try write(work, deletions, &report)
+        } catch {
+            giveBack(work)
+            throw error
+        }
+        report.writeTime = clock() - began
+        if let through = work.through { flushed(work, through: through, report) }
+        guard let deletions else { return }
+        // Writes would have made the file grow in any case.
+        let growth = max(0, keyspace.environment.sizeOnDisk - size - report.bytes)
+        keyspace.dumps.withLock { $0.growth += growth }
+        deleted(deletions, &report)
+    }
+
+    /// The transaction of one flush.
+    private func write(
+        _ work: PendingFlush, _ deletions: CompactionScan?, _ report: inout FlushReport
+    ) throws(BackendError) {
+        var transaction = try keyspace.environment.write()
+        var changes = work.changes
+        if let through = work.through {
+            try append(through: through, to: &transaction, &report)
+            changes += work.positionChanges
+        }
+        for change in changes {
+            if let value = change.value {
+                try transaction.put(change.bucket, change.key, value)
+            } else {
+                try transaction.delete(change.bucket, key: change.key)
+            }
+        }
+        if let deletions { try deletions.delete(from: &transaction) }
+        try transaction.commit()
+    }
+
+    /// The tail up to `through` is in the database now, so its chunks are dropped.
+    private mutating func flushed(_ work: PendingFlush, through: Int64, _ report: FlushReport) {
+        flushedThrough = max(flushedThrough, through)
+        position = work.position
+        compactions += work.compactions
+        let durable = Revision(main: through, sub: .max)
+        let dropped = keyspace.lock.write { keyspace.tail.drop(through: durable) }
+        withExtendedLifetime(dropped) {}
+        keyspace.add(unflushedBytes: -report.bytes - work.leaseBytes, records: -report.records)
+        keyspace.room.announce()
+    }
+
+    /// Drops what belongs to the database that was replaced, before a compaction of it removes anything from
+    /// the new index.
+    private mutating func startOverIfReplaced() {
+        guard let replaced = keyspace.pending.withLock({ $0.replacement.take() }) else { return }
+        let waiting = compactions.compactMap(\.completion) + replaced.completions
+        flushedThrough = replaced.through
+        position = replaced.position
+        compactions = replaced.unfinished.map { [$0] } ?? []
+        scan = nil
+        // The file with these records does not exist any more.
+        for completion in waiting { completion() }
+    }
+
+    private func append(
+        through: Int64, to transaction: inout WriteTransaction, _ report: inout FlushReport
+    ) throws(BackendError) {
+        let tail = keyspace.lock.read { keyspace.tail }
+        // The edits point into the tail.
+        defer { withExtendedLifetime(tail) {} }
+        var rest: Revision? = Revision(main: flushedThrough + 1)
+        while let first = rest.take() {
+            var (edits, records, bytes) = (RecordEdits(), 0, 0)
+            unsafe tail.forEach(from: first) { entry, record in
+                guard entry.main <= through else { return false }
+                guard records < Self.editsMax else {
+                    rest = entry.revision
+                    return false
+                }
+                let key = RevisionKey(entry.revision, isTombstone: entry.isTombstone)
+                unsafe key.withBytes { unsafe edits.put($0, borrowing: record) }
+                records += 1
+                bytes += record.count
+                return true
+            }
+            try transaction.apply(edits)
+            report.records += records
+            report.bytes += bytes
+        }
+    }
+
+    /// Puts a batch back that could not be written; newer changes stay behind it.
+    private func giveBack(_ work: PendingFlush) {
+        keyspace.pending.withLock { pending in
+            pending.changes = work.changes + pending.changes
+            pending.leaseBytes += work.leaseBytes
+            pending.rolePlaces = [:]
+            pending.compactions = work.compactions + pending.compactions
+            pending.through = pending.through ?? work.through
+        }
+    }
+}

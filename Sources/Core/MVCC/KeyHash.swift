@@ -1,0 +1,178 @@
+import CPlatform
+import Backend
+import Synchronization
+
+/// The answer of HashKV.
+package struct KeyspaceHash: Sendable, Equatable {
+    package var hash: UInt32
+    /// The compacted revision it was computed under; -1 for none.
+    package var compactRevision: Int64
+    package var hashRevision: Int64
+}
+
+/// Says which records are part of a HashKV, by the rules of docs/protocol/members.md.
+struct HashRule {
+    /// R of these rules.
+    let revision: Int64
+    /// C of these rules.
+    let compacted: Int64
+    /// Whether no key lives at `revision`.
+    let isKeepEmpty: Bool
+
+    /// Whether the answer depends on the record being the kept one of its key.
+    func asksForKept(_ key: RevisionKey) -> Bool { key.revision.main <= compacted }
+
+    /// The revision at which the kept record of a key is its newest.
+    ///
+    /// Where no key lives at R, etcd takes every record at or below C that is there. Those are the records
+    /// that the compaction at C leaves when it is finished. Here only they count from the beginning of the
+    /// compaction on; otherwise the answers of members would depend on how much each has deleted.
+    var keptAt: Int64 { isKeepEmpty ? compacted : revision }
+
+    func includes(_ key: RevisionKey, isKept: Bool) -> Bool {
+        if key.revision.main > revision { return false }
+        if asksForKept(key), !isKept { return false }
+        return !(key.revision.main == compacted && key.isTombstone)
+    }
+}
+
+/// CRC-32C over the bucket's name and the records the rule includes.
+struct KeyHash {
+    let rule: HashRule
+    private(set) var value: UInt32
+
+    init(_ rule: HashRule) {
+        self.rule = rule
+        value = crc32c(0, Array("key".utf8))
+    }
+
+    mutating func feed(_ key: RevisionKey, _ record: UnsafeRawBufferPointer, isKept: Bool) {
+        guard rule.includes(key, isKept: isKept) else { return }
+        value = unsafe key.withEtcdBytes { unsafe crc32c(value, $0) }
+        value = unsafe crc32c(value, record)
+    }
+
+    /// Adds a deleted record, without asking the rule.
+    mutating func feed(_ deleted: DeletedRecord) {
+        value = ChecksumJoining.join(value, deleted.checksum, size: deleted.size)
+    }
+}
+
+extension DeletedRecord {
+    init(_ key: RevisionKey, _ record: UnsafeRawBufferPointer) {
+        main = key.revision.main
+        subFlags = UInt32(key.revision.sub) | (key.isTombstone ? Payload.tombstone : 0)
+        (checksum, size) = unsafe key.withEtcdBytes { name in
+            unsafe (crc32c(crc32c(0, name), record), UInt32(name.count + record.count))
+        }
+    }
+}
+
+func crc32c(_ value: UInt32, _ bytes: [UInt8]) -> UInt32 {
+    unsafe bytes.withUnsafeBytes { unsafe crc32c(value, $0) }
+}
+
+private func crc32c(_ value: UInt32, _ bytes: UnsafeRawBufferPointer) -> UInt32 {
+    guard let base = bytes.baseAddress else { return value }
+    return unsafe platform_crc32c(value, base, bytes.count)
+}
+
+/// A key of bucket `key` as etcd stores it.
+private func etcdForm(_ key: [UInt8]) -> [UInt8] {
+    unsafe key.withUnsafeBytes { unsafe RevisionKey($0) }?.etcdBytes ?? key
+}
+
+extension Keyspace {
+    /// HashKV at a revision (0: the current one): the same on every member that applied the same entries,
+    /// and the same as etcd's. Reads every record: not for an event loop.
+    package func hashKV(revision: Int64) throws(MVCCError) -> KeyspaceHash {
+        if revision > 0, let hash = try compactionHash(at: revision) { return hash }
+        var begun: (revision: Int64, compacted: Int64, index: KeyIndex, blank: Int64?)? = nil
+        var hold: NeededRevisions.Ticket?
+        let view = try lock.read { () throws(MVCCError) -> View in
+            let (current, compacted) = (currentRevision, compactedRevision)
+            if revision > 0, revision < compacted { throw .compacted(compacted) }
+            if revision > current { throw .futureRevision }
+            let revision = revision > 0 ? revision : current
+            let view = try View(self)
+            hold = needed.hold(revision)
+            begun = (revision, compacted, index, blankRevision)
+            return view
+        }
+        guard let (revision, compacted, index, blank) = begun, let hold else {
+            fatalError("The revision of a hash was not set while the keyspace was locked.")
+        }
+        defer { needed.release(hold) }
+        let rule = hashRule(at: revision, compacted: compacted, index, blank: blank)
+        return try hash(view, index, rule, with: [])
+    }
+
+    /// The rule for a hash of `index`, whose `blankRevision` is `blank`. The caller must not hold the lock.
+    func hashRule(at revision: Int64, compacted: Int64, _ index: KeyIndex, blank: Int64?) -> HashRule {
+        let isKeepEmpty = (blank ?? .max) > revision && !hasLive(in: index, at: revision)
+        return HashRule(revision: revision, compacted: compacted, isKeepEmpty: isKeepEmpty)
+    }
+
+    /// Feeds the records that `rule` includes. `deleted` are, in order, those of them that are gone since;
+    /// some of these may still show in `view`. The rule's revision must be held.
+    func hash(
+        _ view: consuming View, _ index: KeyIndex, _ rule: HashRule, with deleted: [DeletedRecord]
+    ) throws(MVCCError) -> KeyspaceHash {
+        var hash = KeyHash(rule)
+        var deleted = deleted[...]
+        var damage: MVCCError? = nil
+        let blank = lock.read { blankRevision }
+        try log(view, from: Revision(main: 0), through: rule.revision) { revision, isTombstone, record in
+            while let first = deleted.first, first.revision < revision {
+                hash.feed(first)
+                deleted.removeFirst()
+            }
+            var isKept = deleted.first?.revision == revision
+            if isKept { deleted.removeFirst() }
+            let key = RevisionKey(revision, isTombstone: isTombstone)
+            // The buffer does not leave the closure.
+            return unsafe record.withUnsafeBytes { record in
+                if unsafe record.isEmpty {
+                    isKept = revision.main == blank
+                } else if !isKept, rule.asksForKept(key), !isTombstone {
+                    guard let head = unsafe RecordHead(record) else {
+                        damage = .damagedRecord(revision)
+                        return false
+                    }
+                    let newest = lock.read { unsafe index.newest(head.key, at: rule.keptAt) }
+                    isKept = newest?.revision == revision
+                }
+                unsafe hash.feed(key, record, isKept: isKept)
+                return true
+            }
+        }
+        if let damage { throw damage }
+        for record in deleted { hash.feed(record) }
+        return KeyspaceHash(
+            hash: hash.value, compactRevision: rule.compacted, hashRevision: rule.revision)
+    }
+
+    /// Maintenance.Hash: CRC-32C over every bucket's name, keys and values in order, keys of bucket `key` in
+    /// etcd's form, without the meta keys that differ between equal members. Of what is flushed: flush
+    /// first.
+    package func hash() throws(MVCCError) -> UInt32 {
+        var value: UInt32 = 0
+        do throws(BackendError) {
+            let transaction = try environment.read()
+            for bucket in Bucket.allCases {
+                value = crc32c(value, Array(bucket.name.utf8))
+                try transaction.forEach(bucket) { key, record in
+                    // The buffers do not leave the closures.
+                    let key = unsafe key.withUnsafeBytes { unsafe [UInt8]($0) }
+                    if bucket == .meta, MetaKey.unhashed.contains(key) { return true }
+                    value = crc32c(value, bucket == .key ? etcdForm(key) : key)
+                    value = unsafe record.withUnsafeBytes { unsafe crc32c(value, $0) }
+                    return true
+                }
+            }
+        } catch {
+            throw .backend(error)
+        }
+        return value
+    }
+}

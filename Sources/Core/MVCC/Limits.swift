@@ -1,0 +1,44 @@
+/// Bounds of the module, and what happens at them.
+enum Limits {
+    /// Unflushed bytes beside which the fixed cost of a transaction is a twentieth.
+    static let flushWorthwhileBytes = 1 << 20
+    /// Unflushed bytes from which a flush is due at once.
+    static let flushDueBytes = 8 << 20
+    /// Unflushed bytes from which `Keyspace.isOverfull`: the apply thread waits.
+    static let unflushedBytesMax = 64 << 20
+    /// Records of a compaction that are put in order at a time, so that neighbours in the database are
+    /// deleted together: some 20 ms of the flush thread, 4 MiB.
+    static let compactionRunMax = 1 << 18
+    /// Found records from which a compaction waits for a flush: those of 100 ms at the pace of etcd.
+    static let compactionDoomedMax = 10_000
+    /// Keys the index prunes under one hold of the write lock: some 100 us.
+    static let pruneKeysMax = 128
+    /// Records after which the flush thread lets others run: some 100 us.
+    static let yieldRecords = 128
+    /// The same for the comparisons of a sort.
+    static let yieldComparisons = 1 << 15
+    /// Bytes by which compactions may let the file of a small database grow while a dump reads it.
+    static let growthBesideDumpsMin = 64 << 20
+    /// Keys that a deletion selects at a time, and the bytes of their records.
+    static let deletionPortion = (keys: 4096, bytes: 4 << 20)
+    /// Keys that it deletes under one hold of the write lock: some 50 us.
+    static let deletedKeysMax = 128
+    /// Threads that read a database when it is opened: more would wait for its file.
+    static let loadThreadsMax = 4
+    /// Records of a part that is sorted at a time. With their keys they take some 2 MiB, which stay in the
+    /// cache of the processor.
+    static let loadPartRecords = 32_768
+    /// The largest number of parts, because writing to very many in turns is slow. Larger databases have
+    /// larger parts.
+    static let loadPartsMax = 1024
+    /// Records that are sampled for each part, to divide the keys.
+    static let loadSamplesPerPart = 16
+    /// The number of spans into which the records are divided for the threads that read them.
+    static let loadSpans = 64
+    /// Parts that may be sorted and wait for the thread that builds the index: 8 MiB.
+    static let sortedPartsMax = 16
+    /// Hashes of finished compactions kept for HashKV.
+    static let compactionHashesMax = 10
+    /// Deleted records noted for them, all together: 24 MiB.
+    static let deletedRecordsMax = 1 << 20
+}

@@ -1,0 +1,85 @@
+import Backend
+
+/// Finds the records of matches in a `View`. The bytes that it returns are valid until `close`, which its
+/// owner must call: the cursor of LMDB has to end before its transaction.
+@safe struct RecordCursor: ~Copyable {
+    private let keyspace: Keyspace
+    private var tail = PendingTail()
+    private var tailFirst: Revision?
+    private var cursor: Cursor?
+    private var transaction: ReadTransaction?
+    private var isForMany = false
+    /// The record at which `cursor` stands. A large one is asked for part by part, and verified only once.
+    private var lastRevision = Revision(main: -1)
+    private var lastRecord = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
+    /// The revision of matches that are older than the view. A compaction above it may have deleted their
+    /// records, which is no damage.
+    var matchedAt = Int64.max
+
+    init(_ keyspace: Keyspace) { self.keyspace = keyspace }
+
+    mutating func open(_ view: consuming View, isForMany: Bool) {
+        tail = view.tail
+        tailFirst = view.tail.first
+        transaction = view.takeTransaction()
+        self.isForMany = isForMany
+    }
+
+    mutating func close() {
+        _ = cursor.take()
+        _ = transaction.take()
+        tail = PendingTail()
+        lastRevision = Revision(main: -1)
+    }
+
+    @inline(__always) mutating func find(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
+        if try step(to: match.revision), unsafe lastRecord.count == match.size { return unsafe lastRecord }
+        return try unsafe search(match)
+    }
+
+    /// Moves the cursor if the record is likely the next one in the database: keys written in order have
+    /// their records in order. Returns whether it stands at the record.
+    @inline(__always) private mutating func step(to revision: Revision) throws(MVCCError) -> Bool {
+        let last = lastRevision
+        guard
+            revision.main == last.main + 1 && revision.sub == 0
+                || revision.main == last.main && revision.sub == last.sub + 1
+        else { return revision == last }
+        do throws(BackendError) {
+            guard let record = try unsafe cursor?.next(), unsafe RevisionKey(record.key)?.revision == revision
+            else { return false }
+            unsafe (lastRevision, lastRecord) = (revision, record.value)
+            return true
+        } catch {
+            throw .backend(error)
+        }
+    }
+
+    @inline(never) private mutating func search(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
+        let revision = match.revision
+        if let tailFirst, tailFirst <= revision, let record = unsafe tail.find(revision),
+            record.count == match.size
+        {
+            return unsafe record
+        }
+        guard transaction != nil else { throw .damagedRecord(revision) }
+        let record: UnsafeRawBufferPointer?
+        do throws(BackendError) { unsafe record = try stored(revision) } catch { throw .backend(error) }
+        guard let record = unsafe record, record.count == match.size else {
+            if keyspace.compactedRevision > matchedAt { throw .compacted(keyspace.compactedRevision) }
+            keyspace.environment.reportDamage()
+            throw .damagedRecord(revision)
+        }
+        unsafe (lastRevision, lastRecord) = (revision, record)
+        return unsafe record
+    }
+
+    /// A cursor costs an allocation, but searches faster on the page where it stands.
+    private mutating func stored(_ revision: Revision) throws(BackendError) -> UnsafeRawBufferPointer? {
+        if isForMany, cursor == nil { cursor = try transaction?.cursor(.key) }
+        return unsafe try RevisionKey(revision).withBytes { (key) throws(BackendError) in
+            if isForMany { return try unsafe cursor?.find(key)?.value }
+            return try unsafe transaction?.find(.key, key)
+        }
+    }
+}

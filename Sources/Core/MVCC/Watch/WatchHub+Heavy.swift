@@ -1,0 +1,263 @@
+import Scheduling
+
+/// Reads revisions that are too much work for one call, in portions.
+extension WatchHub {
+    /// A walk that takes the watchers of all changed keys out of the synced ones. It begins at
+    /// `nextRevision`, which stays there until its end.
+    struct Unsyncing {
+        var cursor: Revision
+        let through: Int64
+    }
+
+    /// A walk over one revision that finds the first and the last change for each of its members.
+    struct Survey {
+        /// After this many changes in one portion a member is taken to have one at the portion's end.
+        static let hitsMax = 8
+
+        var cursor: Revision
+        var members: [Admitted] = []
+        /// The next three are by the place in `members`.
+        var ranges: [KeyRange] = []
+        var found: [ClosedRange<Int64>?] = []
+        var index = WatcherIndex()
+    }
+
+    /// The way of one watcher through a heavy revision. Its events are read twice: a response begins with its
+    /// size, and only a portion of them may be in memory.
+    struct HeavyRead {
+        /// The second numbers of the revisions between which its changes lie.
+        let subs: ClosedRange<Int64>
+        /// Both readings must give the same bytes, whatever is compacted between them.
+        let hasPrevious: Bool
+        var cursor: Int64
+        /// The bytes that the first reading has found.
+        var size = 0
+        /// The bytes that the second reading has delivered; nil during the first.
+        var sent: Int?
+
+        init(_ subs: ClosedRange<Int64>, hasPrevious: Bool) {
+            self.subs = subs
+            self.hasPrevious = hasPrevious
+            cursor = subs.lowerBound
+        }
+
+        var hasBegun: Bool { (sent ?? 0) > 0 }
+    }
+
+    func unsync(above floor: WatchFloor, _ budget: Budget) throws(MVCCError) {
+        guard let unsyncing else { return }
+        let first = nextRevision
+        var stop: Revision?
+        let body = { (revision: Revision, _: Bool, record: borrowing RawSpan) -> Bool in
+            if self.work >= budget.bytes {
+                stop = revision
+                return false
+            }
+            _ = self.find(record, in: self.index)
+            for slot in self.slotsOfKey.suffix(1 + budget.bytes / Cost.step).reversed() {
+                // A watcher that has kept up is not ended by a compaction before it has had its turn.
+                self.keep(slot, from: first)
+                self.lag(slot, from: max(first, self.watchers[slot]?.firstRevision ?? first))
+                self.work += Cost.step
+            }
+            // The next portion finds the other watchers of this change.
+            if self.slotsOfKey.count > 1 + budget.bytes / Cost.step { stop = revision }
+            return stop == nil
+        }
+        guard try reader.changes(from: unsyncing.cursor, through: unsyncing.through, above: floor, body)
+        else {
+            return rejoin(floor)
+        }
+        self.unsyncing = stop.map { Unsyncing(cursor: $0, through: unsyncing.through) }
+        if stop == nil { nextRevision = unsyncing.through + 1 }
+    }
+
+    /// Begins to survey `revision` for those of `members` whose next one it is.
+    func beginSurvey(of revision: Int64, for members: [Admitted]) {
+        var survey = Survey(cursor: Revision(main: revision))
+        for member in members {
+            guard member.next == revision, keepNext(of: member) != nil,
+                let range = details[member.slot]?.range
+            else {
+                unusedTurns.append(member.turn)
+                continue
+            }
+            survey.index.insert(survey.members.count, range)
+            survey.members.append(member)
+            survey.ranges.append(range)
+            survey.found.append(nil)
+        }
+        if !survey.members.isEmpty { self.survey = survey }
+    }
+
+    /// Keeps the next revision of a watcher. Returns the compacted revision, or nil if that is too late.
+    private func keepNext(of member: Admitted) -> Int64? {
+        let wasKept = isKept(member.slot)
+        keep(member.slot, from: member.next)
+        let compacted = reader.settledCompaction
+        if wasKept || compacted <= member.next { return compacted }
+        release(member.slot)
+        return nil
+    }
+
+    func continueSurvey(above floor: WatchFloor, _ budget: Budget) throws(MVCCError) {
+        // The floor keeps the revision only while a member is left.
+        guard let survey, survey.members.contains(where: { live($0.turn.watcher) != nil }) else {
+            return endSurvey()
+        }
+        var (index, found) = (survey.index, survey.found)
+        var hits = [Int](repeating: 0, count: found.count)
+        var last = survey.cursor
+        var stop: Revision?
+        let body = { (revision: Revision, _: Bool, record: borrowing RawSpan) -> Bool in
+            if self.work >= budget.bytes, revision > survey.cursor {
+                stop = revision
+                return false
+            }
+            last = revision
+            _ = self.find(record, in: index)
+            for place in self.slotsOfKey {
+                found[place] = (found[place]?.lowerBound ?? revision.sub)...revision.sub
+                hits[place] += 1
+                if hits[place] == Survey.hitsMax { index.remove(place, survey.ranges[place]) }
+            }
+            return true
+        }
+        guard try reader.changes(from: survey.cursor, through: survey.cursor.main, above: floor, body) else {
+            return rejoin(floor)
+        }
+        for place in found.indices where hits[place] >= Survey.hitsMax {
+            found[place] = found[place].map { $0.lowerBound...last.sub }
+        }
+        self.survey?.found = found
+        if let stop { self.survey?.cursor = stop } else { endSurvey() }
+    }
+
+    private func endSurvey() {
+        guard let survey = survey.take() else { return }
+        let compacted = reader.compactedRevision
+        for (member, found) in zip(survey.members, survey.found) {
+            guard let found, let watcher = live(member.turn.watcher) else {
+                settle(member, through: member.next)
+                continue
+            }
+            heavyReads[member.slot] = HeavyRead(
+                found, hasPrevious: watcher.wantsPrevious && compacted < member.next)
+            unusedTurns.append(member.turn)
+        }
+    }
+
+    /// Reads one portion of a watcher's heavy read.
+    func readHeavy(
+        _ member: Admitted, above floor: WatchFloor, _ budget: Budget, into sink: any WatchSink
+    ) throws(MVCCError) {
+        guard var read = keptRead(of: member) else { return endCompacted(member, sink) }
+        let isFromStart = read.cursor == read.subs.lowerBound
+        let events: WatchEvents
+        do throws(MVCCError) {
+            guard let portion = try readPortion(&read, of: member, above: floor, budget) else {
+                unusedTurns.append(member.turn)
+                return rejoin(floor)
+            }
+            events = portion
+        } catch {
+            unusedTurns.append(member.turn)
+            // The state was replaced during the portion, which the next one finds out.
+            if case .compacted = error { return }
+            throw error
+        }
+        let (id, header) = (member.turn.watcher, reader.currentRevision)
+        let isRead = read.cursor > read.subs.upperBound
+        if let sent = read.sent.map({ $0 + events.byteCount }) {
+            // A compaction at this very revision, begun before it was kept, may have taken a record.
+            if sent > read.size || isRead && sent < read.size { return endCompacted(member, sink) }
+            guard read.hasBegun || sink.mayBegin(id, with: events, of: read.size) else {
+                return block(member.slot, at: member.next)
+            }
+            read.sent = sent
+            watchers[member.slot]?.isIdle = false
+            if !events.isEmpty { sink.deliver(id, revision: header, part: events, of: read.size) }
+        } else if isRead, isFromStart || read.size + events.byteCount == 0 {
+            read.sent = 0
+            if !events.isEmpty {
+                deliveries.append(Delivery(watcher: id, from: member.next, revision: header, events: events))
+                deliver(into: sink)
+            }
+        } else {
+            read.size += events.byteCount
+            if isRead { (read.cursor, read.sent) = (read.subs.lowerBound, 0) }
+        }
+        if read.sent == read.size {
+            if live(id) != nil { heavyReads[member.slot] = nil }
+            return settle(member, through: member.next)
+        }
+        guard live(id) != nil else { return }
+        heavyReads[member.slot] = read
+        lag(member.slot, from: member.next)
+    }
+
+    /// The heavy read of a watcher, whose records are kept from now on. Nil if a compaction has come first.
+    private func keptRead(of member: Admitted) -> HeavyRead? {
+        guard let read = heavyReads[member.slot] else { return nil }
+        if isKept(member.slot) { return read }
+        guard let compacted = keepNext(of: member) else { return nil }
+        guard read.hasPrevious, compacted == member.next else { return read }
+        return read.hasBegun ? nil : HeavyRead(read.subs, hasPrevious: false)
+    }
+
+    /// Returns the events from the cursor on, as many as the stream and the budget allow, and moves the
+    /// cursor. Nil if the hub has to `rejoin`.
+    private func readPortion(
+        _ read: inout HeavyRead, of member: Admitted, above floor: WatchFloor, _ budget: Budget
+    ) throws(MVCCError) -> WatchEvents? {
+        guard let watcher = watchers[member.slot], let range = details[member.slot]?.range else { return nil }
+        let (start, end, hasPrevious) = (read.cursor, read.subs.upperBound + 1, read.hasPrevious)
+        let room = read.sent == nil ? max(member.room, limits.watchBatchBytes) : member.room
+        var cursor = end
+        var events = WatchEvents()
+        let body = { (revision: Revision, isTombstone: Bool, record: borrowing RawSpan) -> Bool in
+            if revision.sub >= end { return false }
+            if revision.sub > start, self.work >= budget.bytes || events.byteCount >= room {
+                cursor = revision.sub
+                return false
+            }
+            self.work += Cost.record
+            // Bytes have no padding.
+            guard watcher.wants(isTombstone: isTombstone), let change = RecordChange(record),
+                unsafe range.contains(change.key.span.bytes)
+            else { return true }
+            events.append(
+                self.encode(change, revision, isTombstone, record, previousAbove: hasPrevious ? floor : nil))
+            return self.failedRead == nil
+        }
+        let from = Revision(main: member.next, sub: start)
+        let isRead = try reader.changes(from: from, through: member.next, above: floor, body)
+        if let failure = failedRead.take() { throw failure }
+        read.cursor = cursor
+        return isRead ? events : nil
+    }
+
+    /// The event of a change; with a floor it has the pair that it replaced.
+    private func encode(
+        _ change: RecordChange, _ revision: Revision, _ isTombstone: Bool, _ record: borrowing RawSpan,
+        previousAbove floor: WatchFloor?
+    ) -> WatchEvents {
+        if let last = lastLargeEvent, last.revision == revision, last.hasPrevious == (floor != nil) {
+            work += last.events.byteCount
+            return last.events
+        }
+        var previous: [UInt8]?
+        if let floor, change.replacesPair(isTombstone: isTombstone, at: revision.main) {
+            work += Cost.previousPair
+            do { previous = try reader.record(change.key, before: revision.main, above: floor) } catch {
+                failedRead = error
+                return WatchEvents()
+            }
+        }
+        let event = WatchEvents(
+            isTombstone: isTombstone, record: record, modRevision: revision.main, previous: previous)
+        work += Cost.encoding + event.byteCount
+        if event.byteCount >= limits.sharedEventBytesMin { lastLargeEvent = (revision, floor != nil, event) }
+        return event
+    }
+}

@@ -1,0 +1,66 @@
+import Glibc
+
+/// Another program that a command runs, with its output among ours and nothing to read.
+package struct ChildProcess: Sendable {
+    private let id: pid_t
+
+    /// Starts the program. `variables` are added to ours, as `NAME=value`.
+    package init(_ arguments: [[UInt8]], variables: [[UInt8]] = []) throws(Failure) {
+        var actions = unsafe posix_spawn_file_actions_t()
+        unsafe posix_spawn_file_actions_init(&actions)
+        unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        // A child would inherit the signals that this program has blocked.
+        var attributes = posix_spawnattr_t()
+        var none = sigset_t()
+        unsafe sigemptyset(&none)
+        unsafe posix_spawnattr_init(&attributes)
+        unsafe posix_spawnattr_setsigmask(&attributes, &none)
+        unsafe posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
+        var environment = variables
+        var place = 0
+        while let entry = unsafe environ[place] {
+            unsafe environment.append(Array(UnsafeRawBufferPointer(start: entry, count: strlen(entry))))
+            place += 1
+        }
+        // Copies that live until the child has its own.
+        var words = unsafe Self.copies(of: arguments)
+        var settings = unsafe Self.copies(of: environment)
+        defer {
+            for unsafe copy in unsafe words + settings { unsafe free(copy) }
+            unsafe posix_spawn_file_actions_destroy(&actions)
+            unsafe posix_spawnattr_destroy(&attributes)
+        }
+        var child: pid_t = 0
+        guard let program = unsafe words[0] else { throw Failure("no program") }
+        let code = unsafe posix_spawnp(&child, program, &actions, &attributes, &words, &settings)
+        id = child
+        if code == 0 { return }
+        let name = String(decoding: arguments[0], as: UTF8.self)
+        // In Go's words, which tell a path from a name that is looked for.
+        if !name.contains("/") {
+            throw Failure("exec: \"\(name)\": executable file not found in $PATH")
+        }
+        let reason = unsafe String(cString: strerror(code))
+        throw Failure("fork/exec \(name): \(reason.prefix(1).lowercased() + reason.dropFirst())")
+    }
+
+    /// Waits for the end, and returns the exit status, or 128 plus the signal that ended the program.
+    package func wait() -> Int32 {
+        var status: Int32 = 0
+        // The status is written during the call.
+        while unsafe waitpid(id, &status, 0) < 0, errno == EINTR {}
+        let signal = status & 0x7f
+        return signal == 0 ? status >> 8 & 0xff : 128 + signal
+    }
+
+    /// C strings, and the null pointer that ends their list.
+    private static func copies(of texts: [[UInt8]]) -> [UnsafeMutablePointer<CChar>?] {
+        var copies: [UnsafeMutablePointer<CChar>?] = unsafe []
+        for text in texts {
+            let letters = text.map { CChar(bitPattern: $0) } + [0]
+            unsafe copies.append(strdup(letters))
+        }
+        unsafe copies.append(nil)
+        return unsafe copies
+    }
+}

@@ -1,0 +1,145 @@
+import Raft
+
+/// The way to a moment: a base, and the entries behind it up to `last`.
+package struct Route {
+    let run: Run
+    package let base: ArchiveFile
+    /// For a revision, this is the end of the first batch that has a later one, if there is such a batch.
+    package var last: Moment
+
+    package var folder: String { run.folder }
+    /// The id of the cluster that wrote it.
+    package var cluster: UInt64? { run.origin?.cluster }
+
+    /// Calls `body` with each record of the base, until it returns false.
+    package func forEachRecord(
+        _ body: (_ bucket: String, _ key: borrowing RawSpan, _ value: borrowing RawSpan) -> Bool
+    ) throws(ArchiveError) {
+        if let damage = run.forEachRecord(of: base, body) { throw .damaged(damage) }
+    }
+
+    /// Calls `body` with each batch, until it returns false.
+    package func forEachBatch(_ body: (Batch) -> Bool) throws(ArchiveError) {
+        var (reached, goesOn) = (base.end.index, true)
+        if reached >= last.index { return }
+        run.forEachBatch(after: reached) { _, batch in
+            (reached, goesOn) = (batch.end.index, body(batch))
+            return goesOn && reached < last.index
+        }
+        guard goesOn, reached < last.index else { return }
+        throw .damaged(run.damage.last ?? Damage(run.path(.entries(reached + 1, last.index)), .missing))
+    }
+}
+
+/// Finds the files that give a moment. It never gives another moment in its place.
+extension Catalog {
+    /// A route whose files were all read and found whole. Damage is avoided where another run, another base
+    /// or a file from before a merge allows that.
+    package func route(to target: Target) throws(ArchiveError) -> Route {
+        guard Set(runs.compactMap(\.origin?.cluster)).count <= 1 else { throw .ambiguous(target, spans) }
+        // Each further round knows of more damage, or of a file that is gone.
+        while true {
+            let before = runs.map(\.damage)
+            let found: Result<Route?, ArchiveError> = Result { () throws(ArchiveError) in
+                switch target {
+                case .revision(let revision): try route(toRevision: revision)
+                case .time(let time): try route(toTime: time, target)
+                case .newest: try route(toTime: .latest, target)
+                }
+            }
+            if runs.map(\.damage) != before { continue }
+            guard var route = try found.get() else {
+                if !damage.isEmpty { verify() }
+                throw .unavailable(target, spans: spans, damage: damage)
+            }
+            if isWhole(&route, for: target) { return route }
+        }
+    }
+
+    /// Reads the files of a route, and shortens it to those that a revision needs.
+    private func isWhole(_ route: inout Route, for target: Target) -> Bool {
+        var last = route.last
+        do throws(ArchiveError) {
+            try route.forEachRecord { _, _, _ in true }
+            try route.forEachBatch { batch in
+                guard case .revision(let revision) = target, batch.end.revision > revision else {
+                    return true
+                }
+                last = batch.end
+                return false
+            }
+        } catch {
+            return false
+        }
+        route.last = last
+        return true
+    }
+
+    /// Stretches in which the revision was written come before those that only begin with it. So a cluster
+    /// that was restored to a revision, and archives into the same folder, does not change what that means.
+    private func route(toRevision revision: Int64) throws(ArchiveError) -> Route? {
+        let holding = stretches.filter { stretch in
+            stretch.bases.contains { $0.end.revision <= revision } && revision <= stretch.to.revision
+        }
+        let writing = holding.filter { $0.bases.contains { $0.end.revision < revision } }
+        let candidates = writing.isEmpty ? holding : writing
+        guard let best = candidates.max(by: { $0.to.index < $1.to.index }) else { return nil }
+        guard candidates.allSatisfy({ $0.kinship(with: best) == .same }) else {
+            throw .ambiguous(.revision(revision), candidates.compactMap(\.span))
+        }
+        let base = best.bases.last { $0.end.revision < revision } ?? best.bases[0]
+        return Route(run: best.run, base: base, last: best.to)
+    }
+
+    private func route(toTime time: Timestamp, _ target: Target) throws(ArchiveError) -> Route? {
+        let history = try history(at: time, target)
+        let vote = ClockVote(history, at: time)
+        let winners = try vote.winners()
+        // Where files tell of later entries and none has the next one, that may have been before the time.
+        // So may the beginning of another history, if its files for that time have expired.
+        let hasExpired = runs.contains { $0.hasExpired(time) }
+        guard let index = winners.first?.moment.index,
+            (!hasExpired && !history.contains(where: { $0.run.lastIndex ?? index > index }))
+                || winners.contains(where: { $0.moment.time == time || $0.stretch.to.index > index })
+        else {
+            if vote.undecided.isEmpty { return nil }
+            throw .uncertain(time, vote.undecided.distinct)
+        }
+        for winner in winners {
+            guard let base = winner.stretch.bases.last(where: { $0.end.index <= index }) else { continue }
+            // A stretch that ends before two histories part belongs to both.
+            let begun = history.filter { $0.from.time <= time }
+            if begun.contains(where: { $0.kinship(with: winner.stretch) == .different }) {
+                throw .ambiguous(target, spans)
+            }
+            return Route(run: winner.stretch.run, base: base, last: winner.moment)
+        }
+        return nil
+    }
+
+    /// The stretches of the history that was written last up to `time`.
+    private func history(at time: Timestamp, _ target: Target) throws(ArchiveError) -> [Stretch] {
+        let all = stretches
+        let begun = all.filter { $0.from.time <= time }
+        guard let leading = begun.max(by: { $0.to.time < $1.to.time }) else { return [] }
+        var history: [Stretch] = []
+        for stretch in all {
+            let kinship = stretch.kinship(with: leading)
+            if kinship == .same {
+                history.append(stretch)
+            } else if stretch.from.time <= time, kinship == .unclear || stretch.to.time > leading.from.time {
+                throw .ambiguous(target, spans)
+            }
+        }
+        // A member that has lost its directory founds an empty cluster by itself. Unlike a restore, that is
+        // nobody's decision to give the earlier keys up.
+        guard time >= leading.to.time else { return history }
+        for empty in history where empty.from.revision <= 1 && empty.from.time <= time {
+            let earlier = begun.filter { $0.to.revision > 1 && $0.to.time <= empty.from.time }
+            if earlier.contains(where: { $0.kinship(with: empty) == .different }) {
+                throw .ambiguous(target, spans)
+            }
+        }
+        return history
+    }
+}

@@ -1,0 +1,105 @@
+import Journal
+import Raft
+
+/// How long and how much a member keeps. It removes the oldest base together with the entries that lead to
+/// the next one, and never the newest base or what follows it.
+package struct Retention: Sendable {
+    /// Every moment that is younger stays restorable, unless `sizeMax` forbids that. Nil is for ever.
+    package var age: Duration?
+    package var sizeMax: UInt64?
+
+    package init(age: Duration? = nil, sizeMax: UInt64? = nil) {
+        self.age = age
+        self.sizeMax = sizeMax
+    }
+
+    /// Whether a new base should follow `base`, so that restores stay short and old files can go.
+    func wantsBase(after base: FileHeader, in run: Run, at now: Timestamp) -> Bool {
+        let behind = run.unmerged.filter { $0.end.index > base.to.index }.reduce(0) { $0 + $1.header.size }
+        if behind == 0 { return false }
+        if behind >= max(base.size, Limits.entriesBetweenBasesSize) { return true }
+        if let sizeMax, behind >= max(sizeMax, base.size) / 4 { return true }
+        guard let age else { return false }
+        let interval = min(max(age / 4, Limits.baseInterval.lowerBound), Limits.baseInterval.upperBound)
+        return now - base.to.time >= interval
+    }
+
+    /// The first files of entries that should become one. They stay small beside the limit of the size.
+    func filesToMerge(in run: Run) -> [ArchiveFile]? {
+        let sizeMax = min(Limits.mergeSize, (sizeMax ?? .max) / 8)
+        var (group, size) = ([ArchiveFile](), 0 as UInt64)
+        for file in run.unmerged {
+            if group.last?.header.level != file.header.level || group.last?.end != file.from {
+                (group, size) = ([], 0)
+            }
+            guard file.header.level < Limits.levelMax, file.header.size < sizeMax,
+                file.end == file.header.to
+            else { continue }
+            group.append(file)
+            size += file.header.size
+            if group.count == Limits.mergeCount || size >= sizeMax { return group }
+        }
+        return nil
+    }
+
+    func isExceeded(by runs: [Run]) -> Bool {
+        sizeMax.map { limit in runs.reduce(0) { $0 + $1.size } > limit } ?? false
+    }
+
+    /// Removes what need not be kept from the runs of one member. The last of them is being written.
+    func prune(_ runs: inout [Run], at now: Timestamp) throws(DiskError) {
+        let isFull = isExceeded(by: runs)
+        for run in runs {
+            for (file, merged) in run.merged where isFull || now - merged.end.time >= Limits.mergedFilesStay {
+                try run.remove(file)
+            }
+        }
+        for run in runs.dropLast() where run.neverHadBase {
+            try run.removeFolder()
+            runs.removeAll { $0 === run }
+        }
+        var bases = runs.flatMap { run in run.bases.map { (run: run, file: $0) } }[...]
+        while let oldest = bases.popFirst(), let next = bases.first {
+            guard age.map({ now - next.file.end.time >= $0 }) ?? false || isExceeded(by: runs) else { return }
+            while runs[0] !== next.run {
+                try runs[0].removeFolder()
+                runs.removeFirst()
+            }
+            if oldest.run === next.run { try oldest.run.remove(oldest.file) }
+            for file in next.run.files where !file.isBase && file.header.to.index <= next.file.end.index {
+                try next.run.remove(file)
+            }
+        }
+    }
+}
+
+extension Run {
+    /// Each file of entries with the one that has all of its entries: itself, or one that it was merged into.
+    private var holders: [(file: ArchiveFile, holder: ArchiveFile)] {
+        var holder: ArchiveFile?
+        return files.filter { !$0.isBase }.map { file in
+            if let holder, file.end.index <= holder.end.index { return (file, holder) }
+            holder = file
+            return (file, file)
+        }
+    }
+
+    fileprivate var unmerged: [ArchiveFile] { holders.filter { $0.file == $0.holder }.map(\.file) }
+
+    var merged: [(file: ArchiveFile, holder: ArchiveFile)] {
+        holders.filter { $0.file != $0.holder }
+    }
+
+    /// True for a run that ended before its first base was written. Nothing can be restored from it.
+    fileprivate var neverHadBase: Bool {
+        damage.isEmpty && files.allSatisfy { !$0.isBase && $0.header.base == nil }
+    }
+
+    /// Removes the files of the run, the oldest first, and the folder unless somebody has put others there.
+    fileprivate func removeFolder() throws(DiskError) {
+        guard let names = try disk.list(folder) else { return }
+        let own = names.filter { FileName($0) != nil || Archiver.temporaryNames.contains($0) }
+        for name in own.sorted() { try disk.remove(folder + "/" + name) }
+        if own.count == names.count { try disk.removeDirectory(folder) }
+    }
+}

@@ -1,0 +1,67 @@
+import EtcdAPI
+import FoundationEssentials
+import MVCC
+import Store
+import SwiftProtobuf
+
+/// The keys of one lock or election: its name, a slash, and a lease in hexadecimal.
+struct Queue {
+    private let prefix: Data
+    private let end: Data
+
+    init(name: Data) {
+        prefix = name + [UInt8(ascii: "/")]
+        end = name + [UInt8(ascii: "/") + 1]
+    }
+
+    var range: KeyRange { KeyRange(key: Array(prefix), rangeEnd: Array(end)) }
+
+    func key(lease: Int64) -> Data { prefix + Array(String(lease, radix: 16).utf8) }
+
+    /// Finds the pair that was created first: the holder of the lock, or the leader.
+    var oldest: RangeQuery { first(.ascend) }
+
+    /// The same as an operation of a Txn, without the value.
+    var getOldest: RequestOp {
+        .with {
+            $0.requestRange = .with {
+                ($0.key, $0.rangeEnd, $0.limit) = (prefix, end, 1)
+                ($0.sortOrder, $0.sortTarget, $0.keysOnly) = (.ascend, .create, true)
+            }
+        }
+    }
+
+    /// Finds the key that was created last before `revision`.
+    func newest(before revision: Int64) -> RangeQuery {
+        var query = first(.descend)
+        (query.maxCreateRevision, query.keysOnly) = (revision - 1, true)
+        return query
+    }
+
+    private func first(_ order: RangeQuery.SortOrder) -> RangeQuery {
+        var query = RangeQuery(key: Array(prefix), rangeEnd: Array(end))
+        (query.sortOrder, query.sortTarget, query.limit) = (order, .create, 1)
+        return query
+    }
+}
+
+extension TxnRequest {
+    /// `if create_revision(key) == revision then success else failure`.
+    init(
+        if key: Data, wasCreatedAt revision: Int64, then success: [RequestOp], else failure: [RequestOp] = []
+    ) {
+        self.init()
+        compare = [.with { ($0.key, $0.target, $0.createRevision) = (key, .create, revision) }]
+        (self.success, self.failure) = (success, failure)
+    }
+}
+
+extension RequestOp {
+    static func get(_ key: Data) -> RequestOp { .with { $0.requestRange.key = key } }
+
+    static func put(_ key: Data, _ value: Data, lease: Int64) -> RequestOp {
+        .with { $0.requestPut = .with { ($0.key, $0.value, $0.lease) = (key, value, lease) } }
+    }
+
+    static func delete(_ key: Data) -> RequestOp { .with { $0.requestDeleteRange.key = key } }
+}

@@ -1,0 +1,218 @@
+import EtcdAPI
+import HTTP
+import Invariants
+import MVCC
+import Net
+import Scheduling
+import Store
+
+/// Drives the `MessageReader` of one call. Its first steps run at once, and most reads end there. The others
+/// take turns in the `Scheduler`, and pause whenever their client has not taken what is ready.
+///
+/// It reserves all its working memory before the first step, so it never waits for memory.
+final class ReadTask: ScheduledTask, MessageSource {
+    enum Request {
+        /// `since` is when the loop took it up.
+        case range(RangeQuery, since: MonotonicTime)
+        case rangeStream
+        case readOnly(ReadOnlyTransaction)
+        /// A write that is applied.
+        case write(Method)
+        /// A read of Lock or Election, of two pairs at most. The closure gets the message, unless the call
+        /// ends.
+        case lookup((Result<[UInt8], ReadError>) -> Void)
+    }
+
+    private let service: KVService
+    private let call: GRPCCall
+    private let request: Request
+    private let times: AnswerTimes
+    /// The bytes of the request that are kept.
+    private let requestBytes: Int
+    /// Both are nil when the answer is sent, given up or failed.
+    private var reader: (any MessageReader)?
+    private var memory: Reservation?
+    /// When its client last took bytes. It is nil while the task runs or is queued.
+    private var pausedSince: MonotonicTime?
+    /// True while the call holds this task as its message.
+    private var isSending = false
+    private var becameReady: (() -> Void)?
+    private var collected: [UInt8] = []
+    private(set) var size = 0
+
+    init(
+        _ service: KVService, _ call: GRPCCall, _ request: Request, _ reader: any MessageReader,
+        holding bytes: Int
+    ) {
+        (self.service, self.call, self.request, self.reader) = (service, call, request, reader)
+        (times, requestBytes) = (service.responder.answering, bytes)
+        memory = Reservation(bytes + reader.workingBytes, of: .answers, for: call.share)
+    }
+
+    private var method: Method {
+        switch request {
+        case .range: .range
+        case .rangeStream: .rangeStream
+        case .readOnly: .txn
+        case .write(let method): method
+        case .lookup: .lock
+        }
+    }
+
+    func start() {
+        var left = service.immediateWork
+        while left > 0 {
+            let work = step(workMax: left)
+            left -= work
+            service.workOfPass += work
+            if pauseIfBlocked() { return }
+        }
+        call.schedule(self)
+    }
+
+    func resume(_ turn: inout Turn) -> Bool {
+        turn.cost += step(workMax: .max) * Cost.key
+        return !pauseIfBlocked()
+    }
+
+    func drop(isStopping: Bool) {
+        // An answer that is partly sent goes on for as long as its connection does.
+        if isSending { return call.schedule(self) }
+        end()
+        switch request {
+        case .lookup: break
+        case .write: service.responder.finish(call, method, .requestTimedOut)
+        default: service.responder.finish(call, method, .serverStopped)
+        }
+    }
+
+    /// Returns the units of work.
+    private func step(workMax: Int) -> Int {
+        invariant(pausedSince == nil, "A read was resumed while it waits for its client.")
+        if !call.isOpen, !isSending { end() }
+        guard let reader, reader.canAdvance else { return 0 }
+        defer { if readyBytes > 0 { becameReady.take()?() } }
+        do throws(MVCCError) {
+            let work = try reader.advance(workMax: workMax)
+            memory?.resize(to: requestBytes + reader.workingBytes)
+            if !isSending, let size = reader.messageSize { try deliver(size, from: reader) }
+            return work
+        } catch {
+            fail(ReadError(error))
+            return 0
+        }
+    }
+
+    /// Returns true if it has ended, or has to wait for its client.
+    private func pauseIfBlocked() -> Bool {
+        guard let reader else { return true }
+        if reader.canAdvance { return false }
+        invariant(isSending, "A read waits for a client that has been sent nothing.")
+        service.pausedReads[call.id] = self
+        setPaused(since: service.requests.now)
+        return true
+    }
+
+    private func setPaused(since time: MonotonicTime?) {
+        if time != pausedSince { reader?.pin.setStalled(since: time?.nanoseconds) }
+        pausedSince = time
+    }
+
+    /// A client that is busy with the other answers of its connection has not stalled.
+    func followConnection() {
+        if let pausedSince, let time = call.progressAhead { setPaused(since: max(pausedSince, time)) }
+    }
+
+    private func deliver(_ size: Int, from reader: any MessageReader) throws(MVCCError) {
+        self.size = size
+        let responder = service.responder
+        if case .lookup(let done) = request {
+            memory?.resize(to: requestBytes + reader.workingBytes + size)
+            try reader.drain(onto: &collected)
+            guard collected.count == size else { return }
+            end()
+            return done(.success(collected))
+        }
+        guard reader.isLastMessage else {
+            isSending = true
+            responder.countSent(method, size: size)
+            return call.send(self)
+        }
+        finishCall {
+            if let message = reader.copiedMessage {
+                end()
+                responder.respond(call, method, message)
+            } else if size > Responder.messageBytesMax {
+                end()
+                responder.finish(call, method, .answerTooLarge(size))
+            } else {
+                isSending = true
+                responder.respond(call, method, from: self)
+            }
+        }
+        switch request {
+        case .range(let query, _): service.noteRead(call, query, pairs: reader.pairCount)
+        case .readOnly(let transaction):
+            service.noteRead(call, transaction, ranges: reader.listingCount, size: size)
+        case .rangeStream, .write, .lookup: break
+        }
+    }
+
+    /// Lets `body` end the call, and counts its times.
+    private func finishCall(_ body: () -> Void) {
+        let before = service.responder.answering
+        service.responder.answering = times
+        body()
+        service.responder.answering = before
+        if case .range(_, let began) = request { service.countRange(since: began) }
+    }
+
+    private func fail(_ error: ReadError) {
+        end()
+        let responder = service.responder
+        switch (request, error) {
+        case (_, .failed(let failure)) where isSending: responder.noteFailedRead(failure, for: method)
+        case _ where isSending: break
+        case (.lookup(let done), _): done(.failure(error))
+        // The write has happened, so its client must not take it for refused.
+        case (.write, _) where GRPCStatus(error).code != .unknown:
+            finishCall { responder.finish(call, method, .requestTimedOut) }
+        default: finishCall { responder.finish(call, method, error) }
+        }
+    }
+
+    private func end() {
+        reader.take()?.pin.release()
+        memory = nil
+        if pausedSince.take() != nil { service.pausedReads[call.id] = nil }
+    }
+
+    /// After a failure `fill` is to be called, which tells of it.
+    var readyBytes: Int { reader?.readyBytes ?? size }
+
+    func whenReady(_ resume: @escaping () -> Void) { becameReady = resume }
+
+    /// Returns 0 when the database fails, or when the client was so slow that some of the answer is
+    /// compacted. The stream is then reset, because the size of the message was already sent.
+    func fill(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
+        guard let reader else { return 0 }
+        let count: Int
+        do throws(MVCCError) { count = try unsafe reader.drain(into: buffer) } catch {
+            fail(ReadError(error))
+            return 0
+        }
+        guard pausedSince != nil else { return count }
+        setPaused(since: reader.canAdvance ? nil : service.requests.now)
+        if pausedSince == nil {
+            service.pausedReads[call.id] = nil
+            call.schedule(self)
+        }
+        return count
+    }
+
+    func released() {
+        (isSending, becameReady) = (false, nil)
+        // Only a stream whose chunk was sent whole goes on.
+        if reader?.isLastMessage == true || reader?.messageSize != nil { end() }
+    }
+}

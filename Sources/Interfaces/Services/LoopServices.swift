@@ -1,0 +1,341 @@
+import EtcdAPI
+import HTTP
+import MVCC
+import Net
+import Raft
+import Scheduling
+import Store
+import Wire
+
+/// Routes the calls of one event loop, and the answers of the `Engine`, to the service that they belong to.
+///
+/// A call is decoded, checked and answered on the event loop that received it. The services do not know this
+/// type. They share a `Responder` for their answers, and `EngineRequests` for what needs another thread.
+///
+/// Entry points besides the calls themselves are listed at `Engine`.
+package final class LoopServices: GRPCApplication {
+    /// The paths for `GRPCRoutes`. The index of a path is the raw value of its method.
+    package static var paths: [String] { Method.paths }
+
+    /// The metadata that the services read, for `HTTPConfiguration.metadataKeys`.
+    package static var metadataKeys: [StaticString] {
+        ["hasleader", "client-api-version", "token", "authorization", "grpcgateway-accept"]
+    }
+
+    /// A request in the form that every member reads alike.
+    private enum Form {
+        case plain([UInt8])
+        case refused(GRPCStatus)
+
+        /// `operationsMax` is given for a Txn.
+        init(_ request: [UInt8], _ schema: RequestSchema, operationsMax: Int?) {
+            // The span does not outlive `request`.
+            let bytes = unsafe request.span.bytes
+            let plain: [UInt8]?
+            do { plain = try schema.isPlain(bytes) ? request : schema.plainForm(of: bytes) } catch {
+                self = .refused(GRPCStatus(error))
+                return
+            }
+            self = plain.map(Form.plain) ?? .refused(.malformedRequest)
+            guard let plain, let operationsMax else { return }
+            do { unsafe try Transaction.precheck(plain.span.bytes, operationsMax: operationsMax) } catch {
+                self = .refused(GRPCStatus(error))
+            }
+        }
+    }
+
+    private static let publishInterval: Duration = .seconds(1)
+    /// The largest request that this thread puts into the plain form, which copies it once for each level.
+    private static let rewrittenBytesMax = 16 * 1024
+
+    let context: ServicesContext
+    let index: Int
+    private let access: Access
+    let responder: Responder
+    let requests: EngineRequests
+
+    let kv: KVService
+    let watches: WatchService
+    let leases: LeaseService
+    /// Only loop 0 searches for expired leases.
+    let expiry: LeaseExpiry?
+    let cluster: ClusterService
+    let maintenance: MaintenanceService
+    let auth: AuthService
+    let concurrency: ConcurrencyService
+    let health: HealthService
+    let loops: LoopWatchdog
+
+    private var unary: UnaryHandlers?
+    private var publishDue: MonotonicTime
+    private var isStopping = false
+    private var refusal: GRPCStatus?
+
+    /// `index` is the number of the event loop. `reader` must belong to its thread.
+    package init(context: ServicesContext, index: Int, reader: KeyspaceReader) {
+        self.context = context
+        self.index = index
+        access = Access(context)
+        responder = Responder(context)
+        requests = EngineRequests(context, responder, access, loop: index)
+        kv = KVService(context, responder, requests, access, reader)
+        watches = WatchService(
+            context, responder, requests, access,
+            hub: WatchHub(reader: reader, number: index, limits: context.limits.serving))
+        leases = LeaseService(context, responder, requests, access)
+        expiry = index == 0 ? LeaseExpiry(context, responder, requests, leases) : nil
+        cluster = ClusterService(context, responder, requests)
+        maintenance = MaintenanceService(context, responder, requests)
+        auth = AuthService(context, responder, requests, access)
+        concurrency = ConcurrencyService(context, responder, requests, access, kv, watches, leases)
+        loops = LoopWatchdog(context.metrics.pulses, loop: index)
+        health = HealthService(responder, loops)
+        publishDue = requests.now + Self.publishInterval
+        unary = UnaryHandlers(services: self)
+    }
+
+    /// Whether this event loop searches for expired leases.
+    package var drivesExpiry: Bool { expiry != nil }
+    package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader, loops: loops) }
+    package var watchHub: WatchHub { watches.watchers.hub }
+    package var clients: ClientLedger? { responder.clients }
+
+    /// Sets how the event loop is made to run another pass, for tasks that can go on after `endOfPass`.
+    package func onMoreWork(_ wake: @escaping () -> Void) { requests.scheduler.wake = wake }
+
+    // Calls.
+
+    package func opened(_ call: GRPCCall) {
+        guard let method = call.route.flatMap(Method.init(rawValue:)) else {
+            return call.finish(call.unknownMethodStatus)
+        }
+        open(call, method)
+    }
+
+    private func open(_ call: GRPCCall, _ method: Method) {
+        responder.counters.started[method.rawValue] += 1
+        call.account?.countCall()
+        let version = call.metadata("client-api-version")
+        guard responder.counters.clients.count(version, isStream: method.isStream) else {
+            return responder.finish(call, method, .invalidClientVersion)
+        }
+        if isStopping { return responder.finish(call, method, .serverStopped) }
+        if context.isHealing?() == true { return responder.finish(call, method, .healing) }
+        // The operator needs these calls to save its data and to replace it.
+        if let refusal, method.service != .cluster, method.service != .maintenance, method != .authenticate {
+            return responder.finish(call, method, refusal)
+        }
+        if !method.isForLearners, context.membership.localRole == .learner {
+            return responder.finish(call, method, .notSupportedForLearner)
+        }
+        let requiresLeader = Self.requiresLeader(call)
+        if requiresLeader, context.engine.status.leader == nil {
+            return responder.finish(call, method, .noLeader)
+        }
+        switch method {
+        case .watch: call.handler = WatchStream(watches, call, requiresLeader: requiresLeader)
+        case .leaseKeepAlive: call.handler = KeepAliveStream(leases, call, requiresLeader: requiresLeader)
+        default: call.handler = unary?.awaiting[method.rawValue]
+        }
+    }
+
+    /// Whether the call has the metadata `hasleader: true`.
+    private static func requiresLeader(_ call: GRPCCall) -> Bool {
+        guard let value = call.metadata("hasleader") else { return false }
+        return value == [UInt8]("true".utf8)
+    }
+
+    /// Handles the request message of a unary or server-streaming call.
+    func received(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        responder.countReceived(method, size: bytes.byteCount)
+        call.handler = unary?.answering[method.rawValue]
+        call.mayTakeEffect = method.outlastsCall
+        if context.audit != nil { responder.beginAudit(call, method, bytes, access) }
+        guard let schema = RequestSchema(method) else { return accept(call, method, bytes) }
+        if schema.hasManyFields(bytes, beyond: context.limits.serving.requestFieldsMax) {
+            return checkElsewhere(call, method, bytes, schema)
+        }
+        let isPlain: Bool
+        do { isPlain = try schema.isPlain(bytes) } catch {
+            return responder.finish(call, method, GRPCStatus(error))
+        }
+        if isPlain { return accept(call, method, bytes) }
+        if bytes.byteCount > Self.rewrittenBytesMax { return checkElsewhere(call, method, bytes, schema) }
+        guard let plain = schema.plainForm(of: bytes) else {
+            return responder.finish(call, method, .malformedRequest)
+        }
+        // The span does not outlive `plain`.
+        unsafe accept(call, method, plain.span.bytes)
+    }
+
+    private func checkElsewhere(
+        _ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan, _ schema: RequestSchema
+    ) {
+        let request = bytes.copied()
+        let operationsMax = method == .txn ? context.limits.txnOperationsMax : nil
+        requests.offload(for: call, method, holding: request.count) {
+            Form(request, schema, operationsMax: operationsMax)
+        } then: { [unowned self] form in
+            switch form {
+            // The span does not outlive `plain`.
+            case .plain(let plain): unsafe accept(call, method, plain.span.bytes)
+            case .refused(let status): responder.finish(call, method, status)
+            }
+        }
+    }
+
+    package func offload<Value: Sendable>(
+        for call: GRPCCall, holding bytes: Int, refused: ((GRPCStatus) -> Void)?,
+        _ work: @escaping @Sendable () -> Value, then: @escaping (Value) -> Void
+    ) {
+        guard let method = call.route.flatMap(Method.init(rawValue:)) else { return }
+        requests.offload(for: call, method, holding: bytes, refused: refused, work, then: then)
+    }
+
+    /// Takes a request whose bytes every member reads alike.
+    private func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        if context.membership.expectsEtcd, requests.wouldScreenOut(call, method, bytes) {
+            requests.reads.gather(.admission(call, method, bytes.copied()))
+        } else if !context.auth.isEnabled {
+            dispatch(call, method, bytes)
+        } else if access.needsReadPoint(call, method) {
+            requests.reads.gather(.admission(call, method, bytes.copied()))
+        } else {
+            admit(call, method, bytes)
+        }
+    }
+
+    /// Dispatches a call if its user may make it. This member has applied the entry of its token.
+    func admit(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        if context.auth.isEnabled, let refusal = access.refusal(of: call, method, bytes) {
+            return responder.finish(call, method, refusal)
+        }
+        dispatch(call, method, bytes)
+    }
+
+    /// Starts a call, once there is room for its answer if that is a list. Writes and Txns ask for room when
+    /// they are decoded.
+    private func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        // The spans do not outlive `request`.
+        switch method {
+        case .range, .rangeStream:
+            let room = requests.scheduler.limits.readAnswerBytes
+            if call.admitsAnswer(bytes: room) { return start(call, method, bytes) }
+            let request = bytes.copied()
+            requests.awaitRoom(for: call, method, bytes: room, holding: request.count) { [self] in
+                unsafe start(call, method, request.span.bytes)
+            }
+        case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList:
+            let (request, room) = (bytes.copied(), requests.scheduler.limits.readAnswerBytes)
+            requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) { [self] in
+                unsafe start(call, method, request.span.bytes)
+            }
+        default: start(call, method, bytes)
+        }
+    }
+
+    private func start(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        call.times.taken = max(call.passBegan, responder.lastCall.ended)
+        switch method {
+        case .put: kv.put(call, bytes)
+        case .range: kv.range(call, bytes)
+        case .txn: kv.txn(call, bytes)
+        case .deleteRange: kv.deleteRange(call, bytes)
+        case .rangeStream: kv.rangeStream(call, bytes)
+        case .compact: kv.compact(call, bytes)
+        case .leaseGrant: leases.leaseGrant(call, bytes)
+        case .leaseRevoke: leases.leaseRevoke(call, bytes)
+        case .leaseTimeToLive: leases.leaseTimeToLive(call, bytes)
+        case .leaseLeases: leases.leaseLeases(call)
+        case .memberAdd, .memberRemove, .memberUpdate, .memberList, .memberPromote:
+            cluster.dispatch(call, method, bytes)
+        case .alarm: maintenance.alarm(call, bytes)
+        case .status: maintenance.respondStatus(call)
+        case .defragment: maintenance.perform(.defragment, for: call, method)
+        case .hash: maintenance.perform(.hash, for: call, method)
+        case .hashKV: maintenance.hashKV(call, bytes)
+        case .snapshot: maintenance.perform(.snapshot, for: call, method)
+        case .moveLeader: maintenance.moveLeader(call, bytes)
+        case .downgrade: maintenance.downgrade(call, bytes)
+        case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:
+            concurrency.dispatch(call, method, bytes)
+        case .healthCheck, .healthWatch, .healthList: health.dispatch(call, method, bytes)
+        case .clients:
+            publishCounters()
+            responder.respond(call, method, ClientsResponse(context).encoded)
+        case .prefixes: maintenance.prefixes(call, bytes)
+        case .watch, .leaseKeepAlive: fatalError("\(method) has its own handler")
+        case .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList,
+            .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet, .roleList,
+            .roleDelete, .roleGrantPermission, .roleRevokePermission:
+            auth.dispatch(call, method, bytes)
+        }
+    }
+
+    /// Takes a call with one request that the client or its deadline has ended.
+    func cancelled(_ call: GRPCCall, _ method: Method) {
+        if method == .healthWatch { health.forget(call) }
+        responder.cancelled(call, method)
+    }
+
+    package func sent(_ call: GRPCCall) { responder.sent(call) }
+
+    // Metrics.
+
+    package func publishCountersIfDue() {
+        let isScraped = responder.counters.scrape != context.metrics.lastScrape
+        if isScraped || requests.now >= publishDue { publishCounters() }
+    }
+
+    private func publishCounters() {
+        publishDue = requests.now + Self.publishInterval
+        responder.counters.scrape = context.metrics.lastScrape
+        responder.counters.open = OpenCounts(
+            proposals: requests.waiters.count, watchStreams: watches.streams.count,
+            watchers: watches.watchers.hub.count, laggingWatchers: watches.watchers.hub.laggingCount,
+            queuedAnswers: watches.streams.values.reduce(0) { $0 + $1.queuedMessages })
+        var watchCounts: [Int: Int] = [:]
+        for stream in watches.streams.values {
+            guard let account = stream.account else { continue }
+            watchCounts[account.number, default: 0] += stream.watchCount
+            if watches.watchers.hub.isCatchingUp(account.share.lane) { account.countCatchingUp() }
+        }
+        responder.counters.busiest = responder.clients.report(watches: watchCounts, now: requests.now)
+        responder.counters.inflightBytes = requests.scheduler.held.bytes
+        context.metrics.publish(responder.counters, loop: index)
+    }
+
+    // Stopping.
+
+    /// Ends the streams of a member that has stopped serving, so that their clients go to another one.
+    func followRefusal() {
+        refusal = context.refusal()
+        guard let refusal else { return }
+        watches.endAll(refusal)
+        leases.endAll(refusal)
+        health.endAll(refusal)
+        concurrency.endAll(refusal)
+    }
+
+    /// Refuses new calls from now on. Those in flight may still finish.
+    package func drain() { isStopping = true }
+
+    /// True when no call waits for an answer of the engine.
+    package var isDrained: Bool {
+        requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle
+    }
+
+    /// Ends every open call. The engine sends no answers after this.
+    package func shutdown() {
+        isStopping = true
+        requests.endAll(.serverStopped)
+        auth.endAll(.serverStopped)
+        maintenance.endAll(.serverStopped)
+        watches.endAll(.serverStopped)
+        leases.endAll(.serverStopped)
+        health.endAll(.serverStopped)
+        kv.endAll(.serverStopped)
+        concurrency.endAll(.serverStopped)
+        publishCounters()
+    }
+}

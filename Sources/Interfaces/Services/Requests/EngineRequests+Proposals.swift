@@ -1,0 +1,183 @@
+import EtcdAPI
+import HTTP
+import Invariants
+import Net
+import Raft
+import Scheduling
+import Store
+import Wire
+
+/// Proposes requests for the log.
+extension EngineRequests {
+    /// A connection with fewer queued entries is never refused.
+    private static let refusedEntriesMin = 8
+
+    /// Makes an entry of the client's request, whose bytes it contains unchanged, and proposes it. `waiter`
+    /// gets the answer.
+    ///
+    /// Returns nil when the entry is proposed, and otherwise the reason why not. --max-request-bytes limits
+    /// the size of the entry. `hasFewKeys` is explained at `Engine.propose`. The entry of a `call` takes its
+    /// turn among those of other clients, by the number of its `changes`.
+    func propose(
+        _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan, _ waiter: Waiter,
+        hasFewKeys: Bool = false, changes: Int = 1, of call: GRPCCall? = nil
+    ) -> GRPCStatus? {
+        var asker = AuthIdentity()
+        if context.auth.isEnabled {
+            do { asker = try access.identity(of: waiter) } catch { return GRPCStatus(error) }
+        }
+        let id = drawID()
+        var data: [UInt8] = []
+        data.reserveCapacity(request.byteCount + 32)
+        data.appendInternalRaftRequest(
+            kind, request, id: id, username: asker.user, authRevision: asker.revision)
+        guard data.count <= context.limits.requestBytesMax else { return .requestTooLarge }
+        if context.membership.expectsEtcd {
+            switch screen(kind, request, by: asker) {
+            case .passed(let differences): data.appendField(EtcdDifferences.fieldNumber, differences.rawValue)
+            case .refused(let status): return status
+            }
+        }
+        if let call {
+            guard admit(id, data, hasFewKeys: hasFewKeys, changes: changes, of: call) else {
+                return .tooManyRequests
+            }
+        } else {
+            context.engine.propose(id, data, hasFewKeys: hasFewKeys)
+        }
+        waiters.insert(waiter, id: id, deadline: deadline)
+        return nil
+    }
+
+    /// Proposes the entry now or in its turn. Returns false if it is refused.
+    ///
+    /// Behind the event loop everything is done in the order of arrival, so a write waits for all that was
+    /// proposed before it. That is kept short here, where the clients are known. When the queue grows, its
+    /// connections are not read. Entries are refused only if that is not enough.
+    private func admit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool, changes: Int, of call: GRPCCall)
+        -> Bool
+    {
+        invariant(call.placeInLog == nil, "A call has proposed an entry before its last one was answered.")
+        let (share, whole) = (call.share, max(data.count, changes * Cost.change))
+        let cost = whole > scheduler.limits.uncountedEntryCostMax ? whole : 0
+        if share.waiting[.log] >= Self.refusedEntriesMin, requestBytes >= 2 * scheduler.limits.budgetBytes {
+            return false
+        }
+        call.requestMemory = call.reserveRequest(bytes: data.count)
+        if share.admits(cost, of: .log) {
+            call.placeInLog = Reservation(cost, of: .log, for: share)
+            submit(id, data, hasFewKeys: hasFewKeys)
+        } else {
+            call.schedule(QueuedEntry(self, id, data, call), needing: cost, of: .log)
+        }
+        return true
+    }
+
+    fileprivate func submit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
+        if data.count > scheduler.limits.uncountedEntryCostMax { pace(after: data.count) }
+        context.engine.propose(id, data, hasFewKeys: hasFewKeys)
+    }
+
+    /// Holds large entries back while the database lags behind, and lets them go on afterwards.
+    func pace(after proposedBytes: Int = 0) {
+        let pause = context.entryPause(proposedBytes)
+        scheduler.isLogPaused = pause > .zero
+        if pause > .zero { responder.clients.loop?.beginPass(by: context.clock() + pause) }
+    }
+
+    /// As `propose`, but a refusal is sent to the client.
+    func proposeOrRefuse(
+        _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan,
+        _ waiter: Waiter, hasFewKeys: Bool = false, changes: Int = 1
+    ) {
+        call.times.waiting = .commit
+        if let refusal = propose(kind, request, waiter, hasFewKeys: hasFewKeys, changes: changes, of: call) {
+            responder.finish(call, method, refusal)
+        }
+    }
+
+    /// Whether the database may grow by `cost` bytes. A cost of 0 is always accepted.
+    func fitsQuota(cost: Int) -> Bool {
+        if cost <= 0 { return true }
+        let size = context.engine.backendSize
+        return size.inUse + Int64(cost) < min(context.limits.quotaBytes ?? .max, size.capacity)
+    }
+
+    /// Answers "database space exceeded". Before that it raises the alarm by which all members refuse writes.
+    func refuseForSpace(_ call: GRPCCall, _ method: Method) {
+        if context.alarms.list(.noSpace).contains(where: { $0.member == context.member }) {
+            return responder.finish(call, method, GRPCStatus(.noSpace))
+        }
+        let request = AlarmRecord(member: context.member, kind: .noSpace).activation
+        proposeOrRefuse(call, method, .alarm, request, .noSpace(call, method))
+    }
+
+    func propose(
+        _ kind: InternalRaftRequest.Kind, _ request: [UInt8], _ waiter: Waiter
+    ) -> GRPCStatus? {
+        // The span does not outlive `request`.
+        unsafe propose(kind, request.span.bytes, waiter)
+    }
+
+    func proposeOrRefuse(
+        _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ request: [UInt8],
+        _ waiter: Waiter
+    ) {
+        if let refusal = propose(kind, request, waiter) { responder.finish(call, method, refusal) }
+    }
+
+    /// Proposes for an inner call; a refusal comes back like a failed reply.
+    func propose(_ kind: InternalRaftRequest.Kind, _ request: [UInt8], for step: any QueueStep) {
+        if let refusal = propose(kind, request, .step(step)) { step.failed(refusal) }
+    }
+
+    /// Proposes, as the member itself, what only the leader of this term may decide.
+    func proposeWhileLeading(
+        _ term: Term, _ kind: InternalRaftRequest.Kind, _ request: [UInt8], _ waiter: Waiter
+    ) {
+        let asker = context.auth.ownIdentity
+        let id = drawID()
+        var data: [UInt8] = []
+        // The span does not outlive `request`.
+        unsafe data.appendInternalRaftRequest(
+            kind, request.span.bytes, id: id, username: asker.user, authRevision: asker.revision)
+        waiters.insert(waiter, id: id, deadline: deadline)
+        context.engine.proposeWhileLeading(term, id, data)
+    }
+}
+
+/// An entry that waits for its place in the log. It is never proposed if its call ends before.
+private final class QueuedEntry: ScheduledTask {
+    private let requests: EngineRequests
+    private let id: UInt64
+    private let data: [UInt8]
+    private let call: GRPCCall
+
+    init(_ requests: EngineRequests, _ id: UInt64, _ data: [UInt8], _ call: GRPCCall) {
+        self.requests = requests
+        self.id = id
+        self.data = data
+        self.call = call
+    }
+
+    var isAbandoned: Bool { !call.isOpen }
+
+    func resume(_ turn: inout Turn) -> Bool {
+        call.placeInLog = turn.grant.take()
+        requests.submit(id, data, hasFewKeys: false)
+        return false
+    }
+
+    func drop(isStopping: Bool) {
+        _ = requests.waiters.remove(id)
+        call.releaseEntry()
+    }
+}
+
+extension GRPCCall {
+    /// Ends the reservations of its entry before the call itself goes, which may wait for its client to read.
+    func releaseEntry() {
+        requestMemory = nil
+        placeInLog = nil
+    }
+}

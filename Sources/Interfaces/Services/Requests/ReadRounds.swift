@@ -1,0 +1,132 @@
+import EtcdAPI
+import HTTP
+import Net
+import Raft
+import Replication
+import Store
+
+/// A read that waits until this member is known to be up to date.
+enum PendingRead {
+    case range(GRPCCall, RangeQuery)
+    case rangeStream(GRPCCall, RangeQuery)
+    case txn(GRPCCall, ReadOnlyTransaction)
+    case memberList(GRPCCall)
+    case authStatus(GRPCCall)
+    case downgrade(GRPCCall, DowngradeRequest)
+    case authenticate(GRPCCall, Login)
+    /// A call whose token this member does not know yet, with its request.
+    case admission(GRPCCall, Method, [UInt8])
+    /// The time a lease has left, and its keys where wanted.
+    case timeToLive(GRPCCall, lease: Int64, KeysOfLease)
+    /// Renewals of one stream, up to those that came before this round was asked for.
+    case renewals(KeepAliveStream, round: UInt64)
+    /// A read of a Lock or Election call.
+    case step(any QueueStep)
+
+    /// The bytes of its request, if its answer lists pairs.
+    var listingBytes: Int? {
+        switch self {
+        case .range(_, let query), .rangeStream(_, let query): query.key.count + query.rangeEnd.count
+        case .txn(_, let transaction): transaction.request.count
+        default: nil
+        }
+    }
+
+    /// It is inlined, so that the request of a Range is not copied with its call.
+    @inline(__always) var call: (GRPCCall, Method)? {
+        switch self {
+        case .range(let call, _): (call, .range)
+        case .rangeStream(let call, _): (call, .rangeStream)
+        case .txn(let call, _): (call, .txn)
+        case .memberList(let call): (call, .memberList)
+        case .authStatus(let call): (call, .authStatus)
+        case .downgrade(let call, _): (call, .downgrade)
+        case .authenticate(let call, _): (call, .authenticate)
+        case .admission(let call, let method, _): (call, method)
+        case .timeToLive(let call, _, _): (call, .leaseTimeToLive)
+        case .renewals, .step: nil
+        }
+    }
+}
+
+/// The linearizable reads of an event loop, in rounds. The reads of one pass share one ReadIndex, because a
+/// read point serves every read that arrived before it was asked for (Raft thesis §6.4).
+///
+/// A round without an answer is asked for again, and fails after the request timeout. It keeps its token, so
+/// that the first answer serves it, however late that comes.
+struct ReadRounds {
+    /// Half an election timeout, which is several round trips, and at least etcd's 500 ms.
+    let retryInterval: Duration
+
+    private struct Round {
+        var reads: [PendingRead]
+        /// When it was asked for first, and the term that this member led then.
+        var asked: MonotonicTime
+        var term: Term?
+        var deadline: MonotonicTime
+        var retryAt: MonotonicTime
+    }
+
+    private var gathered: [PendingRead] = []
+    private var rounds: [UInt64: Round] = [:]
+    /// The number of the round that new reads join.
+    private(set) var number: UInt64 = 1
+    /// What the answered rounds say about this member's leadership.
+    private(set) var lease: LeaderLease
+
+    init(tick: Duration, electionTimeout: Duration) {
+        lease = LeaderLease(tick: tick)
+        retryInterval = max(.milliseconds(500), electionTimeout / 2)
+    }
+
+    /// The number of waiting reads.
+    var count: Int { rounds.values.reduce(gathered.count) { $0 + $1.reads.count } }
+    var hasGathered: Bool { !gathered.isEmpty }
+
+    /// Adds a read to the round that the end of this pass asks for.
+    mutating func gather(_ read: PendingRead) {
+        read.call?.0.times.waiting = .readPoint
+        gathered.append(read)
+    }
+
+    /// Makes a round of all collected reads, under `token`. `term`: the one this member leads, if it does.
+    mutating func launch(token: UInt64, term: Term?, now: MonotonicTime, timeout: Duration) {
+        rounds[token] = Round(
+            reads: gathered, asked: now, term: term, deadline: now + timeout,
+            retryAt: now + retryInterval)
+        gathered.removeAll(keepingCapacity: true)
+        number += 1
+    }
+
+    /// The reads of an answered round; empty for a token that was answered before, or given up.
+    mutating func answered(_ token: UInt64) -> [PendingRead] {
+        guard let round = rounds.removeValue(forKey: token) else { return [] }
+        if let term = round.term { lease.confirm(term, asked: .nanoseconds(round.asked.nanoseconds)) }
+        return round.reads
+    }
+
+    /// Takes out every read whose round is past its deadline.
+    mutating func removeExpired(now: MonotonicTime) -> [PendingRead] {
+        tokens { $0.deadline <= now }.flatMap { rounds.removeValue(forKey: $0)?.reads ?? [] }
+    }
+
+    /// The tokens of the rounds that must now be asked for again.
+    mutating func retry(now: MonotonicTime) -> [UInt64] {
+        let tokens = tokens { $0.retryAt <= now }
+        for token in tokens { rounds[token]?.retryAt = now + retryInterval }
+        return tokens
+    }
+
+    /// The oldest round comes first, so that the order does not depend on hashes.
+    private func tokens(where isWanted: (Round) -> Bool) -> [UInt64] {
+        rounds.isEmpty ? [] : rounds.compactMap { isWanted($1) ? $0 : nil }.sorted()
+    }
+
+    /// Takes out everything.
+    mutating func removeAll() -> [PendingRead] {
+        let all = rounds.keys.sorted().flatMap { rounds[$0]?.reads ?? [] } + gathered
+        rounds.removeAll()
+        gathered.removeAll()
+        return all
+    }
+}

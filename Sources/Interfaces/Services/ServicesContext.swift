@@ -1,0 +1,112 @@
+import EtcdAPI
+import HTTP
+import MVCC
+import Net
+import Raft
+import Scheduling
+import Store
+
+/// The limits and intervals the calls go by; from the configuration.
+package struct ServicesLimits: Sendable {
+    /// --max-request-bytes: bound of an encoded InternalRaftRequest.
+    package var requestBytesMax = 1_572_864
+    /// --max-txn-ops.
+    package var txnOperationsMax = 128
+    /// --quota-backend-bytes as given: 0 means 2 GiB, negative no limit.
+    package var quotaBackendBytes: Int64 = 0
+    /// --election-timeout.
+    package var electionTimeout: Duration = .milliseconds(1000)
+    /// --heartbeat-interval: a tick of raft's clock.
+    package var heartbeatInterval: Duration = .milliseconds(100)
+    /// --watch-progress-notify-interval.
+    package var progressInterval: Duration = .seconds(600)
+    package var membershipRules = MembershipRules(isStrict: true, learnersMax: 1)
+    package var reads = ReadLimits()
+    /// --bcrypt-cost.
+    package var bcryptCost = 10
+    /// Whether leases' remaining time is written to the log (feature LeaseCheckpoint, off by default).
+    package var leaseCheckpoints = false
+    /// --client-cert-auth: who brings no token is the user its certificate names.
+    package var knowsUsersByCertificate = false
+    /// How one event loop shares its time and memory.
+    package var serving = ServingLimits()
+
+    package init() {}
+
+    /// What Status reports as dbSizeQuota.
+    var quotaReported: Int64 { quotaBackendBytes == 0 ? 2_147_483_648 : quotaBackendBytes }
+
+    /// The bytes the gate holds the database below; nil: no limit.
+    var quotaBytes: Int64? { quotaBackendBytes < 0 ? nil : quotaReported }
+
+    /// 5 s for the queue and the disk, and time for two elections. It is a sum, because a
+    /// product of a Duration is made by unspecialized code, for every read round.
+    var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
+
+    /// A watch response of at least this many bytes is split where the watcher allowed it: what gRPC
+    /// clients accept in one message, --max-request-bytes and 512 KiB.
+    var fragmentBytes: Int { watchFragmentBytes ?? requestBytesMax + 524_288 }
+
+    /// Set to split watch responses at another size than `fragmentBytes` says.
+    package var watchFragmentBytes: Int?
+}
+
+/// What all event loops share: the identity of this member, and the parts of the server that they use.
+package struct ServicesContext: Sendable {
+    package var member: MemberID
+    package var clusterID: UInt64
+    package var limits: ServicesLimits
+    package var engine: any Engine
+    package var keyspace: Keyspace
+    package var lessor: Lessor
+    package var membership: Membership
+    package var alarms: Alarms
+    package var auth: AuthStore
+    package var metrics: CallMetrics
+    /// Ids of this start of the member.
+    package var boot: RequestIDs.Boot
+    /// The clock of deadlines and leases; the same one the apply thread grants leases by.
+    package var clock: @Sendable () -> MonotonicTime
+    /// Told of each call that ends and how long it took.
+    package var observeHandling: (@Sendable (Method, Duration) -> Void)?
+    /// Told the size of each large entry that this event loop proposes, or 0. Returns how long the next one
+    /// has to wait for the disk.
+    package var entryPause: @Sendable (_ proposedBytes: Int) -> Duration = { _ in .zero }
+    package var log: CallLog?
+    /// Told of each call when its answer is sent; nil: there are no traces.
+    package var trace: (@Sendable (EndedCallReport) -> Void)?
+    /// --audit-log.
+    package var audit: AuditTrail?
+    /// While it returns true, every call is refused. Nil unless the member has started damaged.
+    package var isHealing: (@Sendable () -> Bool)?
+    /// While it returns a status, only the calls of an operator are served.
+    package var refusal: @Sendable () -> GRPCStatus? = { nil }
+    let sortRoom: SortRoom
+
+    var compatibility: Compatibility { Compatibility(membership, programs: engine.peerPrograms) }
+
+    /// The time as the lessor counts it: monotonic, with the same origin on every thread. It is
+    /// inlined because a call may copy the whole context.
+    @inline(__always) var leaseTime: Duration { .nanoseconds(clock().nanoseconds) }
+
+    package init(
+        member: MemberID, clusterID: UInt64, limits: ServicesLimits,
+        engine: any Engine, keyspace: Keyspace, lessor: Lessor, membership: Membership, alarms: Alarms,
+        auth: AuthStore, metrics: CallMetrics, boot: RequestIDs.Boot,
+        clock: @escaping @Sendable () -> MonotonicTime = { MonotonicTime.now() }
+    ) {
+        self.member = member
+        self.clusterID = clusterID
+        self.limits = limits
+        sortRoom = SortRoom(pairs: limits.reads.sortedPairsMax)
+        self.engine = engine
+        self.keyspace = keyspace
+        self.lessor = lessor
+        self.membership = membership
+        self.alarms = alarms
+        self.auth = auth
+        self.metrics = metrics
+        self.boot = boot
+        self.clock = clock
+    }
+}

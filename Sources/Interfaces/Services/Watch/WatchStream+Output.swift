@@ -1,0 +1,152 @@
+import DequeModule
+import EtcdAPI
+import HTTP
+import Invariants
+import MVCC
+import Net
+import Scheduling
+
+/// Puts events and answers into the queue of the stream, as far as it has room.
+extension WatchStream {
+    /// While memory is short, a stream gets little at a time, and only when less than this is queued. So a
+    /// stream that is read goes on beside many that are not.
+    static let drainedBytes = 1024
+
+    /// A response that is partly sent, and what waits for its end.
+    struct Sending {
+        let watcher: WatcherID
+        var response: LongResponse
+        let began: MonotonicTime
+        var lastPart: MonotonicTime
+        var isBlocked = false
+        var answers: [[UInt8]] = []
+        var answerBytes = 0
+    }
+
+    /// Sends anything but events.
+    func send(_ answer: [UInt8]) {
+        guard sending != nil else { return service.responder.send(call, .watch, answer) }
+        sending?.answers.append(answer)
+        sending?.answerBytes += answer.count
+    }
+
+    private var isShortOfMemory: Bool {
+        call.queuedBytesOfConnection > limits.watchConnectionBytesMax
+            || !call.hasRoom(forAnswer: limits.watchStreamBytesMax)
+    }
+
+    /// The bytes of events that the queue takes now.
+    @inline(__always) var room: Int {
+        let queued = call.queuedBytes
+        if queued >= Self.drainedBytes, isShortOfMemory { return 0 }
+        return max(0, limits.watchStreamBytesMax - queued)
+    }
+
+    /// After 0 the watcher is resumed when the client has read.
+    func room(for watcher: WatcherID) -> Int {
+        let room = room
+        guard room > 0, call.isOpen, sending == nil && !awaitsMemory || sending?.watcher == watcher else {
+            block(watcher)
+            return 0
+        }
+        return isShortOfMemory ? min(room, limits.sharedEventBytesMin) : room
+    }
+
+    private func block(_ watcher: WatcherID) {
+        if sending?.watcher == watcher { sending?.isBlocked = true } else { blocked.append(watcher) }
+        call.expectDrained()
+    }
+
+    /// Sends events to the client. Returns false when it has to read first. `service` is passed to avoid
+    /// counting a reference.
+    func deliver(
+        _ watcher: WatcherID, id: Int64, revision: Int64, events: WatchEvents, _ service: WatchService
+    ) -> Bool {
+        guard room > 0, call.isOpen, sending == nil else {
+            block(watcher)
+            return false
+        }
+        let size = events.byteCount
+        if size >= limits.sharedEventBytesMin
+            || hasAskedForFragments && mustFragment(id, size: size + Self.headBytesMax)
+        {
+            guard mayBegin(watcher, id: id, with: events, of: size) else { return false }
+            deliver(watcher, id: id, revision: revision, part: events, of: size)
+            return true
+        }
+        service.responder.counters.events += UInt64(events.count)
+        let message = service.lastEvents.message(service.responder, id: id, revision: revision, events)
+        service.responder.send(call, .watch, message)
+        return true
+    }
+
+    /// Whether the budget has room for a response that begins with `part`. If not, the watcher is resumed
+    /// when that room is reserved.
+    func mayBegin(_ watcher: WatcherID, id: Int64, with part: WatchEvents, of size: Int) -> Bool {
+        // Fragments are gathered in memory of their own.
+        let isCopied = mustFragment(id, size: size)
+        let bytes = isCopied ? service.context.limits.fragmentBytes : part.byteCount
+        if bytes <= 2 * limits.sharedEventBytesMin { return true }
+        let isGranted = grant.take() != nil
+        if isGranted || !isCopied && service.admittedEvents.sharesBytes(with: part)
+            || call.hasRoom(forAnswer: bytes)
+        {
+            service.admittedEvents = part
+            return true
+        }
+        blocked.append(watcher)
+        if awaitsMemory { return false }
+        awaitsMemory = true
+        let proceed = { [self] (turn: inout Turn) in
+            awaitsMemory = false
+            grant = turn.grant.take()
+            schedule()
+        }
+        call.schedule(WaitingCall(call, proceed: proceed), needing: bytes, of: .answers)
+        return false
+    }
+
+    /// More than the fields before the events of a response.
+    private static let headBytesMax = 64
+
+    /// Whether compactions need no longer leave alone what a long response has still to send.
+    func isOverdue(_ sending: Sending) -> Bool {
+        let (now, progress) = (
+            service.requests.now, max(sending.lastPart, call.progressAhead ?? sending.lastPart)
+        )
+        return service.context.keyspace.needed.isOverdue(stalled: now - progress, total: now - sending.began)
+    }
+
+    private func mustFragment(_ id: Int64, size: Int) -> Bool {
+        size >= service.context.limits.fragmentBytes && watching[id]?.mayFragment == true
+    }
+
+    /// Sends the next part of a response whose events have `size` bytes.
+    func deliver(_ watcher: WatcherID, id: Int64, revision: Int64, part: WatchEvents, of size: Int) {
+        if sending == nil {
+            let head = response(revision: revision, id: id)
+            var form = LongResponse.Form.streamed
+            if mustFragment(id, size: head.count + size) {
+                form = .fragments(room: service.context.limits.fragmentBytes - head.count - 2)
+                call.reserveAnswer(bytes: service.context.limits.fragmentBytes)
+            } else if head.count + size > Responder.messageBytesMax {
+                return end(.answerTooLarge(head.count + size))
+            }
+            largestResponse = max(largestResponse, size)
+            sending = Sending(
+                watcher: watcher,
+                response: LongResponse(head: head, size: size, form, to: call, service.responder),
+                began: service.requests.now, lastPart: service.requests.now)
+        }
+        guard var sending = sending.take() else { return }
+        invariant(sending.watcher == watcher, "Events were put into the response of another watcher.")
+        service.responder.counters.events += UInt64(part.count)
+        sending.lastPart = service.requests.now
+        sending.response.add(part, to: call, service.responder)
+        guard sending.response.isComplete else { return self.sending = sending }
+        call.reserveAnswer(bytes: 0)
+        if watching[id]?.watcher != watcher { service.watchers.end(watcher) }
+        for answer in sending.answers { send(answer) }
+        if !blocked.isEmpty { schedule() }
+    }
+}

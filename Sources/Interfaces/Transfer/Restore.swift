@@ -1,0 +1,280 @@
+import Archive
+import Backend
+import FileOwner
+import Glibc
+import Invariants
+import Journal
+import MVCC
+import Raft
+import Store
+
+/// What a restore makes a member of.
+package struct RestorePlan: Sendable {
+    /// A snapshot or database file, a data directory, or an archive.
+    package var source: String
+    /// Which moment of an archive.
+    package var target = Target.newest
+    package var dataDirectory: String
+    /// Nil: `<data-dir>/member/wal`.
+    package var walDirectory: String?
+    package var logOptions = LogOptions()
+    /// The members of the new cluster, with ids.
+    package var members: [ClusterMember]
+    /// Which of them this is.
+    package var localID: MemberID
+    /// Accepts a snapshot without a digest behind it, and one whose digest is wrong.
+    package var skipsHashCheck = false
+    /// Added to the newest revision, which then counts as compacted.
+    package var bumpRevision: Int64?
+    /// Tells the log of this restore from that of any other, even of the same backup.
+    package var nonce = UInt64.random(in: 1 << 63 ... .max)
+
+    package init(source: String, dataDirectory: String, members: [ClusterMember], localID: MemberID) {
+        self.source = source
+        self.dataDirectory = dataDirectory
+        self.members = members.sorted { $0.id < $1.id }
+        self.localID = localID
+    }
+
+    var wal: String { walDirectory ?? dataDirectory + "/member/wal" }
+    var snapshots: String { dataDirectory + "/member/snap" }
+    var database: String { snapshots + "/db" }
+
+    /// The entries with which the log begins. They are never applied or sent.
+    var entries: [Entry] {
+        members.enumerated().map { offset, member in
+            let change = ConfigurationEntry(
+                id: nonce, change: ConfigurationChange(.addNode, member.id), context: Array(member.json.utf8))
+            return Entry(
+                id: EntryID(term: Term(1), index: LogIndex(UInt64(offset + 1))), kind: .configurationChange,
+                data: change.data(kind: .configurationChange))
+        }
+    }
+}
+
+/// What a restore did.
+package struct RestoreReport: Sendable {
+    package var revision: Int64 = 1
+    package var compactedRevision: Int64 = -1
+    /// Entries of a data directory's log that its database did not hold yet.
+    package var caughtUp = 0
+    package var clusterID: UInt64 = 0
+    /// Of an archive: the folder that was read, and the time of the last entry that was taken from it.
+    package var archived: (folder: String, time: Timestamp)?
+    /// The faults of an archive that were met, and did not stand in the way.
+    package var damage: [Damage] = []
+}
+
+/// Makes the data directory of a member of a new cluster from any state: keys with their
+/// revisions, leases, users, roles and alarms as they are; members, log and raft position new.
+///
+/// Order: database written, synced and named; then its `.snap` file; then the log, which appears
+/// whole or not at all. A restore that was interrupted leaves no log, and is begun again on an empty
+/// directory.
+package struct Restore {
+    private let plan: RestorePlan
+    private let progress: (UInt64) -> Void
+
+    package init(_ plan: RestorePlan, progress: @escaping (UInt64) -> Void = { _ in }) {
+        invariant(
+            plan.members.contains { $0.id == plan.localID },
+            "The list of members for the restore does not contain the member to restore.")
+        self.plan = plan
+        self.progress = progress
+    }
+
+    package func run() throws(TransferError) -> RestoreReport {
+        guard isEmptyOrAbsent(plan.dataDirectory) else { throw .directoryNotEmpty(plan.dataDirectory) }
+        if unsafe access(plan.wal, F_OK) == 0 { throw .logDirectoryExists(plan.wal) }
+        var report = RestoreReport()
+        let environment = try writeDatabase(&report)
+        if isDirectory(plan.source), isDirectory(plan.source + "/member/wal") {
+            report.caughtUp = try LogCatchUp.run(environment, wal: plan.source + "/member/wal")
+        }
+        try finish(environment, &report)
+        return report
+    }
+
+    /// Restores a moment of an archive that is chosen already. The directory must have no log and no state.
+    package func run(along route: Route) throws(TransferError) -> RestoreReport {
+        var report = RestoreReport()
+        try finish(replay(route, &report), &report)
+        return report
+    }
+
+    private func finish(_ environment: Environment, _ report: inout RestoreReport) throws(TransferError) {
+        let position = try writeIdentity(environment)
+        let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
+        (report.revision, report.compactedRevision) = (keyspace.currentRevision, keyspace.compactedRevision)
+        try writeSnapshot(environment, position)
+        report.clusterID = clusterID(of: plan.members.map(\.id))
+        try writeLog(position, clusterID: report.clusterID)
+    }
+
+    /// Nothing is made before the source is verified.
+    private func writeDatabase(_ report: inout RestoreReport) throws(TransferError) -> Environment {
+        guard let catalog = Catalog.of(plan.source) else {
+            guard plan.target == .newest else { throw .archive(.noArchive(plan.source)) }
+            let source = try openSource()
+            try makeDirectories()
+            try DatabaseLoad.run(source, to: plan.database, progress: progress)
+            return try backend { () throws(BackendError) in try Environment(path: plan.database) }
+        }
+        let route = try archive { () throws(ArchiveError) in try catalog.route(to: plan.target) }
+        defer { report.damage = catalog.damage }
+        return try replay(route, &report)
+    }
+
+    private func replay(_ route: Route, _ report: inout RestoreReport) throws(TransferError) -> Environment {
+        try makeDirectories()
+        let (environment, time) = try ArchiveReplay.run(
+            route, to: plan.target, path: plan.database, progress: progress)
+        report.archived = (route.folder, time)
+        return environment
+    }
+
+    private func makeDirectories() throws(TransferError) {
+        for path in [
+            plan.dataDirectory, plan.dataDirectory + "/member", plan.snapshots, parentDirectory(of: plan.wal),
+        ] {
+            try makeDirectory(path)
+        }
+        do throws(DiskError) {
+            try FormatFile.write(inMember: plan.dataDirectory + "/member", on: SystemDisk())
+        } catch {
+            throw .journal(.disk(error))
+        }
+    }
+
+    private func openSource() throws(TransferError) -> StateSource {
+        guard isDirectory(plan.source) else {
+            let source = try StateSource(path: plan.source)
+            if source.kind == .bbolt, !plan.skipsHashCheck {
+                try SnapshotTrailer.verify(plan.source, progress: progress)
+            }
+            if source.kind == .snapshot { try source.verify(progress: progress) }
+            return source
+        }
+        let (source, wal) = (
+            try StateSource(path: plan.source + "/member/snap/db"), plan.source + "/member/wal"
+        )
+        if let state = try source.environment.map(storedState),
+            let log = try? LogOutline(of: wal, noting: state.lastRequest?.id.index),
+            state.contradicts(log.noted, commit: log.state.commit)
+        {
+            throw .logDoesNotReach(directory: wal, index: state.consistentIndex.rawValue)
+        }
+        return source
+    }
+
+    /// Replaces members and raft position by those of the new cluster, and bumps the revision.
+    private func writeIdentity(_ environment: Environment) throws(TransferError) -> SnapshotMetadata {
+        let position = SnapshotMetadata(
+            id: EntryID(term: Term(1), index: LogIndex(UInt64(plan.members.count))),
+            configuration: ConfigurationState(voters: plan.members.map(\.id)))
+        let bump: EtcdRevisionKey? =
+            if let amount = plan.bumpRevision { try bumped(environment, by: amount) } else { nil }
+        var stale: [(Bucket, [UInt8])] = []
+        do throws(BackendError) {
+            let reading = try environment.read()
+            for bucket in [Bucket.members, .membersRemoved] {
+                try reading.forEach(bucket) { key, _ in
+                    stale.append((bucket, copy(of: key)))
+                    return true
+                }
+            }
+        } catch {
+            throw .backend(error)
+        }
+        do throws(BackendError) {
+            var transaction = try environment.write()
+            for (bucket, key) in stale { try transaction.delete(bucket, key: key) }
+            for member in plan.members {
+                try transaction.put(.members, Array(member.id.hex.utf8), Array(member.json.utf8))
+            }
+            for change in StoredState.changes(toPosition: position) {
+                if let value = change.value { try transaction.put(change.bucket, change.key, value) }
+            }
+            let index = position.id.index.rawValue
+            let stamp = HistoryStamp(index: index, term: 1, data: plan.entries[plan.members.count - 1].data)
+            try transaction.put(.meta, MetaKey.stamp, stamp.record(at: index))
+            if let bump {
+                // Without key or value, as etcd leaves it there: HashKV includes it.
+                try transaction.put(.key, bump.storedBytes, [])
+                try transaction.put(.meta, Array("scheduledCompactRev".utf8), bump.etcdBytes)
+            }
+            try transaction.commit()
+        } catch {
+            throw .backend(error)
+        }
+        return position
+    }
+
+    /// The new revision. A compaction is scheduled at it, and the next start of the member ends that.
+    private func bumped(_ environment: Environment, by amount: Int64) throws(TransferError) -> EtcdRevisionKey
+    {
+        let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
+        return EtcdRevisionKey(main: keyspace.currentRevision + amount)
+    }
+
+    private func writeSnapshot(_ environment: Environment, _ position: SnapshotMetadata) throws(TransferError)
+    {
+        do {
+            var writer = try SnapshotWriter(in: SnapshotDirectory(plan.snapshots), metadata: position)
+            let transaction = try environment.read()
+            var failure: JournalError?
+            for bucket in Bucket.allCases where failure == nil {
+                try transaction.forEach(bucket) { key, value in
+                    do throws(JournalError) {
+                        try writer.append(bucket: bucket.name, key: key, value: value)
+                    } catch {
+                        failure = error
+                    }
+                    return failure == nil
+                }
+            }
+            if let failure { throw failure }
+            _ = try writer.finish()
+        } catch let error as JournalError {
+            throw .journal(error)
+        } catch let error as BackendError {
+            throw .backend(error)
+        } catch {
+            fatalError("Reading or writing a snapshot failed with an error of an unexpected type.")
+        }
+    }
+
+    private func writeLog(_ position: SnapshotMetadata, clusterID: UInt64) throws(TransferError) {
+        let metadata = LogMetadata(memberID: plan.localID, clusterID: clusterID)
+        let state = HardState(term: Term(1), vote: plan.members[0].id, commit: position.id.index)
+        do throws(JournalError) {
+            var log = try DurableLog.create(in: plan.wal, metadata: metadata, options: plan.logOptions)
+            try log.save(plan.entries, hardState: state, mustSync: true)
+            try log.saveSnapshot(position)
+            try log.close()
+        } catch {
+            throw .journal(error)
+        }
+    }
+}
+
+private func isEmptyOrAbsent(_ path: String) -> Bool {
+    do throws(DiskError) { return try SystemDisk().list(path)?.isEmpty ?? true } catch { return false }
+}
+
+/// Makes a directory (0700) and those above it that are missing.
+private func makeDirectory(_ path: String) throws(TransferError) {
+    if isDirectory(path) { return }
+    // This also bounds the recursion.
+    guard path.utf8.count < PATH_MAX else { throw .system(call: "mkdir", path: path, errno: ENAMETOOLONG) }
+    let above = parentDirectory(of: path)
+    if above != path, above != "." { try makeDirectory(above) }
+    guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else {
+        throw .system(call: "mkdir", path: path, errno: errno)
+    }
+    leaveToOwner(path)
+    // One may be allowed to make names in a folder that one may not read.
+    do throws(DiskError) { try SystemDisk().syncDirectory(above) } catch {
+        if error.errno != EACCES { throw .journal(.disk(error)) }
+    }
+}

@@ -1,0 +1,170 @@
+import Archive
+import Doctor
+import EtcdAPI
+import FoundationEssentials
+import Glibc
+import Synchronization
+import Terminal
+import Undo
+import Wire
+
+private enum UndoFlags {
+    static let revision = Flag("to-revision", Int64(0), "revision to go back to")
+    static let time = Flag(
+        "to-time", [UInt8](), "time to go back to: 2026-11-22T09:05:54Z, or 10m for ten minutes ago")
+    static let backup = Flag("backup", [UInt8](), "file that snapshot save has written")
+    static let keepNewer = Flag(
+        "keep-newer", false, "leave alone what was written since, and bring back deleted keys only")
+    static let limit = Flag("limit", Int64(1000), "most keys to list for each action (0: all)")
+    static let yes = Flag("yes", short: "y", false, "write the plan without asking")
+}
+
+extension Etcdctl {
+    static let undo = Command(
+        use: "undo [options] <key>", short: "Brings a key or a prefix back to an earlier moment",
+        long: """
+            Prints which keys have to be created, changed and deleted to be as they were at --to-revision or
+            --to-time. It writes that plan with --yes, or after a question on a terminal. A key that somebody
+            changes meanwhile is reported, and not overwritten.
+
+            The moment is read from the cluster's history, or from --archive or --backup if one is given.
+            --to-time needs --archive or --audit-log.
+            """,
+        group: .kv, isAddition: true,
+        flags: [
+            PastFlags.archive, PastFlags.auditLog, UndoFlags.backup, UndoFlags.keepNewer, UndoFlags.limit,
+            PastFlags.prefix, UndoFlags.revision, UndoFlags.time, UndoFlags.yes,
+        ]
+    ) { invocation in
+        var invocation = invocation
+        if invocation[UndoFlags.limit] < 0 { throw Exit.badArguments("--limit must not be negative") }
+        let (target, etcdctl) = (try Target(invocation), SuggestedCommand(invocation))
+        let (keys, printer) = try await invocation.liveKeys()
+        Interruption.whenItComes(UndoRun.interrupt)
+        let run = UndoRun(invocation: invocation, etcdctl: etcdctl, printer: printer)
+        let past = try await run.past(of: keys, at: target)
+        let plan = try await UndoPlan(keys, to: past, keepsNewer: invocation[UndoFlags.keepNewer])
+        try printer.print(plan, at: past.archived?.time, limit: Int(invocation[UndoFlags.limit]))
+        if plan.writeCount == 0 { return report("there is nothing to write") }
+        if run.isConfirmed(plan) { try await run.write(plan) }
+    }
+}
+
+/// The stages of one `undo`.
+private struct UndoRun {
+    /// True from the first write until Ctrl-C.
+    private static let isWriting = Atomic(false)
+    private static let scratch = temporaryPath()
+
+    let invocation: Invocation
+    let etcdctl: SuggestedCommand
+    let printer: Printer
+
+    /// Ends the program without leaving files behind. While it writes, the Txn under way is finished first.
+    static func interrupt() {
+        if isWriting.exchange(false, ordering: .relaxed) { return }
+        try? FileManager.default.removeItem(atPath: scratch)
+        end(Exit(.interrupted, "interrupted; nothing was changed"))
+    }
+
+    func past(of keys: LiveKeys, at target: Target) async throws -> Past {
+        // The cluster is asked first, because reading files may take minutes.
+        let header = try await keys.header()
+        let bar = ProgressBar("reading", total: 0, isQuiet: false)
+        if invocation.isGiven(PastFlags.archive) {
+            defer { bar.finish() }
+            let past = try Past.archive(
+                invocation.text(PastFlags.archive), at: target, keys.range, scratch: Self.scratch,
+                progress: bar.update)
+            if past.archived?.cluster != header.clusterID {
+                report("warning: the archive was written by a cluster with another id")
+            }
+            return past
+        }
+        let revision: Int64? =
+            switch target {
+            case .newest: nil
+            case .revision(let revision): revision
+            case .time(let time): try RevisionTimes(invocation).revision(at: time, newest: header.revision)
+            }
+        if let revision, !invocation.isGiven(UndoFlags.backup) { return .history(revision) }
+        defer { bar.finish() }
+        return try .backup(invocation.text(UndoFlags.backup), at: revision, keys.range, progress: bar.update)
+    }
+
+    func isConfirmed(_ plan: UndoPlan) -> Bool {
+        if invocation[UndoFlags.yes] { return true }
+        if isatty(0) == 1, printer.output.isTerminal {
+            prompt("Write \(counted(plan.writeCount, "key"))? [y/N] ")
+            if ["y", "yes"].contains(String(decoding: Input.line() ?? [], as: UTF8.self).lowercased()) {
+                return true
+            }
+        }
+        report("nothing was changed; --yes writes the plan")
+        return false
+    }
+
+    func write(_ plan: UndoPlan) async throws {
+        Self.isWriting.store(true, ordering: .relaxed)
+        let bar = ProgressBar("writing", total: UInt64(plan.writeCount), unit: .things, isQuiet: false)
+        let outcome = await plan.apply(
+            progress: { bar.update(UInt64($0)) },
+            skipped: { key, reason in report("\(printer.word(key)) is not written: \(reason.text)") },
+            isInterrupted: { !Self.isWriting.load(ordering: .relaxed) })
+        bar.finish()
+        let before = outcome.revisionBefore ?? (outcome.isUncertain ? plan.seenRevision : nil)
+        printer.print(outcome, wayBack: before.map { command(to: $0, etcdctl) })
+        if outcome.written + outcome.skipped < plan.writeCount {
+            // The revision is named, because `--to-time 10m` means another moment by then.
+            let files = [PastFlags.archive, UndoFlags.backup].filter { invocation.isGiven($0) }
+            var same: [SuggestedCommand.Setting] = files.map { ($0.name, invocation.text($0)) }
+            if invocation[UndoFlags.keepNewer] { same.append((UndoFlags.keepNewer.name, "true")) }
+            report("to write the rest: " + command(to: plan.toRevision, etcdctl.with(same)))
+            throw Exit(outcome.error == nil ? .interrupted : .error, outcome.error ?? "interrupted")
+        }
+        if outcome.skipped > 0 {
+            throw Exit(.error, "\(counted(outcome.skipped, "key")) could not be written")
+        }
+    }
+
+    /// Returns the command that takes the same keys to a revision.
+    private func command(to revision: Int64, _ etcdctl: SuggestedCommand) -> String {
+        let key = invocation.arguments[0]
+        let text = String(validating: key, as: UTF8.self).flatMap { $0.oneLine == $0 ? $0.shellWord : nil }
+        let word = text ?? "$'\(key.map { "\\x" + hexByte($0) }.joined())'"
+        let flags = (invocation[PastFlags.prefix] ? "--prefix " : "") + "--to-revision \(revision)"
+        return key.first == UInt8(ascii: "-")
+            ? "\(etcdctl("undo \(flags)")) -- \(word)" : etcdctl("undo \(word) \(flags)")
+    }
+}
+
+extension Target {
+    /// Reads the moment from the flags. Only a backup has one by itself.
+    fileprivate init(_ invocation: Invocation) throws(Exit) {
+        let hasBackup = invocation.isGiven(UndoFlags.backup)
+        if hasBackup, invocation.isGiven(PastFlags.archive) {
+            throw .badArguments("give either --archive or --backup")
+        }
+        switch (invocation.isGiven(UndoFlags.revision), invocation.isGiven(UndoFlags.time)) {
+        case (true, false):
+            if invocation[UndoFlags.revision] < 1 { throw .badArguments("--to-revision must be at least 1") }
+            self = .revision(invocation[UndoFlags.revision])
+        case (false, true): self = .time(try Self.timestamp(invocation.text(UndoFlags.time)))
+        case (false, false) where hasBackup: self = .newest
+        default:
+            throw .badArguments("give either --to-revision or --to-time; etcdctl history shows the revisions")
+        }
+    }
+
+    private static func timestamp(_ text: String) throws(Exit) -> Timestamp {
+        let now = Timestamp(microseconds: Int64(Date().timeIntervalSince1970 * 1e6))
+        let ago = GoDuration.nanoseconds(text).map {
+            Timestamp(microseconds: now.microseconds - Int64($0 / 1000))
+        }
+        guard let time = Timestamp(text) ?? ago else {
+            throw .badArguments("--to-time takes a time with its zone, such as 2026-11-22T09:05:54Z, or 10m")
+        }
+        if time > now { throw .badArguments("--to-time \(time) is in the future") }
+        return time
+    }
+}

@@ -1,0 +1,58 @@
+import Archive
+import Doctor
+import Terminal
+import Undo
+import Wire
+
+extension Printer {
+    /// Lists up to `limit` keys for each action, or all if that is 0. JSON always has all of them.
+    func print(_ plan: UndoPlan, at time: Timestamp?, limit: Int) throws {
+        defer { output.flush() }
+        if format == .json {
+            var json = JSONWriter(.encodingJSON) { [output] in output.write($0) }
+            json.beginObject()
+            json.text("time", omitEmpty: time?.description ?? "")
+            try plan.writeFields(&json, stepsMax: .max)
+            json.endObject()
+            return output.write(json.bytes + [0x0a])
+        }
+        var (counts, unlisted) = ([Step.Action: Int](), 0)
+        let next = plan.steps()
+        while let step = try next() {
+            counts[step.action, default: 0] += 1
+            if limit == 0 || counts[step.action, default: 0] <= limit {
+                line(text(of: step))
+            } else {
+                unlisted += 1
+            }
+        }
+        if unlisted > 0 { line("and \(unlisted) more; --limit=0 lists all") }
+        var parts = [Step.Action.create, .change, .delete].map { "\(plan.count(of: $0)) to \($0)" }
+        if let count = counts[.keep] { parts.append("\(count) to keep") }
+        if let count = counts[.leaseGone] { parts.append("\(count) to skip") }
+        let moment = "\(plan.toRevision)" + (time.map { " (\($0))" } ?? "")
+        line("from revision \(plan.seenRevision) back to \(moment): \(parts.joined(separator: ", "))")
+    }
+
+    /// `wayBack` is the command that undoes the undo.
+    func print(_ outcome: UndoOutcome, wayBack: String?) {
+        defer { output.flush() }
+        if format == .json {
+            return output.jsonLine { json in
+                outcome.writeFields(&json)
+                json.text("undo", omitEmpty: wayBack ?? "")
+            }
+        }
+        line("wrote \(counted(outcome.written, "key")) in \(counted(outcome.transactions, "transaction"))")
+        if outcome.isUncertain { line("a further transaction got no answer, and may have been written") }
+        if let wayBack { line("to undo this: \(wayBack)") }
+    }
+
+    private func text(of step: Step) -> String {
+        switch step.action {
+        case .create, .change, .delete: "\(step.action)  \(word(step.key))"
+        case .keep: "keep    \(word(step.key))  (written since)"
+        case .leaseGone: "skip    \(word(step.key))  (its lease \(leaseText(step.lease)) is gone)"
+        }
+    }
+}

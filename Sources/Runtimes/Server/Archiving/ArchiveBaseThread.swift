@@ -1,0 +1,100 @@
+import Archive
+import CPlatform
+import Glibc
+import Journal
+import Logging
+import MVCC
+import MemberCore
+import Net
+import Raft
+import Synchronization
+import Transfer
+
+/// The thread that writes the bases of the archive, as files without a name on the member's own disk. The
+/// archive thread copies them from there, so a slow archive keeps no page of the database from being reused.
+///
+/// It also tells when the archive thread is behind, which that cannot do while it hangs.
+struct ArchiveBaseThread {
+    /// For so long the view of the start is kept, while it is not known whether it is needed.
+    private static let patienceAtStart = Duration.seconds(10)
+    private static let pauseAfterFailure = Duration.seconds(10)
+    private static let pollInterval = Duration.milliseconds(250)
+    /// The priority is that of the snapshot thread.
+    private static let niceness: Int32 = 5
+
+    private let link: ArchiveLink
+    private let keyspace: Keyspace
+    private let folder: String
+    private let switchboard: Switchboard
+    private var nextTry = MonotonicTime.now()
+
+    init(_ link: ArchiveLink, keyspace: Keyspace, folder: String, switchboard: Switchboard) {
+        self.link = link
+        self.keyspace = keyspace
+        self.folder = folder
+        self.switchboard = switchboard
+    }
+
+    private var isStopping: Bool { link.isStopping.load(ordering: .acquiring) }
+
+    /// Runs until the member stops. `first` is the database before anything was applied: with it as the base,
+    /// a new archive has every moment from the start on.
+    mutating func run(beginningWith first: OwnershipTransfer<ArchiveBase>) {
+        platform_thread_stand_back(Self.niceness)
+        var view: ArchiveBase? = first.take()
+        let deadline = MonotonicTime.now() + Self.patienceAtStart
+        var wasUndecided = false
+        while !isStopping {
+            let order = link.order.withLock { $0 }
+            if case .wanted(_, true) = order, wasUndecided, view == nil {
+                link.status.gap("it could not be reached at the start, or the member was healing")
+            }
+            wasUndecided = if case .undecided = order { true } else { false }
+            switch order {
+            case .undecided: if MonotonicTime.now() >= deadline { view = nil }
+            case .idle, .written: view = nil
+            case .wanted(let index, let isUrgent):
+                if MonotonicTime.now() >= nextTry { write(view.take(), atLeast: index, isUrgent: isUrgent) }
+            }
+            link.status.checkLag()
+            link.baseBell.wait(timeout: Self.pollInterval)
+        }
+    }
+
+    private mutating func write(_ kept: ArchiveBase?, atLeast index: LogIndex, isUrgent: Bool) {
+        do throws(TransferError) {
+            let view = if let kept { kept } else { try ArchiveBase(of: keyspace.environment, at: .now()) }
+            guard view.index >= index else {
+                // A full mailbox causes a flush as well.
+                switchboard.flush.push(.forArchive)
+                return
+            }
+            let file = try write(view, isUrgent: isUrgent)
+            link.order.withLock { $0 = .written(file) }
+            link.archiveBell.ring()
+            link.status.note(.base, failure: nil)
+        } catch {
+            nextTry = MonotonicTime.now() + Self.pauseAfterFailure
+            if !isStopping { link.status.note(.base, failure: "\(error)") }
+        }
+    }
+
+    private func write(_ view: ArchiveBase, isUrgent: Bool) throws(TransferError) -> FileHandle {
+        keyspace.beginDump()
+        defer { keyspace.endDump() }
+        var work = PacedWork(.archiveBase)
+        return try view.write(near: folder + "/tmp-archive") { size throws(TransferError) in
+            // As much stays free as the file has taken, for the log and the database.
+            guard SystemDisk().freeBytes(at: folder) ?? .max >= size else {
+                throw .system(call: "write a base in", path: folder, errno: ENOSPC)
+            }
+            let pause = work.pause(isUrgent || keyspace.isWaitingForDumps ? .pressing : .routine)
+            let end = MonotonicTime.now() + pause
+            while !isStopping, MonotonicTime.now() < end {
+                link.baseBell.wait(timeout: end - MonotonicTime.now())
+            }
+            if isStopping { throw .cancelled }
+            link.status.checkLag()
+        }
+    }
+}

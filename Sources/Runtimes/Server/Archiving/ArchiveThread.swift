@@ -1,0 +1,91 @@
+import Archive
+import Net
+import Raft
+import Synchronization
+
+/// The thread of the `Archiver`. It may hang in any call of the archive's disk, so it holds no lock
+/// meanwhile, and it is never joined.
+struct ArchiveThread {
+    /// An entry waits for at most this, which leaves the rest of a second to the disk.
+    private static let writeInterval = Duration.milliseconds(500)
+    private static let tidyInterval = Duration.seconds(5)
+    /// The pause after a base or a merge has failed.
+    private static let copyPause = Duration.seconds(5)
+
+    private let archiver: Archiver
+    private let link: ArchiveLink
+    private var clock = RetentionClock()
+    private var writeDue = MonotonicTime.now()
+    private var tidyDue = MonotonicTime.now()
+    private var copyDue = MonotonicTime.now()
+    /// Whether the last entries could be written.
+    private var isWritable = false
+
+    init(_ archiver: Archiver, _ link: ArchiveLink) {
+        self.archiver = archiver
+        self.link = link
+    }
+
+    /// Runs until the member stops, and then writes the entries that are left.
+    mutating func run() {
+        var isRung = false
+        while !link.isStopping.load(ordering: .acquiring) {
+            // A queue that fills up rings for each batch, which is no reason to try a failing disk as often.
+            if (isRung && isWritable) || MonotonicTime.now() >= writeDue { write() }
+            let isCopying = MonotonicTime.now() >= copyDue && copy()
+            isRung = link.archiveBell.wait(timeout: isCopying ? .zero : writeDue - MonotonicTime.now())
+        }
+        attempt(.entries) { () throws(ArchiveError) in try archiver.writeEntries(at: .now()) }
+    }
+
+    private mutating func write() {
+        writeDue = MonotonicTime.now() + Self.writeInterval
+        let (wasOverSize, archiver) = (archiver.isOverSize, archiver)
+        isWritable = attempt(.entries) { () throws(ArchiveError) in try archiver.writeEntries(at: .now()) }
+        if MonotonicTime.now() >= tidyDue || (archiver.isOverSize && !wasOverSize) {
+            tidyDue = MonotonicTime.now() + Self.tidyInterval
+            let now = clock.now()
+            attempt(.retention) { () throws(ArchiveError) in try archiver.tidy(at: now) }
+            link.status.note(isOverSize: archiver.isOverSize && archiver.hasBase)
+            link.status.checkCopy()
+        }
+        if isWritable { exchangeBase() }
+    }
+
+    /// Takes the base that the base thread has written, or asks it for one.
+    private func exchangeBase() {
+        let wanted = archiver.wantedBase(at: .now())
+        let order: ArchiveLink.BaseOrder = wanted.map { .wanted($0, isUrgent: !archiver.hasBase) } ?? .idle
+        let before = link.order.withLock { shared in
+            let before = shared
+            shared = if case .written = before { .idle } else { order }
+            return before
+        }
+        if case .written(let file) = before {
+            attempt(.copy) { () throws(ArchiveError) in try archiver.offer(file) }
+        } else if wanted != nil {
+            link.baseBell.ring()
+        }
+    }
+
+    /// True if there is more to copy.
+    private mutating func copy() -> Bool {
+        var hasMore = false
+        let now = clock.now()
+        let isDone = attempt(.copy) { [archiver] () throws(ArchiveError) in
+            hasMore = try archiver.copy(at: now)
+        }
+        if !isDone { copyDue = MonotonicTime.now() + Self.copyPause }
+        return hasMore
+    }
+
+    /// Does some work, and tells what came of it. False if it has failed.
+    @discardableResult
+    private func attempt(_ work: ArchiveStatus.Work, _ body: () throws(ArchiveError) -> Void) -> Bool {
+        var failure: String?
+        do throws(ArchiveError) { try body() } catch { failure = "\(error)" }
+        link.status.update(from: archiver)
+        link.status.note(work, failure: failure)
+        return failure == nil
+    }
+}

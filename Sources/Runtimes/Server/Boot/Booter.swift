@@ -1,0 +1,113 @@
+import Backend
+import DaemonConfiguration
+import Journal
+import Logging
+import MVCC
+import MemberCore
+import Raft
+import Store
+import TLS
+import Transfer
+import Wire
+
+/// Runs the `DirectoryRecovery` for the daemon: with its flags, its threads, and the other members to ask.
+struct Booter {
+    var configuration: ServerConfiguration
+    let directory: DataDirectory
+    let logger: Logger
+    /// The disk through which the log is written.
+    let disk: any Disk
+    /// The addresses of a host name, for the check of --initial-cluster.
+    let resolve: (String) -> [String]
+    /// The identity with which other members are called at https URLs.
+    var security: TLSIdentity?
+    /// How long a first start waits for a name that is not known. With zero it waits for no member either.
+    var namePatience = NameWait.usualPatience
+
+    /// --initial-cluster-state=auto needs a `lobby`, which is closed when this returns.
+    func boot(lobby: Lobby? = nil) throws(BootError) -> Boot {
+        defer { lobby?.close() }
+        try refuseFoundingBesideEtcd()
+        try directory.prepare()
+        var recovery = recovery
+        if let lobby {
+            var start = try AutomaticStart(self, lobby: lobby)
+            recovery = try start.run()
+            recovery.isFounder = recovery.charter != nil
+        }
+        do throws(BootError) { return try recovery.run() } catch {
+            guard case .lost(let loss, _) = error else { throw error }
+            throw .lost(loss, advice: advice.text(holding: try? recovery.survey().holding))
+        }
+    }
+
+    var advice: LossAdvice {
+        LossAdvice(configuration: configuration, directory: directory, security: security)
+    }
+
+    var recovery: DirectoryRecovery {
+        var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: logger) {
+            () throws(BootError) in try newcomer()
+        }
+        recovery.logOptions = LogOptions(unsafeNoFsync: configuration.storage.unsafeNoFsync)
+        recovery.logOptions.marksSyncs = configuration.mayHeal && !configuration.storage.unsafeNoFsync
+        recovery.databaseOptions.isSynced = !configuration.storage.unsafeNoFsync
+        recovery.appliedMax = UInt64(configuration.consensus.snapshotCatchUpEntries)
+        recovery.isFounder = configuration.cluster.initialState == .new
+        recovery.intended = { members in
+            let urls = Set(configuration.cluster.advertisePeerURLs.map(\.description))
+            return members.first { $0.name == configuration.member.name && Set($0.peerURLs) == urls }?.id
+        }
+        recovery.mayHeal = configuration.mayHeal
+        recovery.consent = { advice.consentToHealing($0, logger: logger, mayWait: namePatience > .zero) }
+        if configuration.cluster.forceNewCluster {
+            recovery.consent = advice.consentToForce
+            recovery.forcedPeerURL = ListenURL.defaultPeer.description
+        }
+        recovery.meanwhile = { read in
+            let reading = BackgroundValue("outline", read)
+            return { () throws(JournalError) in try reading.value() }
+        }
+        recovery.loadProgress = {
+            let log = LoadingLog(logger, path: directory.database)
+            return { log.note(done: $0, of: $1) }
+        }
+        return recovery
+    }
+
+    /// Throws when a new cluster would be founded beside the data of an etcd, because the two programs were
+    /// installed with different data directories. Clients would find an empty store at the old address.
+    func refuseFoundingBesideEtcd() throws(BootError) {
+        guard configuration.cluster.initialState != .existing,
+            (try? DurableLog.exists(in: directory.wal)) == false
+        else { return }
+        for place in directory.usualPlacesOfEtcd {
+            let other = DataDirectory(root: place, wal: "")
+            let databases = [other.database, other.database + ".etcd"]
+            guard databases.contains(where: { (try? StateSource.kind(of: $0)) == .bbolt }) else { continue }
+            let member = other.member.shellWord
+            throw .configuration(
+                "no new cluster is founded in \(directory.root), because \(place) holds the data of an etcd. "
+                    + "To serve that data, start with `--data-dir=\(place.shellWord)` (ETCD_DATA_DIR). "
+                    + "If it is no longer wanted, move it away first: `mv -T \(member) \(member).old`")
+        }
+    }
+}
+
+extension ServerConfiguration {
+    /// A second start with --force-new-cluster would remove the members that were added since the first.
+    var mayHeal: Bool { diagnostics.isSelfHealing && !cluster.forceNewCluster }
+}
+
+extension DataDirectory {
+    /// The directories around this one in which packages of etcd keep their data: `/var/lib/etcd/default`
+    /// (Debian), `/var/lib/etcd/default.etcd` (Red Hat) and `/var/lib/etcd` itself (kubeadm).
+    fileprivate var usualPlacesOfEtcd: [String] {
+        let own = absoluteRoot
+        let names = own.split(separator: "/")
+        let above = "/" + names.dropLast().joined(separator: "/")
+        let homes = [own, above].filter { $0.hasSuffix("/etcd") }
+        let places = homes.flatMap { [$0 + "/default", $0 + "/default.etcd", $0] }
+        return (places + (names.last == "default.etcd" ? [above + "/default"] : [])).filter { $0 != own }
+    }
+}

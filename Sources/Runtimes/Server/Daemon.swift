@@ -1,0 +1,170 @@
+import DaemonConfiguration
+import EtcdAPI
+import Glibc
+import HTTP
+import Logging
+import MVCC
+import MemberCore
+import Net
+import Peers
+import Services
+import Store
+import Synchronization
+import Telemetry
+import Wire
+
+/// The program `etcd`: from the command line to the last signal.
+package enum Daemon {
+    /// Runs the command the process was started with; does not return. `--version` names `commit`.
+    package static func main(commit: String) -> Never {
+        var inputs = StartInputs.process()
+        inputs.commit = commit
+        StartCheck.addServiceSettings(to: &inputs)
+        switch StartCommand.parse(inputs) {
+        case .print(let text):
+            write(text, to: STDOUT_FILENO)
+            exit(0)
+        case .fail(let failure): fail(failure)
+        case .check(let configuration, let notices):
+            let report = StartCheck.report(configuration, notices)
+            write(report.text, to: STDOUT_FILENO)
+            exit(report.isFine ? 0 : 1)
+        case .run(let configuration, let notices): run(configuration, notices)
+        }
+    }
+
+    private static func fail(_ failure: ConfigurationFailure) -> Never {
+        if let title = failure.logTitle, let daemonLog = try? DaemonLog(ServerConfiguration.Logs()) {
+            log(failure.notices, to: daemonLog.logger)
+            // The level is warn, as in etcd; the exit status tells that this is fatal.
+            daemonLog.logger.warning("\(title)", metadata: ["error": "\(failure.message)"])
+            daemonLog.flush()
+        } else {
+            write(Secrets.hidden(inURLsOf: failure.message) + "\n", to: STDERR_FILENO)
+        }
+        exit(failure.exitCode)
+    }
+
+    private static func run(_ configuration: ServerConfiguration, _ notices: [ConfigurationNotice]) -> Never {
+        Signals.block()
+        let daemonLog: DaemonLog
+        do {
+            daemonLog = try DaemonLog(configuration.logs)
+        } catch {
+            write("\(error)\n", to: STDERR_FILENO)
+            exit(1)
+        }
+        let logger = daemonLog.logger
+        log(notices, to: logger)
+        do {
+            let signals = try Signals { number in
+                let name = Signals.name(number)
+                logger.info("received signal; abandoning the start", metadata: ["signal": "\(name)"])
+                daemonLog.flush()
+            }
+            let (member, healing) = try start(configuration, daemonLog, signals)
+            let number = signals.wait()
+            healing.forbidRestart()
+            _ = ServiceNotifier.stopping(socket: environment("NOTIFY_SOCKET"))
+            if !member.ending.isRemoved {
+                let name = Signals.name(number)
+                logger.info("received signal; shutting down", metadata: ["signal": "\(name)"])
+            }
+            member.stop()
+            logger.info("closed etcd server", metadata: ["name": "\(configuration.member.name)"])
+            daemonLog.flush()
+            if member.ending.isRemoved { exit(member.ending.exitStatus) }
+            signals.raiseAgain(number)
+        } catch {
+            FatalError(log: daemonLog)("\(error)")
+        }
+    }
+
+    private static func start(_ configuration: ServerConfiguration, _ log: DaemonLog, _ signals: Signals)
+        throws -> (Member, Healing)
+    {
+        let logger = log.logger
+        if configuration.storage.memoryLock { try MemoryLock.take() }
+        let security = try MemberSecurity(configuration, logger)
+        let rootPassword = try RootPassword(configuration.security)
+        let sockets = try Sockets(configuration.listeners)
+        let directory = DataDirectory(
+            root: configuration.member.dataDirectory, wal: configuration.member.walDirectory)
+        let registry = MetricsRegistry()
+        let metrics = ServerMetrics(
+            registry,
+            methods: Method.allCases.map {
+                GRPCMethod(service: $0.service.rawValue, name: $0.name, type: $0.kind.label)
+            },
+            extensive: configuration.web.extensiveMetrics)
+        let booter = Booter(
+            configuration: configuration, directory: directory, logger: logger,
+            disk: MeasuringDisk(log: metrics.disk, logger: logger), resolve: HostNames.resolve,
+            security: security.calling?.identity)
+        let notice = try StartNotice(socket: environment("NOTIFY_SOCKET"))
+        defer { notice.end() }
+        try StartCheck.beforeTakeover(configuration, security, logger)
+        let isAutomatic = configuration.cluster.initialState == .auto
+        let booted = try booter.boot(
+            lobby: isAutomatic ? Lobby(sockets, configuration, security, log: log) : nil)
+        signals.started()
+        let healing = try Healing(
+            directory: directory, identity: booted.metadata, mayRestart: configuration.mayHeal,
+            fatal: FatalError(log: log))
+        try healing.watch(booted.environment)
+        let budget = try connectionBudget()
+        let member = try Member(
+            configuration: configuration, directory: directory, booted: booted,
+            loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
+            security: security, charter: booter.recovery.charter, rootPassword: rootPassword)
+        try member.startLoops(sockets: sockets, budget: budget)
+        try member.progress.watch()
+        try member.directoryWatch.start(for: member)
+        try member.start(booted, peerSockets: sockets.peer, budget: budget, healing: healing) {
+            member.ending.serves()
+            member.progress.published()
+            logger.info("ready to serve client requests")
+            for url in configuration.listeners.clientURLs {
+                logger.info("serving client traffic", metadata: ["address": "\(url)"])
+            }
+            let outcome = ServiceNotifier.ready(socket: environment("NOTIFY_SOCKET"))
+            if case .failed(let reason) = outcome {
+                logger.warning("failed to notify the init daemon", metadata: ["error": "\(text(of: reason))"])
+            }
+        }
+        return (member, healing)
+    }
+
+    static func connectionBudget() throws(BootError) -> ConnectionBudget {
+        guard let budget = ConnectionBudget.ofDescriptorLimit() else {
+            throw .system("file descriptor limit is too low: raise LimitNOFILE or ulimit -n above 150")
+        }
+        return budget
+    }
+
+    static func environment(_ name: String) -> String? {
+        // The value is copied at once, and no code of this process changes the environment.
+        unsafe getenv(name).map { unsafe String(cString: $0) }
+    }
+
+    private static func write(_ text: String, to descriptor: Int32) {
+        var rest = ArraySlice(text.utf8)
+        while !rest.isEmpty {
+            // The buffer does not leave the closure.
+            let count = unsafe Array(rest).withUnsafeBytes {
+                unsafe Glibc.write(descriptor, $0.baseAddress, $0.count)
+            }
+            if count <= 0 { return }
+            rest = rest.dropFirst(count)
+        }
+    }
+
+    private static func log(_ notices: [ConfigurationNotice], to logger: Logger) {
+        for notice in notices {
+            var metadata: Logger.Metadata = [:]
+            for field in notice.fields { metadata[field.name] = "\(field.value)" }
+            logger.log(
+                level: notice.level == .warning ? .warning : .info, "\(notice.message)", metadata: metadata)
+        }
+    }
+}

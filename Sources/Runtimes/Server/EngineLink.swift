@@ -1,0 +1,204 @@
+import Backend
+import Journal
+import MVCC
+import MemberCore
+import Net
+import Peers
+import Raft
+import Replication
+import Scheduling
+import Services
+import Store
+import Synchronization
+
+/// Connects the services with the other threads (`Engine`). All event loops share it.
+///
+/// The proposals of one pass of an event loop are collected and sent at its end as one batch. So each pass
+/// takes one lock and causes one wake-up, however many requests it has read.
+final class EngineLink: Engine {
+    private struct Gathered {
+        var proposals: [ProposedEntry] = []
+        /// Whether the last proposal is small and quickly applied.
+        var hasFewKeys = false
+        /// Reads that may be answered in this pass (`MemberStatus.allowsLocalReads`).
+        var readableNow: [UInt64] = []
+    }
+
+    /// The answers that an event loop gets in the same pass.
+    struct PassOutcome {
+        /// Reads that may be answered.
+        var readable: [UInt64]
+        /// Set when `ShortPath` has handled the proposal. The loop treats it like a message from its mailbox.
+        var applied: AppliedBatch?
+    }
+
+    let guests: GuestTurns
+    private let switchboard: Switchboard
+    private let memberStatus: MemberStatus
+    private let sizes: BackendSizes
+    private let links = Mutex<PeerLinks?>(nil)
+    let shortPath = Mutex<ShortPathDriver?>(nil)
+    private let passwordTimeout: Duration
+    /// One for each loop number. Only that loop uses it, so that no thread ever waits for the lock.
+    private let gathered: [Slot]
+
+    private final class Slot: Sendable {
+        let gathered = Mutex(Gathered())
+    }
+
+    /// `passwordTimeout` is the time for which a call waits until its password is hashed or checked.
+    init(
+        switchboard: Switchboard, guests: GuestTurns, status: MemberStatus, sizes: BackendSizes,
+        passwordTimeout: Duration
+    ) {
+        self.guests = guests
+        self.switchboard = switchboard
+        self.passwordTimeout = passwordTimeout
+        memberStatus = status
+        self.sizes = sizes
+        gathered = (0..<RequestIDs.loopsMax).map { _ in Slot() }
+    }
+
+    var status: EngineStatus { memberStatus.engineStatus }
+    var decidesAlone: Bool { memberStatus.allowsLocalReads }
+    var backendSize: BackendSize { sizes.current }
+    var progress: [MemberID: LogIndex] { memberStatus.progress }
+
+    var activePeers: [MemberID: MonotonicTime] { links.withLock { $0 }?.activeMembers ?? [:] }
+
+    var peerPrograms: [MemberID: PeerProgram?] { links.withLock { $0 }?.programs ?? [:] }
+
+    /// Has to be called after each search for expired leases.
+    func countExpiryPass() { memberStatus.countExpiryPass() }
+
+    /// Sets the connections to the other members.
+    func connect(_ links: PeerLinks) { self.links.withLock { $0 = links } }
+
+    /// Sets the workers, for the short path and for guests.
+    func connect(_ path: ShortPathDriver) {
+        shortPath.withLock { $0 = path }
+        guests.connect(path)
+    }
+
+    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
+        gathered[RequestIDs.loop(of: id)].gathered.withLock {
+            $0.proposals.append(ProposedEntry(tag: id, data: data))
+            $0.hasFewKeys = hasFewKeys
+        }
+    }
+
+    func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8]) {
+        let event = Replica.Event.proposeWhileLeading(term, [ProposedEntry(tag: id, data: data)])
+        switchboard.deliver(.event(event), to: switchboard.replica)
+    }
+
+    func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) {
+        let proposal = ConfigurationProposal(
+            kind: .configurationChange, data: change.entryData(id: id), change: change.change)
+        switchboard.deliver(.event(.proposeConfigurationChange(tag: id, proposal)), to: switchboard.replica)
+    }
+
+    func readIndex(_ token: UInt64) {
+        if memberStatus.allowsLocalReads {
+            gathered[RequestIDs.loop(of: token)].gathered.withLock { $0.readableNow.append(token) }
+        } else {
+            switchboard.deliver(.event(.readIndex(token: token)), to: switchboard.replica)
+        }
+    }
+
+    func perform(_ id: UInt64, _ operation: MaintenanceOperation) {
+        if !switchboard.maintenance.push(.perform(id: id, operation)) {
+            switchboard.tell(waiterOf: id, .performed(id, .failed("etcdserver: too many requests")))
+        }
+    }
+
+    func askLeader(_ id: UInt64, _ request: LeaderQuery) {
+        if !switchboard.peers.push(.askLeader(id: id, request)) {
+            switchboard.tell(waiterOf: id, .leaderAnswered(id, .failed(.timedOut)))
+        }
+    }
+
+    func work(_ id: UInt64, _ work: SlowWork, in lane: Lane) {
+        let queue = if case .job = work { switchboard.jobs } else { switchboard.passwords }
+        // An event loop has only one job there at a time, which may wait for as long as its client does.
+        let mayWait = queue === switchboard.jobs && RequestIDs.loop(of: id) != Switchboard.peersLoop
+        let deadline = mayWait ? MonotonicTime(nanoseconds: .max) : .now() + passwordTimeout
+        if !queue.add(work, for: id, in: lane, deadline: deadline) {
+            switchboard.tell(waiterOf: id, .worked(id, .refused("etcdserver: too many requests")))
+        }
+    }
+
+    func transferLeadership(to target: MemberID) {
+        switchboard.deliver(.event(.transferLeadership(to: target)), to: switchboard.replica)
+    }
+
+    /// Sends the proposals of this pass. With `mayWait` the pass has served a single connection, and the loop
+    /// may do the work of the other threads itself (`ShortPath`).
+    func endOfPass(loop: Int, mayWait: Bool) -> PassOutcome {
+        let pass: Gathered? = gathered[loop].gathered.withLock { slot in
+            if slot.proposals.isEmpty && slot.readableNow.isEmpty { return nil }
+            var taken = Gathered()
+            swap(&slot, &taken)
+            return taken
+        }
+        guard let pass else { return PassOutcome(readable: []) }
+        var outcome = PassOutcome(readable: pass.readableNow)
+        guard let first = pass.proposals.first else { return outcome }
+        if mayWait, pass.hasFewKeys, pass.readableNow.isEmpty, let shortPath = shortPath.withLock({ $0 }) {
+            outcome.applied = shortPath.take(pass.proposals, for: loop)
+        }
+        guard outcome.applied == nil else { return outcome }
+        let input = ReplicaInput.proposals(pass.proposals)
+        let isTaken = decidesAlone ? switchboard.replica.push(input) : guests.give(input, as: .loop)
+        if !isTaken {
+            switchboard.tell(waiterOf: first.tag, .dropped(pass.proposals.map(\.tag), .tooManyRequests))
+        }
+        return outcome
+    }
+}
+
+extension MembershipProposal {
+    /// The change of Raft's configuration.
+    var change: ConfigurationChange {
+        let change: ConfigurationChange.Kind =
+            switch kind {
+            case .addNode: .addNode
+            case .removeNode: .removeNode
+            case .updateNode: .updateNode
+            case .addLearnerNode: .addLearnerNode
+            }
+        return ConfigurationChange(change, member)
+    }
+
+    /// The data of its entry, a raftpb.ConfChange.
+    func entryData(id: UInt64) -> [UInt8] {
+        ConfigurationEntry(id: id, change: change, context: context).data(kind: .configurationChange)
+    }
+}
+
+/// Sizes of the database file as of the last flush, plus the pages that the next one needs at least.
+final class BackendSizes: Sendable {
+    private static let pageSize = 4096
+
+    private let keyspace: Keyspace
+    private let total = Atomic<Int64>(0)
+    private let inUse = Atomic<Int64>(0)
+    private let capacity = Atomic<Int64>(.max)
+
+    init(_ keyspace: Keyspace) { self.keyspace = keyspace }
+
+    var current: BackendSize {
+        // In this order no record counts twice, because a flush lowers the second number first.
+        let flushed = inUse.load(ordering: .acquiring)
+        let used = flushed + Int64(keyspace.unflushedBytes / Self.pageSize * Self.pageSize)
+        return BackendSize(
+            total: max(total.load(ordering: .relaxed), used), inUse: used,
+            capacity: capacity.load(ordering: .relaxed))
+    }
+
+    func publish(_ size: BackendSize) {
+        total.store(size.total, ordering: .relaxed)
+        inUse.store(size.inUse, ordering: .releasing)
+        capacity.store(size.capacity, ordering: .relaxed)
+    }
+}

@@ -1,0 +1,221 @@
+import Console
+import DaemonConfiguration
+import EtcdAPI
+import Gateway
+import HTTP
+import Journal
+import Logging
+import MVCC
+import MemberCore
+import Net
+import Profiling
+import Scheduling
+import Services
+import Store
+import Telemetry
+
+/// Starts the event loops of a member. Everything that a loop owns is created on its thread.
+struct LoopSetup: Sendable {
+    private let configuration: ServerConfiguration
+    private let store: MemberStore
+    private let links: MemberLinks
+    private let telemetry: MemberTelemetry
+    private let security: MemberSecurity
+    private let sockets: Sockets
+    private let budget: ConnectionBudget
+    private let log: CallLog
+    /// Nil unless the member heals after this start.
+    private let healing: HealingProgress?
+
+    init(
+        configuration: ServerConfiguration, store: MemberStore, links: MemberLinks,
+        telemetry: MemberTelemetry, security: MemberSecurity, sockets: Sockets, budget: ConnectionBudget,
+        healing: HealingProgress?
+    ) {
+        self.configuration = configuration
+        self.store = store
+        self.links = links
+        self.telemetry = telemetry
+        self.security = security
+        self.sockets = sockets
+        self.budget = budget
+        self.healing = healing
+        let diagnostics = configuration.diagnostics
+        log = CallLog(
+            thresholds: CallLog.Thresholds(
+                request: diagnostics.warningUnaryRequestDuration, apply: diagnostics.warningApplyDuration),
+            logger: telemetry.logger)
+    }
+
+    /// Runs the event loop `index` on this thread. It opens the ports for metrics at once, so that probes
+    /// are answered while the member waits for its cluster, and the client ports when `.serve` arrives.
+    func runLoop(_ index: Int) {
+        do throws(NetError) {
+            let loop = try EventLoop(doorbell: links.switchboard.loopBells[index])
+            let services = makeServices(index)
+            let listeners = LoopListeners()
+            let health = LoopHealth(
+                store: store, links: links, probe: services.probe, healing: healing, calls: telemetry.calls,
+                loop: loop)
+            try listeners.serve(
+                server(loop, services, grpc: nil, web: endpoints(.metrics, health)), sockets.metrics,
+                Acceptors(loop, security.web?.identity, "client", telemetry.logger))
+            let thread = LoopThread(
+                index: index, loop: loop, services: services, link: links.engine,
+                inbox: links.switchboard.loops[index], grace: configuration.requestTimeout,
+                listeners: listeners, open: { open(loop, services, listeners, health) })
+            thread.run()
+        } catch {
+            telemetry.fatal(
+                "event loop \(index) could not be started, and without it the member cannot serve "
+                    + "clients: \(error). Remove the cause and start the member again")
+        }
+    }
+
+    private func makeServices(_ index: Int) -> LoopServices {
+        var limits = ServicesLimits()
+        limits.requestBytesMax = Int(configuration.limits.requestBytes)
+        limits.txnOperationsMax = Int(configuration.limits.txnOperationsMax)
+        limits.quotaBackendBytes = Int64(configuration.storage.quotaBackendBytes)
+        limits.electionTimeout = configuration.consensus.electionTimeout
+        limits.heartbeatInterval = configuration.consensus.heartbeatInterval
+        limits.progressInterval = configuration.diagnostics.watchProgressNotifyInterval
+        limits.membershipRules = configuration.membershipRules
+        limits.leaseCheckpoints = configuration.features.isEnabled(.leaseCheckpoint)
+        limits.knowsUsersByCertificate = configuration.security.client.clientCertificateAuth
+        limits.bcryptCost = Int(configuration.security.bcryptCost)
+        let loopCount = links.switchboard.loops.count
+        limits.serving.budgetBytes = configuration.inflightBytes(in: .own) / loopCount
+        limits.serving.proposalsMax /= loopCount
+        var context = ServicesContext(
+            member: store.membership.localID, clusterID: store.membership.clusterID,
+            limits: limits, engine: links.engine, keyspace: store.keyspace, lessor: store.lessor,
+            membership: store.membership, alarms: store.alarms, auth: store.auth, metrics: telemetry.calls,
+            boot: links.boot)
+        if configuration.web.extensiveMetrics {
+            let timed = telemetry.metrics.grpc.methods.map(\.handling)
+            context.observeHandling = { timed[$0.rawValue]?.observe($1) }
+        }
+        if let healing { context.isHealing = { healing.isUnderWay } }
+        context.entryPause = { [keyspace = store.keyspace] bytes in
+            let lag = keyspace.unflushedBytes
+            // Most entries need no lock.
+            guard lag >= DiskPacer.laggingBytes else { return .zero }
+            return SharedPacer.system.withTime {
+                $0.pause(afterProposing: bytes, loop: index, of: loopCount, unflushedBytes: lag, at: $1)
+            }
+        }
+        context.log = log
+        context.refusal = { [status = links.status] in
+            status.hasLostDirectory ? .directoryLost : status.hasDiverged ? .diverged : nil
+        }
+        context.audit = telemetry.audit
+        if let tracer = telemetry.tracer { context.trace = { tracer.trace($0) } }
+        return LoopServices(context: context, index: index, reader: store.keyspace.makeReader())
+    }
+
+    private var httpLimits: HTTPLimits {
+        let given = configuration.limits
+        var limits = HTTPLimits()
+        limits.messageBytesMax = Int(given.requestBytes) + 512 * 1024
+        limits.concurrentStreamsMax = given.concurrentStreams
+        limits.keepaliveMinTime = given.keepAliveMinTime
+        limits.keepaliveInterval = given.keepAliveInterval
+        limits.keepaliveTimeout = given.keepAliveTimeout
+        limits.slowAnswerTime = configuration.diagnostics.warningUnaryRequestDuration
+        limits.partialBytesMax = max(limits.partialBytesMax, limits.messageBytesMax)
+        // A message is larger as JSON: base64 makes four bytes of three, and names and escapes are added.
+        limits.webBodyBytesMax = max(limits.webBodyBytesMax, 2 * limits.messageBytesMax)
+        return limits
+    }
+
+    private var http: HTTPConfiguration {
+        HTTPConfiguration(
+            limits: httpLimits, routes: GRPCRoutes(LoopServices.paths),
+            metadataKeys: LoopServices.metadataKeys + (telemetry.tracer == nil ? [] : Tracer.metadataKeys))
+    }
+
+    private func server(
+        _ loop: EventLoop, _ services: LoopServices, grpc: LoopServices?, web: (any WebApplication)?
+    ) -> HTTPServer {
+        let server = HTTPServer(loop: loop, configuration: http, grpc: grpc, web: web, budget: budget)
+        server.offersHTTP2 = true
+        server.clients = services.clients
+        server.whenEnded = connectionEnded
+        return server
+    }
+
+    private func open(
+        _ loop: EventLoop, _ services: LoopServices, _ listeners: LoopListeners, _ health: LoopHealth
+    ) {
+        health.isServing = true
+        do throws(NetError) {
+            let access = AccessControl(
+                hosts: configuration.web.allowedHosts, origins: configuration.web.allowedOrigins)
+            let gateway = makeGateway(loop, services, http)
+            let profiles = configuration.web.profilingEnabled ? ProfilePages(loop) : nil
+            let pages = withConsole(endpoints(.client(access), health, gateway, profiles), loop)
+            // --listen-client-http-urls takes plain HTTP away from the client port.
+            let client = Acceptors(loop, security.client?.identity, "client", telemetry.logger)
+            let web = Acceptors(loop, security.web?.identity, "client", telemetry.logger)
+            let main = server(loop, services, grpc: services, web: sockets.web.isEmpty ? pages : nil)
+            try listeners.serve(main, sockets.client, client)
+            try listeners.serve(server(loop, services, grpc: nil, web: pages), sockets.web, web)
+        } catch {
+            telemetry.fatal(
+                "the member cannot accept connections of clients: \(error). Correct its certificates or "
+                    + "its --listen-client-urls, and start it again")
+        }
+    }
+
+    private func connectionEnded(_ peer: SocketAddress, _ reason: EndReason, _ failure: String?) {
+        telemetry.metrics.requests.ends.with("connection", reason.rawValue).add()
+        guard telemetry.logger.logLevel <= .debug else { return }
+        var metadata: Logger.Metadata = ["remote": "\(peer)", "reason": "\(reason.rawValue)"]
+        if let failure { metadata["error"] = "\(failure)" }
+        telemetry.logger.debug("connection ended", metadata: metadata)
+    }
+
+    /// --enable-grpc-gateway
+    private func makeGateway(
+        _ loop: EventLoop, _ services: LoopServices, _ http: HTTPConfiguration
+    ) -> Gateway? {
+        guard configuration.web.gatewayEnabled else { return nil }
+        let knowsCertificates = configuration.security.client.clientCertificateAuth
+        return Gateway(
+            calls: GRPCInnerCalls(configuration: http, application: services),
+            configuration: http, loop: loop,
+            usesCertificates: { [auth = store.auth] in knowsCertificates && auth.isEnabled })
+    }
+
+    /// --enable-ui
+    private func withConsole(_ pages: WebEndpoints, _ loop: EventLoop) -> any WebApplication {
+        guard configuration.web.consoleEnabled else { return pages }
+        return MemberConsole(before: pages, configuration, auth: store.auth, loop: loop)
+    }
+
+    private func endpoints(
+        _ listener: WebEndpoints.Listener, _ health: LoopHealth, _ gateway: Gateway? = nil,
+        _ profiles: ProfilePages? = nil
+    ) -> WebEndpoints {
+        WebEndpoints(
+            listener, source: health, registry: telemetry.registry, metrics: telemetry.metrics,
+            arguments: CommandLine.arguments, logger: telemetry.logger, gateway: gateway,
+            profiles: profiles)
+    }
+}
+
+extension ServerConfiguration {
+    /// The memory for requests and answers in flight. An entry is copied several times on its way to the
+    /// disks, so the default is only a sixteenth of the memory that the process may use.
+    func inflightBytes(in group: ControlGroup) -> Int {
+        let usual = min(ServingLimits().budgetBytes, (group.memoryBytes ?? .max) / 16)
+        let wanted = limits.inflightBytes == 0 ? usual : Int(clamping: limits.inflightBytes)
+        return min(max(wanted, 1 << 20), 1 << 40)
+    }
+
+    /// The rules for the changes of the membership that this member is asked for.
+    var membershipRules: MembershipRules {
+        MembershipRules(isStrict: cluster.strictReconfigCheck, learnersMax: cluster.learnersMax)
+    }
+}

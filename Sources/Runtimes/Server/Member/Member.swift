@@ -1,0 +1,356 @@
+import Backend
+import DaemonConfiguration
+import HTTP
+import Journal
+import Logging
+import MVCC
+import MemberCore
+import Net
+import Peers
+import Raft
+import Replication
+import Services
+import Store
+import Synchronization
+import Telemetry
+
+/// Starts and stops the threads of one member, and gives each of them the parts that it uses.
+///
+/// Starting order: the event loops, which take no client yet; the threads for peers, journal, apply, flush,
+/// snapshot, maintenance and passwords; the replica, which takes part in elections; the housekeeper, which
+/// publishes the member. Stopping order: first the leadership is given away. Then the event loops end, so
+/// that no more requests arrive; then housekeeper, replica, snapshot and peers; then apply and flush, so that
+/// everything applied is in the database; last the journal.
+final class Member: Sendable {
+    let store: MemberStore
+    let links: MemberLinks
+    let telemetry: MemberTelemetry
+    let ending: Ending
+    let directoryWatch: DirectoryWatch
+    let progress: HealingProgress
+    private let configuration: ServerConfiguration
+    private let directory: DataDirectory
+    private let loopCount: Int
+    private let security: MemberSecurity
+    private let tokenKeys: TokenKeys?
+    private let endOfRenewal: Renewal.StopSignal
+    private let scrubber: ScrubThread
+    private let findings = PeerFindings()
+    private let upkeep: Upkeep
+    private let rootPassword: RootPassword?
+    private let threads = MemberThreads()
+    private let archive: ArchiveLink?
+
+    /// Takes over the state that `Booter` has read. Starts no thread but those of the archive.
+    init(
+        configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, loopCount: Int,
+        log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics,
+        security: MemberSecurity = MemberSecurity(), charter: Charter? = nil,
+        rootPassword: RootPassword? = nil
+    ) throws {
+        self.configuration = configuration
+        self.security = security
+        self.rootPassword = rootPassword
+        self.directory = directory
+        self.loopCount = loopCount
+        telemetry = try MemberTelemetry(
+            configuration, loopCount: loopCount, log: log, registry: registry, metrics: metrics)
+        directoryWatch = try DirectoryWatch(directory)
+        ending = Ending(logger: log.logger)
+        let option = try TokenOption(configuration.security.authToken)
+        let tokens = try option.makeProvider(simpleTTL: configuration.security.authTokenTTL)
+        tokenKeys = TokenKeys(option, tokens)
+        endOfRenewal = try Renewal.StopSignal()
+        let minimumTTL = Lessor.minimumTTL(
+            electionTicks: configuration.consensus.electionTicks,
+            heartbeatMilliseconds: Int(configuration.consensus.heartbeatInterval / .milliseconds(1)))
+        store = try MemberStore(
+            booted.keyspace, booted.state, localID: booted.metadata.memberID,
+            clusterID: booted.metadata.clusterID, minimumTTL: minimumTTL, tokens: tokens)
+        links = try MemberLinks(
+            store: store, loopCount: loopCount,
+            flushing: FlushPolicy(
+                interval: configuration.storage.batchInterval, limit: configuration.storage.batchLimit),
+            requestTimeout: configuration.requestTimeout)
+        upkeep = Upkeep(
+            configuration, folder: directory.snapshots, charter: charter, sizes: links.sizes,
+            logger: log.logger)
+        progress = HealingProgress(
+            isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
+            telemetry: telemetry)
+        scrubber = try ScrubThread(
+            directory: directory, environment: booted.environment, configuration: configuration,
+            membership: store.membership, links: links, telemetry: telemetry)
+        archive = try ArchiveLink.start(
+            configuration, directory: directory, store: store, state: booted.state, telemetry: telemetry,
+            threads: threads, switchboard: links.switchboard)
+    }
+
+    private var localID: MemberID { store.membership.localID }
+
+    /// Starts the event loops, which serve metrics at once, and clients once they are told `.serve`.
+    func startLoops(sockets: Sockets, budget: ConnectionBudget) throws(NetError) {
+        let feed = MemberFeed(configuration: configuration, store: store, links: links, telemetry: telemetry)
+        telemetry.registry.beforeText { [progress] in
+            feed.update()
+            progress.updateMetrics()
+        }
+        let setup = LoopSetup(
+            configuration: configuration, store: store, links: links, telemetry: telemetry,
+            security: security, sockets: sockets, budget: budget,
+            healing: progress.isUnderWay ? progress : nil)
+        for index in 0..<loopCount { try threads.start("loop-\(index)") { setup.runLoop(index) } }
+    }
+
+    /// Starts every thread but the event loops. `published` is called by the housekeeper thread when the
+    /// cluster knows this member.
+    ///
+    /// `peerSockets` are bound already. `budget` limits all connections together.
+    func start(
+        _ booted: consuming Boot, peerSockets: [Sockets.Port], budget: ConnectionBudget,
+        healing: Healing? = nil, published: @escaping @Sendable () -> Void
+    ) throws {
+        let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
+        if let healing, healing.hasKeptState { findings.uncompared.withLock { $0 = healing } }
+        try startPeers(sockets: peerSockets, founders: founders, budget: budget)
+        let settings = settings(lastSnapshot: booted.lastSnapshot)
+        let replica = try Replica(settings.replica, start: booted.start)
+        let state = booted.state
+        let (environment, newestFile) = (booted.environment, booted.newestFile)
+        // The state of a member that heals is not proved yet. It makes its snapshot when it has healed.
+        let needsFile = booted.isHealing ? false : booted.lastSnapshot > LogIndex(0)
+        let snapshotsMax = Int(configuration.consensus.snapshotsMax)
+        let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
+        let journaler = journaler(of: booted.intoLog())
+        let replicaWorker = SharedWorker(
+            ReplicaDriver(
+                ReplicaWorker(
+                    settings, replica: replica, journaler: journaler, lessor: store.lessor,
+                    status: links.status, logger: telemetry.logger,
+                    lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures, at: .now()),
+                switchboard: links.switchboard, fail: fail))
+        try threads.start("journal") { [links] in
+            JournalThread(switchboard: links.switchboard, guests: links.guests, fail: fail).run()
+        }
+        let applyWorker = try startApplying(settings, state: state, environment: environment, fail: fail)
+        links.engine.connect(
+            ShortPathDriver(
+                switchboard: links.switchboard, replica: replicaWorker, apply: applyWorker,
+                keyspace: store.keyspace))
+        let snapshots = SnapshotDirectory(
+            directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots))
+        try threads.start("snapshot") { [store, links, telemetry, directoryWatch] in
+            var worker = SnapshotWorker(
+                directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
+            )
+            worker.isFileNeeded = needsFile
+            var thread = SnapshotThread(
+                worker, keyspace: store.keyspace, switchboard: links.switchboard,
+                metrics: telemetry.metrics.snapshots)
+            thread.run(in: directoryWatch)
+        }
+        try startWorkers()
+        try threads.start("scrub") { [scrubber] in scrubber.run() }
+        let replicaThread = ReplicaThread(
+            worker: replicaWorker, bell: links.switchboard.replicaBell,
+            tickInterval: configuration.consensus.heartbeatInterval)
+        try threads.start("replica") { replicaThread.run() }
+        try startRenewal()
+        if let tracer = telemetry.tracer {
+            try threads.start("traces") { [telemetry] in tracer.export(telemetry.logger) }
+        }
+        try startHousekeeping(published)
+    }
+
+    private func journaler(of log: consuming DurableLog) -> Journaler {
+        var journaler = Journaler(
+            log: log, walsMax: Int(configuration.consensus.walsMax),
+            written: telemetry.metrics.disk.walWriteBytes)
+        guard configuration.mayHeal else { return journaler }
+        journaler.closed = { [directory, store] identity, promises in
+            guard store.membership.members.canSpare(identity.memberID) else { return }
+            // Without the file the next start is like one after a crash.
+            try? PromiseFile(.stopped, in: directory, on: SystemDisk()).write(identity, promises)
+        }
+        return journaler
+    }
+
+    /// Starts the threads that do slow work for the event loops.
+    private func startWorkers() throws {
+        try threads.start("maintenance") { [store, directory, links, telemetry] in
+            var thread = MaintenanceThread(
+                keyspace: store.keyspace, directory: directory, switchboard: links.switchboard,
+                metrics: telemetry.metrics)
+            thread.run()
+        }
+        for (name, queue) in links.switchboard.pools {
+            for index in queue.bells.indices {
+                try threads.start("\(name)-\(index)") { [links] in
+                    PoolThread(index: index, of: queue, switchboard: links.switchboard).run()
+                }
+            }
+        }
+    }
+
+    private func startRenewal() throws {
+        let renewal = Renewal(
+            security, tokens: tokenKeys, stop: endOfRenewal, metrics: telemetry.metrics,
+            logger: telemetry.logger)
+        guard renewal.isNeeded else { return }
+        try threads.start("renewal") {
+            var renewal = renewal
+            renewal.run()
+        }
+    }
+
+    /// Starts the thread that serves the peer port.
+    private func startPeers(
+        sockets: [Sockets.Port], founders: [PeerAddress], budget: ConnectionBudget
+    ) throws {
+        try threads.start("peers") { [self] in
+            do {
+                let thread = try PeersThread(
+                    configuration: configuration, telemetry: telemetry, security: security,
+                    findings: findings, snapshots: directory.snapshots, store: store, links: links,
+                    ending: ending, sockets: sockets, founders: founders, budget: budget)
+                thread.attach(upkeep, configuration, telemetry.logger)
+                thread.run()
+            } catch {
+                telemetry.fatal("the peer port cannot be served: \(error)")
+            }
+        }
+    }
+
+    private func settings(lastSnapshot: LogIndex) -> MemberSettings {
+        let consensus = configuration.consensus
+        let node = Node.Settings(
+            id: localID, electionTicks: UInt64(consensus.electionTicks),
+            isPreVoting: consensus.preVote, quietTicks: 2, seed: UInt64.random(in: .min ... .max))
+        var limits = Replica.Limits(
+            tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
+        limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
+        limits.heldBytesMax = min(limits.heldBytesMax, (ControlGroup.own.memoryBytes ?? .max) / 4)
+        limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
+        let replica = Replica.Settings(
+            node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
+            limits: limits, requestID: RequestIDs.id(in:))
+        return MemberSettings(
+            replica: replica, heartbeatInterval: consensus.heartbeatInterval,
+            electionTimeout: consensus.electionTimeout)
+    }
+
+    /// Starts the threads that own the state machine and the database.
+    private func startApplying(
+        _ settings: MemberSettings, state: StoredState, environment: Environment, fail: FailureEnd
+    ) throws -> SharedWorker<ApplyDriver> {
+        let demand = links.switchboard.flushDemand
+        let pause = configuration.compaction.sleepInterval
+        let flusher = OwnershipTransfer(
+            Flusher(
+                store.keyspace, compactionBatch: configuration.compaction.batchLimit,
+                clock: { MonotonicTime.now().nanoseconds }))
+        try threads.start("flush") { [environment, links, telemetry] in
+            FlushThread(
+                flusher: flusher.take(), environment: environment, switchboard: links.switchboard,
+                demand: demand,
+                sizes: links.sizes, slicePause: pause, fatal: telemetry.fatal, metrics: telemetry.metrics
+            ).run()
+        }
+        let free = Int64(environment.sizeOnDisk) - Int64(environment.sizeInUse)
+        let threshold = Int64(clamping: configuration.storage.bootstrapDefragThresholdMegabytes)
+        if threshold > 0, free >> 20 >= threshold {
+            // No call waits for the request id 0.
+            links.switchboard.deliver(.defragment(id: 0), to: links.switchboard.flush)
+        }
+        let machine = StateMachine(
+            store, state, boot: links.boot,
+            compacted: { [links] revision in links.switchboard.tellLoops(.compacted(through: revision)) })
+        let worker = SharedWorker(
+            ApplyDriver(
+                ApplyWorker(
+                    settings, machine: machine, status: links.status,
+                    snapshots: SnapshotDirectory(directory.snapshots)),
+                switchboard: links.switchboard, status: links.status, fail: fail,
+                metrics: ApplyMetrics(
+                    telemetry.metrics, telemetry.applied,
+                    warningDuration: configuration.diagnostics.warningApplyDuration,
+                    logger: telemetry.logger, switchboard: links.switchboard),
+                log: StateLog(
+                    localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger),
+                archive: archive))
+        let thread = ApplyThread(worker: worker, bell: links.switchboard.applyBell, flushing: demand)
+        try threads.start("apply") { thread.run() }
+        return worker
+    }
+
+    private func startHousekeeping(_ published: @escaping @Sendable () -> Void) throws {
+        let identity = HousekeeperThread.Identity(
+            id: localID, name: configuration.member.name,
+            clientURLs: configuration.cluster.advertiseClientURLs.map(\.description),
+            requestTimeout: configuration.requestTimeout, quotaBytes: configuration.storage.quotaBytes)
+        let mode: AutoCompactor.Mode =
+            switch configuration.compaction.automatic {
+            case .off: .off
+            case .periodic(let period): .periodic(period)
+            case .revision(let count): .revision(count)
+            }
+        try threads.start("housekeeper") { [store, links, findings, upkeep, rootPassword] in
+            var thread = HousekeeperThread(
+                member: identity, store: store, links: links, compaction: mode, findings: findings,
+                upkeep: upkeep, rootPassword: rootPassword)
+            thread.run(published: published)
+        }
+    }
+
+    /// Gives the leadership to the voter with the oldest connection, so that the others do not have to notice
+    /// that the leader is gone. Gives up after two election timeouts.
+    private func handLeadershipOn() {
+        let voters = store.membership.members.filter { !$0.isLearner && $0.id != localID }
+        let active = links.engine.activePeers.filter { peer in voters.contains { $0.id == peer.key } }
+        // A member with a new address calls this one before its name leads there. Messages go both ways then.
+        let programs = links.engine.peerPrograms
+        let caller = voters.first { (programs[$0.id] ?? nil) != nil }
+        guard links.status.engineStatus.leader == localID, !ending.isRemoved,
+            let target = active.min(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key ?? caller?.id,
+            let bell = try? Doorbell()
+        else { return }
+        links.engine.transferLeadership(to: target)
+        let deadline = MonotonicTime.now() + configuration.consensus.electionTimeout * 2
+        while links.status.engineStatus.leader == localID, MonotonicTime.now() < deadline {
+            bell.wait(timeout: .milliseconds(5))
+        }
+    }
+
+    /// Lets requests in flight finish, writes everything to the disk, and joins all threads.
+    func stop() {
+        handLeadershipOn()
+        links.switchboard.tellLoops(.drain)
+        for index in 0..<loopCount { threads.join("loop-\(index)") }
+        telemetry.tracer?.stop()
+        links.switchboard.deliver(.drain, to: links.switchboard.housekeeper)
+        links.switchboard.deliver(.stop, to: links.switchboard.replica)
+        links.switchboard.deliver(.stop, to: links.switchboard.maintenance)
+        links.switchboard.deliver(.stop, to: links.switchboard.snapshot)
+        endOfRenewal.send()
+        scrubber.stop()
+        for pool in links.switchboard.pools { pool.queue.stop() }
+        for name in ["housekeeper", "replica", "maintenance", "scrub", "snapshot", "renewal"] {
+            threads.join(name)
+        }
+        links.switchboard.deliver(.stop, to: links.switchboard.peers)
+        threads.join("peers")
+        for (name, queue) in links.switchboard.pools {
+            for index in queue.bells.indices { threads.join("\(name)-\(index)") }
+        }
+        links.switchboard.deliver(.stop, to: links.switchboard.apply)
+        threads.join("apply")
+        links.switchboard.deliver(.stop, to: links.switchboard.flush)
+        threads.join("flush")
+        links.switchboard.deliver(.stop, to: links.switchboard.journal)
+        threads.join("journal")
+        archive?.stop()
+        threads.join("archive-base")
+        telemetry.audit?.flush()
+        threads.join("traces")
+    }
+}

@@ -1,0 +1,93 @@
+import CPlatform
+import Glibc
+import Journal
+import Net
+import Services
+
+/// Cuts the bytes of a backup into the blobs of a `SnapshotCopy`, and adds their SHA-256 as the last one.
+///
+/// The writer holds a view of the database, which keeps pages from being reused. So it waits for its client
+/// only for a limited time, and then puts the rest into a file. That has no name, so that a crash leaves
+/// nothing behind.
+final class BackupWriter {
+    /// For each blob the writer may wait this much longer: a client that takes 50 MB/s needs no file.
+    private static let patiencePerBlob: Duration = .seconds(Double(SnapshotCopy.blobBytes) / 50e6)
+    /// So much of the file is left to the page cache, and is mostly gone before it is written. The rest is
+    /// paced, because the kernel would write it all at once while the log waits.
+    private static let cachedBytesMax = 16 << 20
+
+    private let copy: SnapshotCopy
+    private let directory: String
+    private let disk = SystemDisk()
+    private let digest = Digest()
+    /// The time for which the writer may still wait.
+    private var patience: Duration
+    private var blob: [UInt8] = []
+    /// The file belongs to `copy`.
+    private var overflow: (file: OpenFile, size: Int)?
+
+    /// A file is made in `directory`.
+    init(to copy: SnapshotCopy, directory: String, patience: Duration = .seconds(1)) {
+        self.copy = copy
+        self.directory = directory
+        self.patience = patience
+    }
+
+    /// Throws if the file cannot be written, or if the copy was cancelled.
+    func append(_ bytes: [UInt8]) throws(DiskError) {
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            let part = rest.prefix(SnapshotCopy.blobBytes - blob.count)
+            blob += part
+            rest = rest.dropFirst(part.count)
+            if blob.count == SnapshotCopy.blobBytes { try endBlob() }
+        }
+    }
+
+    /// Passes on the last bytes and the SHA-256.
+    func finish() throws(DiskError) {
+        if !blob.isEmpty { try endBlob() }
+        try pass(digest.finish())
+    }
+
+    private func endBlob() throws(DiskError) {
+        let whole = blob
+        blob = []
+        // The span ends with the call.
+        unsafe digest.update(whole.span.bytes)
+        try pass(whole)
+    }
+
+    private func pass(_ blob: [UInt8]) throws(DiskError) {
+        patience += Self.patiencePerBlob
+        while !copy.isCancelled {
+            if let overflow { return try write(blob, to: overflow.file, at: overflow.size) }
+            if copy.offer(blob) { return }
+            if patience > .zero { waitForRoom() } else { try openFile() }
+        }
+        throw DiskError(.write, path: directory, errno: ECANCELED)
+    }
+
+    private func waitForRoom() {
+        let began = MonotonicTime.now()
+        copy.waitForRoom(timeout: patience)
+        patience -= MonotonicTime.now() - began
+    }
+
+    private func openFile() throws(DiskError) {
+        let descriptor = unsafe platform_open_unnamed(directory)
+        guard descriptor >= 0 else { throw DiskError(.open, path: directory, errno: -descriptor) }
+        overflow = (OpenFile(descriptor: descriptor, path: directory), 0)
+        copy.goOn(inFile: descriptor)
+    }
+
+    private func write(_ blob: [UInt8], to file: OpenFile, at offset: Int) throws(DiskError) {
+        // The span ends with the call.
+        try unsafe disk.write(file, at: UInt64(offset), blob.span.bytes)
+        overflow = (file, offset + blob.count)
+        copy.fileGrew(to: offset + blob.count)
+        guard offset >= Self.cachedBytesMax else { return }
+        try disk.writeBack(file, offset: UInt64(offset), size: UInt64(blob.count))
+        Thread.pause(for: disk.pacer.withTime { $0.pause(of: .backup, .awaited, at: $1) })
+    }
+}

@@ -1,0 +1,69 @@
+import HTTP
+import MVCC
+import Scheduling
+import Services
+import Store
+
+/// Checks that a member keeps its memory budget, and serves every client that reads, whatever the others do.
+struct ServiceChecker {
+    /// More than the largest pair of a run with the one before it. No limit splits a pair.
+    private static let pairBytesMax = 1_400
+
+    unowned let cluster: Cluster
+
+    /// Has to be called in every pass, before the answers are written.
+    ///
+    /// Each connection may hold the floor of its client, one more answer, and `uncontrolledBytes`. All that
+    /// the connections hold beyond that must fit into the budget.
+    func checkBudget(of member: Member, _ loop: SimulatedLoop) {
+        let (scheduler, limits) = (loop.scheduler, cluster.serving.limits)
+        cluster.referee.expect(
+            scheduler.reservations[.log] <= limits.serving.proposalsMax,
+            "member \(member.place) has proposed \(scheduler.reservations[.log]) entries at once")
+        let budget = limits.serving.budgetBytes
+        guard scheduler.held[.answers] > budget else { return }
+        cluster.count(.budgetIsUsedUp)
+        let answer = limits.serving.readAnswerBytes + Self.pairBytesMax
+        let counted = loop.connections.reduce(0) {
+            $0 + max(0, $1.answerBytes - limits.serving.clientFloorBytes - answer - $1.uncontrolledBytes)
+        }
+        cluster.referee.expect(
+            counted <= budget,
+            "member \(member.place) holds \(counted) bytes of answers in a budget of \(budget)")
+    }
+
+    /// Has to be called when no client has had a call for a while.
+    func checkRest(of member: Member, _ running: Running) {
+        let (referee, scheduler) = (cluster.referee, running.loop.scheduler)
+        for resource in Resource.allCases where scheduler.held[resource] != 0 {
+            referee.fail("member \(member.place) holds \(scheduler.held[resource]) of \(resource) at rest")
+        }
+        let places = scheduler.reservations[.log] + scheduler.reservations[.worker]
+        referee.expect(
+            places == 0 && scheduler.isEmpty && running.loop.services.isDrained,
+            "member \(member.place) has calls that wait at rest")
+        referee.expect(
+            running.keyspace.needed.readCount == 0, "member \(member.place) pins a revision at rest")
+    }
+
+    /// Why the call should have been answered; nil if it was, or if its failure has a good reason.
+    ///
+    /// A serializable read needs nothing but the event loop. Other calls may fail for want of a quorum, but
+    /// an answer that has begun must be finished.
+    func verdict(on answer: Answer, to call: Call) -> String? {
+        guard call.operation.isSerializable || call.isCutOff,
+            let connection = call.connection, connection.isOpen,
+            max(connection.slowUntil, connection.member.disturbedUntil) < call.began
+        else { return nil }
+        let waited = cluster.now - call.began
+        if call.isAlone, call.operation.isSerializable, waited > 200_000 + 2 * cluster.scenario.tick {
+            return "reads, and waits \(waited / 1000) ms for other clients"
+        }
+        guard answer == .unknown || answer == .dropped else { return nil }
+        if answer == .dropped, !call.isAlone, cluster.serving.refusesWaitingCalls { return nil }
+        // The member's clock may be fast.
+        let time = Duration.microseconds(waited * 11 / 10)
+        if call.isCutOff, let patience = cluster.serving.patience, time >= patience.total { return nil }
+        return "reads, and is not served: \(call.status?.message ?? "")"
+    }
+}

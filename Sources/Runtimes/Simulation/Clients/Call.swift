@@ -1,0 +1,152 @@
+import HTTP
+import Services
+import Store
+import Wire
+
+/// One attempt of a client: it sends the request, reads the answer, and shows that to the checkers.
+final class Call: GRPCResponseHandler {
+    let operation: Operation
+    let began: Moment
+    /// False if it may have to wait behind other calls of its client.
+    var isAlone = true
+    private let caller: String
+    private unowned let cluster: Cluster
+    private let horizon: CallChecker.Horizon
+    /// Of a write: the calls with the same request, and the number of their proposals before this one.
+    private var write: (calls: EqualCalls, earlier: Int)?
+    private(set) var connection: ClientConnection?
+    private var stream: GRPCClientCall?
+    /// The request, and an acknowledgement.
+    private var uncontrolledBytes = 0
+    private var messages: [[UInt8]] = []
+    private(set) var status: GRPCStatus?
+    /// Nil once the call is over.
+    private var whenAnswered: ((Answer) -> Void)?
+
+    init(_ operation: Operation, by caller: String, in cluster: Cluster) {
+        (self.operation, self.caller, self.cluster) = (operation, caller, cluster)
+        (began, horizon) = (cluster.now, cluster.referee.calls.horizon)
+    }
+
+    var isOver: Bool { whenAnswered == nil }
+
+    /// Whether the member has given up the answer after it had begun to read for it.
+    var isCutOff: Bool {
+        guard let status, status != .ok else { return false }
+        switch operation {
+        case .range(let query) where query.revision > 0: return status.isReset
+        case .range,
+            .transaction where operation.entryKind == nil:
+            return status.isReset || status == GRPCStatus(StoreError.compacted)
+        default: return status.isReset
+        }
+    }
+
+    /// Without a connection the answer is `unsent`. `whenAnswered` is called in an event of its own.
+    func send(over connection: ClientConnection?, whenAnswered: @escaping (Answer) -> Void) {
+        (self.connection, self.whenAnswered) = (connection, whenAnswered)
+        guard let connection else { return cluster.queue.add(.callEnds(self), at: began + 200) }
+        cluster.note("\(caller) to \(connection.member.place): \(operation)")
+        let request = operation.request
+        if let kind = operation.entryKind {
+            let calls = cluster.referee.sent(operation, as: kind, request)
+            write = (calls, calls.proposals.count)
+        }
+        uncontrolledBytes = request.count + 64
+        connection.uncontrolledBytes += uncontrolledBytes
+        stream = connection.call(operation.method, self)
+        stream?.send(request)
+        stream?.halfClose()
+    }
+
+    /// Sends it over a connection of its own, for the checkers alone.
+    func sendOnce(to member: Member, from address: String) {
+        let connection = ClientConnection(to: member, from: address)
+        send(over: connection) { _ in connection?.close() }
+    }
+
+    func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) { messages.append(bytes.copied()) }
+
+    func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
+        // After any other end the member may still hold them for a moment.
+        if status == .ok { connection?.uncontrolledBytes -= uncontrolledBytes }
+        end(status)
+    }
+
+    /// The client has waited for too long.
+    func timeOut() {
+        end(.deadlineExceeded)
+        stream?.cancel()
+    }
+
+    /// The client no longer cares for the answer.
+    func cancel() {
+        whenAnswered = nil
+        stream?.cancel()
+    }
+
+    private func end(_ status: GRPCStatus) {
+        guard self.status == nil else { return }
+        self.status = status
+        cluster.queue.add(.callEnds(self), at: cluster.now)
+    }
+
+    /// Has the answer judged, and gives it to the client. Returns false if the call was cancelled.
+    func finish() -> Bool {
+        guard let whenAnswered = whenAnswered.take() else { return false }
+        guard let answer = decodeAnswer() else {
+            cluster.referee.fail(
+                "\(caller) \(operation) gets \(messages.count) messages and \(status ?? .ok)")
+            return true
+        }
+        cluster.trace.event(cluster.now, 21, messages.count, UInt64(bitPattern: answer.revision ?? 0))
+        cluster.note("\(caller) hears \(answer) \(status?.message ?? "")")
+        if let verdict = judge(answer, cluster.referee) ?? cluster.service.verdict(on: answer, to: self) {
+            cluster.referee.fail("\(caller) \(verdict), for \(operation)")
+        }
+        if case .put(let put) = operation, case .put = answer {
+            cluster.tormentor.readAtDeposedLeaders(put.key, in: cluster)
+        }
+        whenAnswered(answer)
+        return true
+    }
+
+    private func decodeAnswer() -> Answer? {
+        guard let status else { return .unsent }
+        if messages.count > 1 { cluster.count(.rangeComesInChunks) }
+        if status.message == "etcdserver: too many requests" { cluster.count(.callIsRefused) }
+        guard isCutOff else { return Answer(to: operation, messages, status) }
+        cluster.count(.answerIsCutOff)
+        return .unknown
+    }
+
+    private func judge(_ answer: Answer, _ referee: Referee) -> String? {
+        switch operation {
+        case .range(let query):
+            return referee.calls.verdict(on: answer, to: query, begunAt: horizon, model: referee.model)
+        case .transaction(let transaction) where transaction.isReadOnly:
+            return referee.calls.verdict(on: answer, to: transaction, begunAt: horizon, model: referee.model)
+        case .keepAlive(let lease):
+            guard case .renewed(let ttl) = answer else { return nil }
+            // No id is used twice, and no client uses a lease before its grant was answered.
+            if ttl == 0 { return referee.model.ttl(of: lease) == nil ? nil : "is told that it is gone" }
+            referee.leases.given(lease, ttl: ttl, asked: began)
+            return referee.leases.verdict(onLifeOf: lease, asked: began)
+        default:
+            guard let (calls, earlier) = write else { return nil }
+            if case .granted(_, let ttl) = answer, case .grant(let lease, _) = operation {
+                referee.leases.given(lease, ttl: ttl, asked: began)
+            }
+            if answer == .dropped || answer == .unsent { referee.spend(calls) }
+            let candidates = calls.proposals[earlier...].compactMap { referee.proposals[$0] }
+            var answer = answer
+            if case .compact(_, isPhysical: true) = operation, case .compacted(let end) = answer {
+                // It names the revision at which the records were deleted, which may be a later one.
+                answer =
+                    candidates.compactMap(\.decided?.answer).first { $0.revision ?? .max <= end } ?? answer
+            }
+            let proposal = candidates.first { $0.decided?.answer == answer } ?? candidates.first
+            return referee.calls.verdict(on: answer, to: proposal, begunAt: horizon)
+        }
+    }
+}

@@ -1,0 +1,39 @@
+import Raft
+import Replication
+import Store
+
+/// Carries what members send each other.
+extension Cluster {
+    func send(_ message: Message, from member: Member) {
+        guard let to = place(of: message.to) else { return }
+        let isCalm = phase.isCalm
+        let arrivals = network.arrivals(
+            from: member.place, to: to, mayRepeat: message.payload.mayRepeat, isCalm: isCalm, at: now)
+        for moment in arrivals { queue.add(.message(message), at: moment) }
+    }
+
+    func deliver(_ message: Message) -> Bool {
+        guard let place = place(of: message.to), let running = members[place].running else {
+            return false
+        }
+        trace.event(now, 10, place, message.from.rawValue ^ message.term.rawValue << 32)
+        trace.detail(now, message)
+        members[place].tell(.message(message), in: running)
+        return true
+    }
+
+    func deliver(_ stream: SnapshotStream) -> Bool {
+        guard let to = place(of: stream.message.to) else { return false }
+        trace.event(now, 11, to, stream.metadata.id.index.rawValue)
+        var hasArrived = false
+        if network.reaches(from: stream.sender.member, to: to), let running = members[to].running {
+            hasArrived = members[to].receive(stream, running)
+        }
+        queue.add(
+            .snapshotSent(stream.sender, to: stream.message.to, hasArrived: hasArrived),
+            at: now + chance.between(100, 50_000))
+        return true
+    }
+
+    func connectionsBreak(to member: Member) { member.running?.loop.breakConnections() }
+}

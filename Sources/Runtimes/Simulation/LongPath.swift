@@ -1,0 +1,19 @@
+/// What a member does only for large data or careless clients. A run notes which of these it has seen, so
+/// that a threshold which no run reaches any more is noticed.
+package enum LongPath: CaseIterable, Sendable {
+    case budgetIsUsedUp
+    case answerWaitsForMemory
+    case requestWaitsForMemory
+    case entryWaitsForTheLog
+    case taskOutlastsItsPass
+    case requestIsCheckedElsewhere
+    case connectionIsNotRead
+    case callIsRefused
+    case writeIsAnsweredByTheReader
+    case rangeComesInChunks
+    case pinLapses
+    case answerIsCutOff
+    case revisionIsSentInParts
+    case revisionIsSentInFragments
+    case watcherIsCompacted
+}

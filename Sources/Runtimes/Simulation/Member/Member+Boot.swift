@@ -1,0 +1,105 @@
+import Backend
+import Invariants
+import Journal
+import Logging
+import MemberCore
+import Raft
+import Replication
+import Store
+
+/// Starts a member by the daemon's recovery of a data directory.
+extension Member {
+    /// The checkers judge what a member does, not what it says.
+    static let logger = Logger(label: "member") { _ in SwiftLogNoOpLogHandler() }
+
+    /// Starts the member. Returns false when that has to be tried again, mostly because its disk failed.
+    func start() -> Bool {
+        invariant(running == nil && !isRetired, "A member was started that is running or was removed.")
+        boots += 1
+        do {
+            guard let recovery = try arrive() else { return true }
+            if !wasDamaged { try verifySnapshotFiles() }
+            let booted = try recoverOrHeal(recovery)
+            isHealing = booted.isHealing
+            let settings = settings(lastSnapshot: booted.lastSnapshot)
+            let running = try Running(self, booted, settings)
+            self.running = running
+            disk.arm(.none)
+            try beginArchive(running)
+            begin(running)
+            return true
+        } catch BootError.disk(let error) where disk.hasFailed {
+            cluster.note("member \(place) fails to start: \(error)")
+            disk = disk.afterCrash(seed: chance.next())
+        } catch BootError.removed where cluster.referee.model.members[id] == nil {
+            cluster.note("member \(place) does not start, because it was removed")
+            isRetired = true
+        } catch let error as BootError where isSuspect {
+            refuse("\(error)")
+        } catch {
+            cluster.referee.fail("member \(place) cannot start: \(error)")
+        }
+        return false
+    }
+
+    /// No crash leaves a damaged file under the name of a snapshot. The recovery would pass over one.
+    private func verifySnapshotFiles() throws(JournalError) {
+        for file in try snapshots.snapshots() {
+            var reader = try SnapshotReader(path: snapshots.path(of: file), disk: disk)
+            try reader.verify()
+        }
+    }
+
+    var recovery: DirectoryRecovery {
+        var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: Member.logger) { [self] in
+            Newcomer(
+                localID: id, clusterID: cluster.id,
+                start: isFounder ? .bootstrap(cluster.founders) : .join,
+                members: [])
+        }
+        recovery.isFounder = isFounder
+        if isForced { recovery.forcedPeerURL = record().peerURLs.first }
+        recovery.appliedMax = cluster.scenario.replica.catchUpEntries
+        recovery.logOptions = LogOptions(segmentSize: cluster.scenario.segmentSize, preparation: .onTheSpot)
+        recovery.logOptions.marksSyncs = true
+        recovery.databaseOptions.isSynced = false
+        recovery.databaseOptions.mapSize = 1 << 30
+        return recovery
+    }
+
+    private func settings(lastSnapshot: LogIndex) -> MemberSettings {
+        let scenario = cluster.scenario
+        let node = Node.Settings(
+            id: id, electionTicks: scenario.electionTicks, isPreVoting: scenario.isPreVoting,
+            quietTicks: 2, seed: chance.next(), limits: scenario.node)
+        let replica = Replica.Settings(
+            node: node, snapshotCount: chance.pick(scenario.snapshotCounts), lastSnapshot: lastSnapshot,
+            limits: scenario.replica, requestID: RequestIDs.id(in:))
+        return MemberSettings(
+            replica: replica, heartbeatInterval: .microseconds(scenario.tick),
+            electionTimeout: .microseconds(scenario.electionTimeout))
+    }
+
+    /// The program may be swapped at every start. The members that run learn of each other at once.
+    private func chooseProgram(_ running: Running) {
+        let share = cluster.scenario.etcdPermille
+        guard share > 0 else { return }
+        etcdVersion = chance.happens(share) ? ClusterVersion(major: 3, minor: 5) : nil
+        for other in cluster.members where other !== self {
+            guard let theirs = other.running else { continue }
+            other.tell(.met(id, etcd: etcdVersion), theirs)
+            tell(.met(other.id, etcd: other.etcdVersion), running)
+        }
+    }
+
+    private func begin(_ running: Running) {
+        let boot = running.boot
+        compare(running)
+        chooseProgram(running)
+        plan(.tick(boot), in: chance.between(0, tickInterval))
+        plan(.housekeeping(boot), in: chance.between(0, 500_000))
+        drive(running) { () throws(MemberFailure) in
+            try running.replicaWorker.begin(at: now, into: &running.outbox)
+        }
+    }
+}

@@ -1,0 +1,167 @@
+import Journal
+import MVCC
+import MemberCore
+import Raft
+import Replication
+import Transfer
+
+/// Drives the snapshot worker, and carries snapshot files between members as the daemon's peers thread does.
+extension Member {
+    func tell(_ input: SnapshotInput, _ running: Running) {
+        running.snapshotting.append(input)
+        if running.isSnapshotPlanned { return }
+        running.isSnapshotPlanned = true
+        plan(.snapshot(running.boot), in: chance.skewed(0, cluster.scenario.snapshotTime / 10))
+    }
+
+    /// A turn of the snapshot worker. It has turns while a file is being written, too.
+    func minister(_ running: Running) {
+        running.isSnapshotPlanned = false
+        let inputs = running.snapshotting
+        running.snapshotting.removeAll(keepingCapacity: true)
+        for input in inputs { running.snapshotWorker.take(input, at: now, into: &running.outbox) }
+        running.snapshotWorker.endTurn(at: now)
+        draft(running)
+        deliver(running)
+    }
+
+    /// Begins the file that is due. It has the present state, and is complete some time later.
+    private func draft(_ running: Running) {
+        while !running.isDrafting, running.snapshotWorker.isFileDue {
+            do {
+                var cost = SnapshotCost()
+                let worker = running.snapshotWorker
+                running.draft = try SnapshotWriter.dump(
+                    running.keyspace.environment, into: worker.directory, base: worker.base, cost: &cost
+                ) { true }
+                running.draftCost = cost
+                if cost.isAppended { cluster.note("member \(place) appends a snapshot to the last one") }
+                running.isDrafting = true
+                let time = chance.skewed(100, cluster.scenario.snapshotTime)
+                let rest = pause {
+                    $0.pause(
+                        of: .snapshot, worker.isAwaited ? .awaited : .routine,
+                        processorTime: .microseconds(time / 10), at: $1)
+                }
+                plan(.snapshotDrafted(running.boot), in: max(time, rest))
+            } catch {
+                running.snapshotWorker.failed(error, into: &running.outbox)
+            }
+        }
+    }
+
+    func finishDraft(_ running: Running) {
+        running.isDrafting = false
+        guard let writer = running.draft.take() else {
+            fatalError("A snapshot file was finished, but none was begun.")
+        }
+        do {
+            let summary = try writer.finish()
+            running.snapshotWorker.saved(summary, cost: running.draftCost, into: &running.outbox)
+        } catch {
+            running.snapshotWorker.failed(error, into: &running.outbox)
+        }
+        draft(running)
+        deliver(running)
+    }
+
+    /// Sends a snapshot message with the bytes of its file, in etcd's form if either member plays etcd.
+    func stream(_ message: Message, from path: String, _ running: Running) {
+        guard case .snapshot(let metadata) = message.payload else {
+            fatalError("A file was to be sent with a message that is no snapshot message.")
+        }
+        let isToEtcd = cluster.place(of: message.to).flatMap { cluster.members[$0].etcdVersion } != nil
+        guard let (bytes, tree) = try? read(path, forEtcd: isToEtcd || etcdVersion != nil) else {
+            return snapshotSent(to: message.to, hasArrived: false, running)
+        }
+        cluster.note(
+            "member \(place) sends \(message.to.hex) the snapshot at \(metadata.id.index.rawValue)"
+                + (tree == nil ? "" : " in etcd's form"))
+        let stream = SnapshotStream(
+            sender: running.boot, message: message, metadata: metadata, bytes: bytes, tree: tree)
+        plan(.snapshotArrives(stream), in: chance.skewed(1_000, cluster.scenario.streamTime))
+    }
+
+    private func read(_ path: String, forEtcd: Bool) throws -> (bytes: [UInt8], tree: [UInt8]?) {
+        var bytes: [UInt8] = []
+        if forEtcd {
+            let snapshot = try SnapshotForEtcd(path, on: disk)
+            try snapshot.send { bytes += $0 }
+            return (bytes, snapshot.tree)
+        }
+        let file = try disk.open(path, .read)
+        defer { disk.close(file) }
+        if try disk.hasParts(at: path) {
+            try SnapshotContents(path: path, disk: disk).join(pieceSize: 1) { bytes += $0 }
+        } else {
+            disk.read(file, at: 0, count: Int(disk.size(file)), into: &bytes)
+        }
+        return (bytes, nil)
+    }
+
+    /// Reports how a transfer has ended.
+    func snapshotSent(to member: MemberID, hasArrived: Bool, _ running: Running) {
+        tell(.snapshotSent(to: member, hasArrived: hasArrived), in: running)
+        tell(.sent(to: member), running)
+    }
+
+    /// Receives a whole transfer. The file is complete, verified and durable before Raft gets the message.
+    func receive(_ stream: SnapshotStream, _ running: Running) -> Bool {
+        guard stream.metadata.configuration.members.contains(id) else { return false }
+        if let tree = stream.tree {
+            guard convert(stream, tree) else { return false }
+        } else {
+            // The program was swapped after the sender had asked, which has broken the connection.
+            guard etcdVersion == nil, (try? store(stream)) != nil else { return false }
+        }
+        tell(.message(stream.message), in: running)
+        if cluster.phase == .wild, !cluster.scenario.isOrderly, chance.happens(150) {
+            plan(.crash(running.boot), in: chance.between(0, 20_000))
+        }
+        return true
+    }
+
+    private func store(_ stream: SnapshotStream) throws(JournalError) {
+        var file = try ReceivedSnapshot(in: snapshots, number: 0)
+        try file.append(stream.bytes)
+        _ = try file.finish(position: stream.metadata.id)
+    }
+
+    /// Stores a snapshot of etcd's form, which has no digest. Now and then it is cut, and must be refused.
+    private func convert(_ stream: SnapshotStream, _ tree: [UInt8]) -> Bool {
+        let isCut = cluster.phase == .wild && !cluster.scenario.isOrderly && chance.happens(100)
+        let bytes = isCut ? Array(stream.bytes.prefix(chance.below(stream.bytes.count))) : stream.bytes
+        do throws(TransferError) {
+            var file = try SnapshotFromEtcd(
+                at: stream.metadata, tree: tree, path: directory.database + "-sent")
+            try file.append(bytes)
+            try file.finish(in: snapshots, number: 0)
+        } catch {
+            if !isCut, !disk.hasFailed {
+                cluster.referee.fail("member \(place) refuses a snapshot: \(error)")
+            }
+            return false
+        }
+        if isCut { cluster.referee.fail("member \(place) takes a snapshot that was cut") }
+        return true
+    }
+}
+
+/// A snapshot file on its way to another member.
+final class SnapshotStream {
+    let sender: BootID
+    /// The message of the snapshot, which names the state that is really sent.
+    let message: Message
+    let metadata: SnapshotMetadata
+    let bytes: [UInt8]
+    /// Set if the bytes are a bbolt file.
+    let tree: [UInt8]?
+
+    init(sender: BootID, message: Message, metadata: SnapshotMetadata, bytes: [UInt8], tree: [UInt8]?) {
+        self.tree = tree
+        self.sender = sender
+        self.message = message
+        self.metadata = metadata
+        self.bytes = bytes
+    }
+}

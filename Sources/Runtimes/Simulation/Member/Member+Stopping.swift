@@ -1,0 +1,67 @@
+import Journal
+import MemberCore
+import Raft
+
+/// Takes a member down, and leaves its log as such an end would.
+extension Member {
+    /// The ways in which a member ends.
+    enum Death {
+        /// The member ends as by SIGTERM: committed entries are applied and flushed, and the log is closed.
+        case stopped
+        /// The process is killed.
+        case killed
+        /// The power of the machine fails.
+        case powerless
+    }
+
+    /// Takes the member down. A write under way is done, torn or not begun.
+    func die(_ death: Death) {
+        if lobby.take() != nil, death == .powerless { disk = disk.afterCrash(seed: chance.next()) }
+        guard let running else { return }
+        if death == .stopped { settle(running) }
+        self.running = nil
+        cluster.note("member \(place) goes down: \(death)")
+        if running.replicaWorker.isWriteDue || !running.journaling.isEmpty, chance.happens(700) {
+            // The write stops at one of its steps, or is finished.
+            if chance.happens(700) { disk.arm(.crash(step: disk.steps + chance.below(4))) }
+            try? write(running)
+        }
+        disk = death == .powerless ? disk.afterCrash(seed: chance.next()) : disk.afterExit()
+        running.loop.end()
+    }
+
+    /// The daemon ends itself, because it is unknown what is on its disk. Any other failure is a bug: no disk
+    /// of a run loses data unnoticed.
+    func end(for failure: MemberFailure) {
+        if case .logDamaged(_, let promises) = failure { return healLog(keeping: promises) }
+        if case .logLost(let loss) = failure, loss.contradicted != nil, isSuspect { return leaveHistory() }
+        if case .logLost = failure, wasDamaged { return healLog(keeping: nil) }
+        guard case .logNotWritten = failure else {
+            return cluster.referee.fail("member \(place): \(failure)")
+        }
+        cluster.note("member \(place) stops: its log cannot be written")
+        die(.powerless)
+        cluster.startLater(self)
+    }
+
+    /// Takes the member down and removes its database, if its log has everything since a snapshot file.
+    func loseDatabase() {
+        die(.powerless)
+        guard let base = (try? LogOutline(of: directory.wal, disk: disk))?.snapshots.last?.id,
+            base == .zero || (try? snapshots.snapshots())?.contains(base) == true
+        else { return }
+        cluster.note("member \(place) loses its database")
+        try? SystemDisk().remove(directory.database)
+    }
+
+    /// Finishes the work of each thread, from the first one to the last, as the daemon does.
+    private func settle(_ running: Running) {
+        apply(running)
+        flush(running)
+        // If the log cannot be written or closed, it is left as by a crash.
+        if running.replicaWorker.isWriteDue { try? write(running) }
+        while !running.journaling.isEmpty { try? write(running) }
+        try? running.replicaWorker.end()
+        try? running.journalWorker.end()
+    }
+}

@@ -1,0 +1,101 @@
+import Archive
+import Journal
+import MVCC
+import MemberCore
+import Net
+import Raft
+import Replication
+import Store
+import Telemetry
+
+/// The memory of a running member, which a crash loses.
+///
+/// The workers are the daemon's own. Their mailboxes are arrays here, emptied by events.
+final class Running {
+    let boot: BootID
+    let store: MemberStore
+    let status = MemberStatus()
+    var outbox = Outbox()
+
+    var replicaWorker: ReplicaWorker
+    var inbox: [ReplicaInput] = []
+    var isTurnPlanned = false
+    /// When the replica worker began the write of its own that keeps it from all other work.
+    var ownWriteBegan: Instant?
+    /// When the tick was due that the next turn begins with.
+    var tickDue: Instant?
+    /// The time of the last turn that was planned for the commit notices that the worker holds.
+    var noticesPlanned: Instant?
+    var leads = false
+    /// The last term in which a client has read here because another member leads a later one.
+    var probedTerm: Term?
+    var hasAbandoned = false
+
+    var journalWorker = JournalWorker()
+    /// The disk is working on the first of them.
+    var journaling: [JournalInput] = []
+
+    var applyWorker: ApplyWorker
+    var applying: [ApplyInput] = []
+    var isApplyPlanned = false
+    var appliesSinceCompared = 0
+    var flusher: Flusher
+    /// The next flush, and the delay with which it was planned. Flushes that it has overtaken are left out.
+    var nextFlush: (due: Moment, delay: UInt64)?
+
+    var snapshotWorker: SnapshotWorker
+    var snapshotting: [SnapshotInput] = []
+    var isSnapshotPlanned = false
+    /// The snapshot file that is being written.
+    var draft: SnapshotWriter?
+    var draftCost = SnapshotCost()
+    var isDrafting = false
+    var archive: (queue: ArchiveQueue, archiver: Archiver)?
+
+    // Clients, and requests of its own.
+    let reader: KeyspaceReader
+    let loop: SimulatedLoop
+    var ids: RequestIDs
+    var isPublished = false
+    var publishing: UInt64?
+
+    /// Puts the workers of `member` together from what its start has found.
+    init(_ member: Member, _ booted: consuming Boot, _ settings: MemberSettings) throws {
+        let scenario = member.cluster.scenario
+        let replica = try Replica(settings.replica, start: booted.start)
+        store = try MemberStore(
+            booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
+            minimumTTL: scenario.minimumTTL, tokens: .none)
+        boot = BootID(member: member.place, number: member.boots)
+        let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
+        ids = source.ids(loop: RequestIDs.loopsMax - 1)
+        let (engine, serving) = (SimulatedEngine(status), member.cluster.serving)
+        let machine = StateMachine(store, booted.state, boot: source) { engine.add(.compacted(through: $0)) }
+        if let size = serving.previousBytesMax { machine.previousBytesMax = size }
+        if let patience = serving.patience { store.keyspace.needed.patience = patience }
+        applyWorker = ApplyWorker(
+            settings, machine: machine, status: status,
+            snapshots: member.snapshots)
+        snapshotWorker = SnapshotWorker(
+            directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
+            logger: Member.logger)
+        var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
+        journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
+            try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
+        }
+        replicaWorker = ReplicaWorker(
+            settings, replica: replica, journaler: journaler,
+            lessor: store.lessor, status: status, logger: Member.logger, lateHeartbeats: Counter(),
+            at: member.now)
+        flusher = Flusher(store.keyspace) { engine.now.nanoseconds }
+        reader = store.keyspace.makeReader()
+        loop = SimulatedLoop(member, boot, store, engine, ids: source)
+    }
+
+    var replica: Replica { replicaWorker.replica }
+    var machine: StateMachine { applyWorker.machine }
+    var keyspace: Keyspace { store.keyspace }
+    var lessor: Lessor { store.lessor }
+    var membership: Membership { store.membership }
+    var published: LogIndex { status.appliedIndex }
+}

@@ -1,0 +1,192 @@
+import HTTP
+import MVCC
+import MemberCore
+import Net
+import Raft
+import Replication
+import Scheduling
+import Services
+import Store
+
+/// The event loop of a member. It drives the real `LoopServices` in passes, as `LoopThread` does.
+final class SimulatedLoop {
+    enum Input {
+        case applied(AppliedBatch)
+        case answered(EngineAnswer)
+    }
+
+    let services: LoopServices
+    let scheduler: Scheduler
+    var connections: [ClientConnection] = []
+    private unowned let member: Member
+    private let boot: BootID
+    private let engine: SimulatedEngine
+    private var inbox: [Input] = []
+    private var isPassPlanned = false
+    /// The last timer for which a pass was planned.
+    private var plannedTimer: MonotonicTime?
+    /// The microseconds since the last tick of the services.
+    private var sinceTick: UInt64 = 0
+    /// The connection over which renewals are forwarded.
+    private var toLeader: ClientConnection?
+
+    private static let tickInterval = UInt64(MemberSettings.expiryInterval.saturatedNanoseconds / 1000)
+
+    init(
+        _ member: Member, _ boot: BootID, _ store: MemberStore, _ engine: SimulatedEngine,
+        ids: RequestIDs.Boot
+    ) {
+        (self.member, self.boot, self.engine) = (member, boot, engine)
+        engine.now = member.loopTime
+        let context = ServicesContext(
+            member: member.id, clusterID: member.cluster.id, limits: member.cluster.serving.limits,
+            engine: engine, keyspace: store.keyspace, lessor: store.lessor, membership: store.membership,
+            alarms: store.alarms, auth: store.auth, metrics: CallMetrics(loops: 1), boot: ids,
+            clock: { engine.now })
+        services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader())
+        guard let clients = services.clients else { fatalError("The services count no clients.") }
+        scheduler = clients.scheduler
+        services.onMoreWork { [weak self] in self?.wake() }
+    }
+
+    private var cluster: Cluster { member.cluster }
+
+    func tell(_ input: Input) {
+        inbox.append(input)
+        wake()
+    }
+
+    func wake() {
+        if isPassPlanned { return }
+        isPassPlanned = true
+        member.plan(.pass(boot), in: member.chance.skewed(1, cluster.serving.passTime))
+    }
+
+    /// Has to be called at every tick of the member. The services get no more ticks than that.
+    func tick() {
+        sinceTick += cluster.scenario.tick
+        if sinceTick >= Self.tickInterval { wake() }
+    }
+
+    /// Reads the mailbox and the sockets, lets the services work, and writes to the sockets.
+    func pass(_ running: Running) {
+        let now = member.loopTime
+        engine.now = now
+        // What is asked for before the end of the pass needs no further one.
+        isPassPlanned = true
+        for input in exchange(&inbox, with: []) { deliver(input) }
+        for connection in connections { connection.serveInput(at: now) }
+        if sinceTick >= Self.tickInterval {
+            sinceTick = 0
+            connections.removeAll { !$0.isServed }
+            services.tick(now: now)
+            running.status.countExpiryPass()
+            if running.keyspace.needed.lapsedCount > 0 { cluster.count(.pinLapses) }
+        }
+        let hasMore = services.endOfPass()
+        isPassPlanned = false
+        cluster.service.checkBudget(of: member, self)
+        countLongPaths()
+        if hasMore { wake() }
+        for connection in connections where connection.isServed {
+            connection.serveOutput()
+            if connection.needsPass { wake() }
+            if let timer = connection.timer { wake(at: timer) }
+        }
+        sendRequests(running)
+    }
+
+    private func countLongPaths() {
+        let waiting = scheduler.waiting
+        if waiting[.answers] > 0 { cluster.count(.answerWaitsForMemory) }
+        if waiting[.largeRequests] > 0 { cluster.count(.requestWaitsForMemory) }
+        if waiting[.log] > 0 { cluster.count(.entryWaitsForTheLog) }
+        if waiting[.time] > 0 { cluster.count(.taskOutlastsItsPass) }
+        if services.watchHub.isSendingParts { cluster.count(.revisionIsSentInParts) }
+    }
+
+    /// A timer that is far away is looked at again by the pass of a tick.
+    private func wake(at time: MonotonicTime) {
+        let delay = UInt64(max(0, time.nanoseconds - engine.now.nanoseconds)) / 1000
+        guard delay < Self.tickInterval, plannedTimer.map({ $0 <= engine.now || time < $0 }) ?? true else {
+            return
+        }
+        plannedTimer = time
+        // The member's clock may be slow.
+        member.plan(.pass(boot), in: delay + delay / 32 + 2)
+    }
+
+    private func deliver(_ input: Input) {
+        switch input {
+        case .answered(let answer): services.handle(answer)
+        case .applied(let batch):
+            for reply in batch.replies {
+                if case .deferred = reply.outcome { cluster.count(.writeIsAnsweredByTheReader) }
+            }
+            services.replies(batch.replies, applied: engine.now)
+            batch.visible.map(services.visible)
+            services.readable(batch.readable)
+        }
+    }
+
+    private func sendRequests(_ running: Running) {
+        var (entries, haveFewKeys) = ([ProposedEntry](), true)
+        for request in engine.removeRequests() {
+            switch request {
+            case .propose(let entry, let hasFewKeys):
+                cluster.referee.proposedForClient(entry.tag, entry.data)
+                entries.append(entry)
+                haveFewKeys = haveFewKeys && hasFewKeys
+            case .proposeWhileLeading(let term, let entry):
+                let lease = cluster.referee.proposedExpiry(entry.tag, entry.data)
+                // The replica is another thread, and may no longer lead when it gets this.
+                let delay = cluster.tormentor.delayOfExpiry(lease, at: member, in: cluster)
+                member.plan(.expire(boot, term, entry), in: delay)
+            case .readIndex(let token) where engine.decidesAlone:
+                var batch = AppliedBatch()
+                batch.readable = [token]
+                tell(.applied(batch))
+            case .readIndex(let token): member.tell(.readIndex(token: token), in: running)
+            case .renewAtLeader(let id, let lease): forward(id, lease: lease)
+            case .work(let id, let work):
+                cluster.count(.requestIsCheckedElsewhere)
+                member.plan(.worked(boot, .worked(id, work.perform())), in: member.chance.skewed(10, 20_000))
+            case .compacted(let revision): tell(.answered(.compacted(through: revision)))
+            }
+        }
+        if !entries.isEmpty { member.submit(entries, haveFewKeys: haveFewKeys, running) }
+    }
+
+    /// The daemon asks at the peer port of the leader. That is not simulated, so this is a client's call.
+    private func forward(_ id: UInt64, lease: Int64) {
+        let leader = engine.status.leader.flatMap(cluster.member)
+        if toLeader?.member !== leader || toLeader?.isOpen != true {
+            toLeader?.close()
+            toLeader = leader.flatMap { ClientConnection(to: $0, from: "10.0.0.\(member.address + 1)") }
+        }
+        guard let toLeader, cluster.network.reaches(from: member.place, to: toLeader.member.place) else {
+            return member.plan(.worked(boot, .leaderAnswered(id, .failed(.timedOut))), in: 100_000)
+        }
+        Call(.keepAlive(lease: lease), by: "member \(member.place)", in: cluster).send(over: toLeader) {
+            [weak self] answer in
+            let result: LeaderAnswer =
+                if case .renewed(let ttl) = answer { .renewed(ttl: ttl) } else { .failed(.timedOut) }
+            self?.tell(.answered(.leaderAnswered(id, result)))
+        }
+    }
+
+    func breakConnections() {
+        for connection in exchange(&connections, with: []) { connection.endServer() }
+        wake()
+    }
+
+    /// Ends all calls without a word to their clients, so that nothing keeps the database open.
+    func end() {
+        breakConnections()
+        toLeader?.close()
+        services.shutdown()
+        while services.endOfPass() {}
+        // Sessions that were held back are let go at the first tick at which nothing of theirs waits.
+        services.tick(now: engine.now)
+    }
+}

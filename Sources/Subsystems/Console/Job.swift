@@ -1,0 +1,115 @@
+import Archive
+import Doctor
+import EtcdAPI
+import EtcdClient
+import HTTP
+import KubernetesObjects
+import Services
+import Undo
+import Wire
+
+/// How a job reaches the cluster with the rights of the page's user.
+struct ClusterAccess: Sendable {
+    let client: Configuration
+    /// Writes the commands that the user is advised to type.
+    let etcdctl: SuggestedCommand
+}
+
+/// What the page cannot do by the JSON gateway, by the path of its POST. Each runs the code of a command of
+/// etcdctl away from the event loop, and answers in JSON.
+enum Job: String {
+    /// The report of `etcdctl doctor`. `?compare` adds the comparison of the members' data.
+    case doctor = "/ui/doctor"
+    /// The object of Kubernetes in the body, or `{}`. `?secrets` shows the data of a Secret.
+    case decode = "/ui/decode"
+    /// The known times of `?cluster=ID&revision=N&revision=…`.
+    case times = "/ui/times"
+    /// What would bring the prefix in the body back to `?cluster=ID&revision=N` or `&time=T`, perhaps with
+    /// `&keepNewer`.
+    case plan = "/ui/plan"
+    /// Carries out the plan that was made at the revision `&seen=N`.
+    case undo = "/ui/undo"
+
+    private struct Failure: Error, CustomStringConvertible {
+        let description: String
+    }
+
+    /// A silent member delays the report by this time.
+    private static let examinationTimeout: Duration = .seconds(2)
+    private static let longTimeout: Duration = .seconds(30)
+    /// Further keys of a plan or of its outcome are only counted.
+    private static let listedKeysMax = 200
+
+    func answer(_ request: WebRequest, _ access: ClusterAccess, _ times: RevisionTimes) async -> WebResponse {
+        let query = WebQuery(request.query)
+        var client = access.client
+        client.timeout = self == .doctor && !query.has("compare") ? Self.examinationTimeout : Self.longTimeout
+        var json = JSONWriter()
+        json.beginObject()
+        do {
+            switch self {
+            case .doctor:
+                try await DoctorReport(examining: client, access.etcdctl, comparesData: query.has("compare"))
+                    .writeFields(&json)
+            case .decode:
+                guard let object = KubernetesObject(request.body) else { break }
+                json.text("kind", object.kind)
+                json.text("name", object.name)
+                json.text("yaml", object.yaml(showsSecrets: query.has("secrets")))
+            case .times:
+                let revisions = Set(query.all("revision").compactMap { Int64($0) })
+                let known = try times.times(of: revisions, cluster: Self.number("cluster", in: query))
+                for (revision, time) in known { json.text(String(revision), "\(time)") }
+            case .plan:
+                try await plan(request.body, query, client, times)
+                    .writeFields(&json, stepsMax: Self.listedKeysMax)
+            case .undo: await Self.apply(try await plan(request.body, query, client, times), &json)
+            }
+        } catch {
+            return .error(error is EtcdError ? 503 : 400, "\(error)")
+        }
+        json.endObject()
+        return .json(json.string)
+    }
+
+    private func plan(
+        _ prefix: [UInt8], _ query: WebQuery, _ client: Configuration, _ times: RevisionTimes
+    ) async throws -> UndoPlan {
+        let seen: Int64? = self == .undo ? try Self.number("seen", in: query) : nil
+        // A member dials its advertised URLs, behind which another cluster may answer.
+        let status: StatusResponse = try await Client(client).ask(.status, StatusRequest())
+        guard try status.header.clusterID == Self.number("cluster", in: query) else {
+            throw Failure(
+                description: "another cluster answers at \(client.endpoints.joined(separator: ","))")
+        }
+        let revision: Int64 =
+            if let time = query.first("time").flatMap({ Timestamp($0) }) {
+                try times.revision(at: time, newest: status.header.revision)
+            } else {
+                try Self.number("revision", in: query)
+            }
+        let keys = try LiveKeys(.prefix(Bytes(prefix)), client)
+        return try await UndoPlan(
+            keys, to: .history(revision), seen: seen, keepsNewer: query.has("keepNewer"))
+    }
+
+    private static func apply(_ plan: UndoPlan, _ json: inout JSONWriter) async {
+        var skipped: [(key: [UInt8], reason: String)] = []
+        let outcome = await plan.apply(
+            progress: { _ in },
+            skipped: { if skipped.count < listedKeysMax { skipped.append(($0, $1.text)) } })
+        outcome.writeFields(&json)
+        json.array("skippedKeys", skipped) { json, each in
+            json.object { json in
+                json.base64("key", each.key)
+                json.text("reason", each.reason)
+            }
+        }
+    }
+
+    private static func number<Number: FixedWidthInteger>(_ name: String, in query: WebQuery) throws -> Number
+    {
+        if let number = query.first(name).flatMap({ Number($0) }), number > 0 { return number }
+        throw Failure(description: "\(name) must be a number above 0")
+    }
+}

@@ -1,0 +1,93 @@
+import EtcdAPI
+
+/// Whether the cluster works, and what it can lose.
+extension ClusterExamination {
+    private var voters: [Examination] { members.filter(\.isVoter) }
+    private var needed: Int { voters.count / 2 + 1 }
+    /// The voters that are not known to be out of service.
+    private var available: Int { voters.count { !$0.isSilent && !$0.isHealing && $0.hasStarted } }
+    private var silent: [Examination] { members.filter(\.isSilent) }
+
+    /// Without a majority every member has something to complain of. That is one finding, with its cause.
+    func availability() -> [Finding] {
+        let absent = members.compactMap { $0.absence(etcdctl) }
+        if let outage = stalemate() ?? lostMajority() { return [outage] + absent }
+        let missing = silent.map(\.silence) + absent + disconnected()
+        if let outage = standstill() { return [outage] + missing }
+        return margin(missing) + members.compactMap(ailment)
+    }
+
+    private func lostMajority() -> Finding? {
+        if isServing { return nil }
+        let lastResort = "; if they are lost for good, see docs/operating/members.md"
+        guard roster == .members else {
+            guard let page = bestConnected, page.hasLeader == false || readFailure != nil else { return nil }
+            let (reached, all) = (page.connectedPeers.count + 1, page.knownPeers.count + 1)
+            if reached > all / 2 { return nil }
+            return .problem(
+                nil, "has no majority as seen from the member that answers: it reaches \(reached) of \(all)",
+                next: Supervisor.local.start("each of the others") + lastResort)
+        }
+        guard available < needed else { return nil }
+        let count = "\(available) of \(voters.count) members answer"
+        let causes = silent.map { "; \($0.name): \($0.failure ?? "")" }.joined()
+        if available + silent.count(where: { $0.isVoter && $0.obstacle == .slow }) >= needed {
+            return .problem(
+                nil, "has no majority that answers in time, and may be overloaded: \(count)\(causes)",
+                next: etcdctl("doctor --command-timeout=60s"))
+        }
+        return .problem(
+            nil, "has no majority: \(count), \(needed) must\(causes)",
+            next: Supervisor.local.start(names(voters.filter { $0.status == nil })) + lastResort)
+    }
+
+    /// Enough members may be running, and yet the cluster does not serve.
+    private func standstill() -> Finding? {
+        let next = etcdctl("endpoint status --cluster -w table")
+        if let readFailure { return .problem(nil, "answers no reads: \(readFailure)", next: next) }
+        let heard = members.filter { $0.hasLeader != nil }
+        guard !heard.isEmpty, heard.allSatisfy({ $0.hasLeader == false }) else { return nil }
+        // `--cluster` needs the list of members.
+        let look = roster == .members ? next : Supervisor.local.status(of: "each member")
+        return .problem(nil, "knows of no leader at \(names(heard))", next: look)
+    }
+
+    /// The metrics of the member that sees most of the cluster.
+    private var bestConnected: Metrics? {
+        pages.filter { $0.hasLeader != nil }.max { $0.connectedPeers.count < $1.connectedPeers.count }
+    }
+
+    /// Without the list of members, only the metrics tell of those that are down and were not named.
+    private func disconnected() -> [Finding] {
+        guard roster != .members, let page = bestConnected else { return [] }
+        let lost = page.knownPeers.subtracting(pages.flatMap(\.connectedPeers))
+        guard lost.count > silent.count else { return [] }
+        let ids = "member " + lost.sorted().map { String($0, radix: 16) }.joined(separator: ", ")
+        return [.problem(nil, "has no connection to \(ids)", next: Supervisor.local.status(of: ids))]
+    }
+
+    /// Adds to the findings about missing members whether the next failure would stop the cluster.
+    private func margin(_ missing: [Finding]) -> [Finding] {
+        guard roster == .members, available == needed else { return missing }
+        let text = "cannot lose another member: \(available) of \(voters.count) answer, and \(needed) must"
+        if available < voters.count, let last = missing.last {
+            return missing.dropLast() + [
+                .problem(last.member, "\(last.text). The cluster \(text)", next: last.next)
+            ]
+        }
+        let alone = "has one member: without it nothing works, and its disk holds the only copy"
+        let next = etcdctl("member add NAME --peer-urls=URL --learner")
+        return missing + [.warning(nil, voters.count == 1 ? alone : text, next: next)]
+    }
+
+    /// What keeps a running member from serving while the cluster works.
+    private func ailment(of member: Examination) -> Finding? {
+        let log = Supervisor.local.log(of: member.name)
+        if member.hasLeader == false { return .problem(member.name, "knows of no leader", next: log) }
+        // Every member is unhealthy during an alarm, and a proxy while authentication is on.
+        guard case .unwell(let reason) = member.health, !member.isHealing, roster != .proxies,
+            !isRaised(.nospace), !isRaised(.corrupt)
+        else { return nil }
+        return .problem(member.name, "says that it is not healthy: \(reason)", next: log)
+    }
+}

@@ -1,0 +1,168 @@
+import EtcdAPI
+import EtcdClient
+
+/// Everything that is known about a cluster.
+struct ClusterExamination: Sendable {
+    /// What `members` stands for.
+    enum Roster {
+        /// The cluster's own list.
+        case members
+        /// The endpoints that were given, because none of them told the list.
+        case endpoints
+        /// The endpoints that were given. They are gRPC proxies, which list only themselves.
+        case proxies
+    }
+
+    let etcdctl: SuggestedCommand
+    var roster = Roster.members
+    var members: [Examination] = []
+    /// Every page of metrics that was read. Behind a load balancer it may be that of any member.
+    var pages: [Metrics] = []
+    var alarms: [AlarmMember] = []
+    /// Whether a read that needs a majority got an answer.
+    var hasRead = false
+    /// Why such a read got none.
+    var readFailure: String?
+    /// The hash of the keys of each member at one revision, by the member's name.
+    var hashes: [(name: String, hash: UInt32)] = []
+    var hashRevision: Int64 = 0
+    /// The questions about the whole cluster that got no answer.
+    var failedQuestions: [(subject: String, error: EtcdError)] = []
+
+    var answering: [Examination] { members.filter { $0.status != nil } }
+    var leader: Examination? { answering.first { $0.status?.leader == $0.member.id } }
+    /// Whether a majority was seen to work.
+    var isServing: Bool { hasRead || readFailure == nil && members.contains { $0.health == .well } }
+
+    /// Asks every member, all at a time.
+    static func make(
+        _ configuration: Configuration, _ etcdctl: SuggestedCommand, comparesData: Bool
+    ) async throws(EtcdError) -> ClusterExamination {
+        _ = try Client(configuration)
+        var cluster = ClusterExamination(etcdctl: etcdctl)
+        let list = await memberList(configuration)
+        if list.allSatisfy({ $0.id == 0 }) {
+            cluster.roster = list.isEmpty ? .endpoints : .proxies
+            cluster.members = await cluster.examine(
+                configuration.endpoints.map(Examination.init), configuration)
+        } else {
+            let listed = list.map { Examination(member: $0, endpoint: $0.clientUrls.first ?? "") }
+            cluster.members = await cluster.examine(listed, configuration)
+            await cluster.tryOtherAddresses(configuration)
+        }
+        await cluster.askMajority(configuration)
+        cluster.excuseWorkingMembers()
+        if comparesData { await cluster.compareHashes(configuration) }
+        return cluster
+    }
+
+    /// Returns the list of the first endpoint that tells it. Each member knows it, also without a majority.
+    private static func memberList(_ configuration: Configuration) async -> [EtcdAPI.Member] {
+        await withTaskGroup(of: MemberListResponse?.self) { group in
+            for endpoint in configuration.endpoints {
+                group.addTask {
+                    try? await Client(configuration.at([endpoint])).ask(.memberList, MemberListRequest())
+                }
+            }
+            for await case let list? in group {
+                group.cancelAll()
+                return list.members
+            }
+            return []
+        }
+    }
+
+    private mutating func examine(_ all: [Examination], _ configuration: Configuration) async -> [Examination]
+    {
+        let examined = await withTaskGroup(of: (Int, Examination).self) { group in
+            for (place, each) in all.enumerated() {
+                group.addTask { (place, await each.asked(configuration)) }
+            }
+            var examined = all
+            for await (place, each) in group { examined[place] = each }
+            return examined
+        }
+        pages += examined.map(\.metrics)
+        return examined.map(\.withoutPagesOfOthers)
+    }
+
+    /// Looks for the members that did not answer at the endpoints that were given, and at their further URLs.
+    /// Behind a forwarded port, the URL that a member advertises leads nowhere.
+    private mutating func tryOtherAddresses(_ configuration: Configuration) async {
+        let missing = members.filter { $0.obstacle != nil }
+        if missing.isEmpty { return }
+        func address(_ text: String) -> String? { (try? Endpoint(text)).map { "\($0.host) \($0.port)" } }
+        let tried = Set(members.map { address($0.endpoint) })
+        let others = (configuration.endpoints + missing.flatMap(\.member.clientUrls)).filter {
+            !tried.contains(address($0))
+        }
+        for var found in await examine(others.map(Examination.init), configuration) {
+            guard
+                let place = members.firstIndex(where: { $0.status == nil && $0.member.id == found.member.id })
+            else { continue }
+            found.member = members[place].member
+            members[place] = found
+        }
+    }
+
+    /// Asks what needs a majority, unless it is plain that no answer would come.
+    private mutating func askMajority(_ configuration: Configuration) async {
+        guard let member = leader ?? answering.first(where: { $0.isVoter && $0.hasLeader == true }),
+            let client = try? Client(configuration.at([member.endpoint]))
+        else { return }
+        do throws(EtcdError) {
+            _ = try await client.get("health")
+            hasRead = true
+        } catch {
+            // A refusal of the user says nothing about the cluster. The alarm CORRUPT has its own finding.
+            if Obstacle(error).isSilence, error.code != .dataLoss { return readFailure = error.cause }
+        }
+        do throws(EtcdError) {
+            alarms = (try await client.ask(.alarm, AlarmRequest()) as AlarmResponse).alarms
+        } catch {
+            failedQuestions.append(("its alarms", error))
+        }
+    }
+
+    /// A member that this client cannot reach works all the same if another one is connected to it. Without
+    /// metrics, that shows only in a majority which could not do without the silent members.
+    private mutating func excuseWorkingMembers() {
+        guard roster == .members else { return }
+        let connected = Set(pages.flatMap(\.connectedPeers))
+        let voters = members.filter(\.isVoter)
+        let areNeeded = connected.isEmpty && isServing && voters.count { !$0.isSilent } <= voters.count / 2
+        for (place, each) in members.enumerated() where each.isSilent {
+            if areNeeded || each.obstacle == .unreachable && connected.contains(each.member.id) {
+                members[place].obstacle = .noRoute
+            }
+        }
+    }
+
+    /// Compares the keys of the members at the newest revision that all have.
+    private mutating func compareHashes(_ configuration: Configuration) async {
+        // A learner refuses the call.
+        let voters = answering.filter(\.isVoter)
+        let revision = voters.compactMap { $0.status?.header.revision }.min() ?? 0
+        if voters.count < 2 || revision < 1 { return }
+        var request = HashKVRequest()
+        request.revision = revision
+        let asked = request
+        let answers = await voters.map(\.endpoint).askEach(configuration) {
+            client async throws(EtcdError) -> HashKVResponse in
+            try await client.ask(.hashKV, asked)
+        }
+        var found: [(name: String, answer: HashKVResponse)] = []
+        var failure: EtcdError?
+        for (examination, answer) in zip(voters, answers) {
+            switch answer.result {
+            case .success(let hash): found.append((examination.name, hash))
+            case .failure(let error): if !error.message.hasSuffix("has been compacted") { failure = error }
+            }
+        }
+        if let failure { failedQuestions.append(("the hashes of its data", failure)) }
+        // Members that have compacted up to different revisions hash different histories.
+        guard found.count > 1, Set(found.map(\.answer.compactRevision)).count == 1 else { return }
+        hashes = found.map { ($0.name, $0.answer.hash) }
+        hashRevision = revision
+    }
+}

@@ -1,0 +1,154 @@
+import EtcdAPI
+import HTTP
+
+/// One watch as its server tells it. When that is lost, the next one is asked to go on behind what has been
+/// told.
+///
+///     asking ──created──▶ telling ──lost──▶ asking (after a pause, at the next endpoint)
+///        └───refused or compacted───┴──▶ over
+///
+/// It has one reader at a time.
+package actor Watcher {
+    private let transport: Transport
+    /// With the revision from which on nothing has been told.
+    private var request: WatchCreateRequest
+    /// The call's number in the transport; nil: there is none.
+    private var call: Int?
+    private var hasBegun = false
+    private var isOver = false
+    /// What has come and is not told yet, the next one last.
+    private var waiting: [EtcdAPI.WatchResponse] = []
+    /// Before a lost watch is asked for again.
+    private var pause = Transport.pauseMin
+
+    init(_ transport: Transport, _ request: WatchCreateRequest) {
+        self.transport = transport
+        self.request = request
+    }
+
+    deinit {
+        guard let call else { return }
+        let transport = transport
+        Task { await transport.release(call) }
+    }
+
+    /// Returns when a server has begun the watch, or ended it at once: nothing that is written later is
+    /// missed.
+    package func begin() async throws(EtcdError) {
+        while !hasBegun, !isOver { try await receive() }
+    }
+
+    /// The next message: events, how far there are none, or that the server has ended the watch (`canceled`).
+    package func next() async throws(EtcdError) -> EtcdAPI.WatchResponse {
+        while true {
+            if let response = waiting.popLast() { return response }
+            if isOver { throw .closed }
+            try await receive()
+        }
+    }
+
+    /// Asks the server to say how far it is, as a message without events.
+    package func askProgress() async {
+        guard let call else { return }
+        var message = WatchRequest()
+        message.progressRequest = WatchProgressRequest()
+        await transport.send(encoded(message), to: call)
+    }
+
+    private func receive() async throws(EtcdError) {
+        let number: Int
+        if let call {
+            number = call
+        } else {
+            do throws(EtcdError) { number = try await open() } catch {
+                guard error.code == .unavailable || error.code == .deadlineExceeded else { throw error }
+                return try await rest()
+            }
+        }
+        switch await transport.next(number) {
+        case .messages(let messages):
+            var told: [EtcdAPI.WatchResponse] = []
+            for message in messages {
+                let response: EtcdAPI.WatchResponse = try decoded(message)
+                if try await take(response) { told.append(response) }
+            }
+            waiting = told.reversed()
+        case .ended(let status):
+            call = nil
+            if status.code == .cancelled { throw EtcdError(status) }
+            let mayGoOn = status.code == .unavailable || status.code == .internal
+            if mayGoOn {
+                await transport.abandon(number)
+            } else {
+                await transport.release(number)
+                guard await transport.forgetToken(after: status) else { throw EtcdError(status) }
+            }
+            try await rest()
+        }
+    }
+
+    private func open() async throws(EtcdError) -> Int {
+        var message = WatchRequest()
+        message.createRequest = request
+        let number = try await transport.open(.watch, [encoded(message)])
+        call = number
+        return number
+    }
+
+    private func rest() async throws(EtcdError) {
+        await transport.rest(pause)
+        if Task.isCancelled { throw .cancelled }
+        pause = min(pause * 2, Transport.pauseMax)
+    }
+
+    /// Notes how far the watch is; false for what is no news to its reader.
+    private func take(_ response: EtcdAPI.WatchResponse) async throws(EtcdError) -> Bool {
+        pause = Transport.pauseMin
+        if response.canceled {
+            if let call = call.take() { await transport.release(call) }
+            if await transport.forgetToken(after: GRPCStatus(cancelReason: response.cancelReason)) {
+                return false
+            }
+            isOver = true
+            return true
+        }
+        let next = response.header.revision + 1
+        if response.created {
+            hasBegun = true
+            if request.startRevision == 0 { request.startRevision = next }
+            return false
+        }
+        if let last = response.events.last {
+            // A watch that is lost between fragments repeats their revision, so that none of it is missed.
+            request.startRevision = last.kv.modRevision + (response.fragment ? 0 : 1)
+        } else {
+            request.startRevision = max(request.startRevision, next)
+        }
+        return true
+    }
+}
+
+extension GRPCStatus {
+    /// A server says why it ends a watch in a text, some with a code in it: `rpc error: code = … desc = …`.
+    init(cancelReason text: String) {
+        self.init(.unknown, text)
+        let parts = text.split(separator: " ", maxSplits: 7).map(String.init)
+        guard text.hasPrefix("rpc error: code = "), parts.count == 8, parts[5] == "desc" else { return }
+        if let code = GRPCCode.allCases.first(where: { $0.goName == parts[4] }) {
+            self = GRPCStatus(code, parts[7])
+        }
+    }
+}
+
+extension EtcdError {
+    /// Why a server has ended a watch.
+    package init(ending response: EtcdAPI.WatchResponse) {
+        if response.compactRevision > 0 {
+            self.init(.outOfRange, "etcdserver: mvcc: required revision has been compacted")
+        } else if response.cancelReason.isEmpty {
+            self.init(.outOfRange, "etcdserver: mvcc: required revision is a future revision")
+        } else {
+            self.init(GRPCStatus(cancelReason: response.cancelReason))
+        }
+    }
+}

@@ -1,0 +1,55 @@
+import Glibc
+import Journal
+
+/// The file `member/ticket`, by which a founding survives the crash of any member (`Arrival`). It is one
+/// line:
+///
+///     <ticket in hexadecimal, or "spent">[ <charter>]
+///
+/// It needs no checksum: a damaged ticket is in no charter, so the member heals.
+struct TicketFile {
+    /// Nil once the member has run, and so may have promised something.
+    var ticket: UInt64?
+    /// Set from the moment at which the member has decided to found a cluster.
+    var charter: Charter?
+    private let path: String
+    private let disk: any Disk
+
+    private static let sizeMax = 1 << 16
+
+    /// A missing file has neither ticket nor charter.
+    init(in directory: DataDirectory, on disk: any Disk) throws(BootError) {
+        path = directory.member + "/ticket"
+        self.disk = disk
+        let bytes = try disk.beginning(of: path, size: Self.sizeMax) ?? []
+        let words = String(decoding: bytes.prefix { $0 >= 0x20 && $0 < 0x7f }, as: UTF8.self)
+            .split(separator: " ", maxSplits: 1)
+        ticket = words.first.flatMap { UInt64($0, radix: 16) }
+        charter = words.dropFirst().first.flatMap { Charter($0) }
+    }
+
+    func write() throws(BootError) {
+        let words = [ticket.map { String($0, radix: 16) } ?? "spent", charter?.text].compactMap(\.self)
+        do throws(DiskError) {
+            try disk.replace(path, by: Array((words.joined(separator: " ") + "\n").utf8))
+        } catch {
+            throw .disk(error)
+        }
+    }
+}
+
+extension Disk {
+    /// The first bytes of a file, or nil if there is no such file.
+    func beginning(of path: String, size: Int) throws(BootError) -> [UInt8]? {
+        var bytes: [UInt8] = []
+        do throws(DiskError) {
+            let file = try open(path, .read)
+            defer { close(file) }
+            try read(file, at: 0, count: size, into: &bytes)
+        } catch {
+            guard error.errno == ENOENT else { throw .disk(error) }
+            return nil
+        }
+        return bytes
+    }
+}

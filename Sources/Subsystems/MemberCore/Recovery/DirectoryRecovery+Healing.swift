@@ -1,0 +1,88 @@
+import Journal
+import Logging
+import Raft
+import Store
+
+/// Replaces the log of a member that has lost part of its state (`Node+Healing`).
+///
+/// 1. The log gets a second name, `wal.broken`. 2. The mark `member/healing` says so. 3. A new log is made in
+/// the place of the old one. 4. The mark says that. A start after a crash between 2 and 4 surveys
+/// `wal.broken`, and so comes to the same plan.
+extension DirectoryRecovery {
+    var healingMark: PromiseFile { PromiseFile(.healing, in: directory, on: disk) }
+    var stopMark: PromiseFile { PromiseFile(.stopped, in: directory, on: disk) }
+
+    /// Leaves log and mark as the plan has them.
+    func prepareLog(_ plan: StartPlan, _ survey: DirectorySurvey) throws(BootError) {
+        guard case .replace(let identity, let base, let state, let entries) = plan.log, let mark = plan.mark
+        else { return try keepLog(plan, survey) }
+        if let loss = plan.loss {
+            let remedy = forcedPeerURL == nil ? "heals from the others" : "goes on with what is left"
+            logger.error(
+                "the member has lost data, and \(remedy)",
+                metadata: ["local-member-id": "\(identity.memberID.hex)", "error": "\(loss.text)"])
+        }
+        if survey.hasLog, survey.healing?.isLogKeptAside != true {
+            try journal { () throws(JournalError) in
+                // The log of a healing that has not ended may have the only copy of some entries.
+                if survey.mark?.remains.isExhaustive == false {
+                    try DurableLog.preserveBroken(of: directory.wal, disk: disk)
+                }
+                try DurableLog.keepAside(directory.wal, disk: disk)
+            }
+        }
+        var begun = mark
+        (begun.identity, begun.isLogKeptAside) = (identity, survey.hasLog)
+        begun.discardsState = survey.mark?.discardsState == true
+        try healingMark.write(begun)
+        if begun.discardsState { try discardState() }
+        try journal { () throws(JournalError) in
+            if survey.hasLog || survey.healing?.isLogKeptAside == true {
+                try DurableLog.remove(in: directory.wal, disk: disk)
+            }
+            var log = try DurableLog.create(
+                in: directory.wal, metadata: identity, options: logOptions, disk: disk)
+            try log.save([], hardState: HardState(term: state.term, vote: state.vote), mustSync: true)
+            if let base { try log.saveSnapshot(base) }
+            try log.save(entries, hardState: state, mustSync: true)
+            try log.close()
+        }
+        try stopMark.remove()
+        try healingMark.write(mark)
+        if begun.discardsState, !survey.hasLog { return }
+        let rest = forcedPeerURL == nil ? "; what it lacks will come from the other members" : ""
+        logger.warning(
+            "replaced the log\(rest)",
+            metadata: [
+                "kept-index": .stringConvertible((entries.last?.id ?? base?.id)?.index.rawValue ?? 0),
+                "vote-is-known": .stringConvertible(mark.promises != nil),
+                "old-log": "\(DurableLog.brokenPath(of: directory.wal, disk: disk))",
+            ])
+    }
+
+    private func keepLog(_ plan: StartPlan, _ survey: DirectorySurvey) throws(BootError) {
+        if let loss = plan.loss {
+            logger.error(
+                "the log has lost its end; the member cannot heal, and goes on with what is left",
+                metadata: ["error": "\(loss.text)"])
+        }
+        guard plan.mark != survey.healing else { return }
+        logger.info("the log that was missing is back", metadata: ["path": "\(directory.wal)"])
+        if let mark = plan.mark { try healingMark.write(mark) } else { try healingMark.remove() }
+    }
+
+    /// Gives every file with a state a name under which no start reads it.
+    func discardState() throws(BootError) {
+        try DatabaseRebuilder.setAside(directory.database)
+        do throws(DiskError) {
+            for name in try disk.list(directory.snapshots) ?? [] {
+                guard name.hasPrefix("db.etcd") || name.hasPrefix("0") else { continue }
+                try disk.rename(
+                    "\(directory.snapshots)/\(name)", to: "\(directory.snapshots)/foreign-\(name)")
+            }
+            try disk.syncDirectory(directory.snapshots)
+        } catch {
+            throw .disk(error)
+        }
+    }
+}

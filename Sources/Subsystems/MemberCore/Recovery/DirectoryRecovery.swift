@@ -1,0 +1,298 @@
+import Backend
+import Journal
+import Logging
+import MVCC
+import Raft
+import Store
+
+/// Reads the data directory of a member, or creates a new member.
+///
+/// A start first reads everything (`DirectorySurvey`), then decides (`StartPlan`), and only then writes. So
+/// one that is refused leaves the files as they were.
+package struct DirectoryRecovery {
+    package typealias OutlineReading = @Sendable () throws(JournalError) -> LogOutline
+
+    /// Whether a member that has lost something may heal, or be forced.
+    package enum Consent {
+        /// It may, under these ids.
+        case granted(LogMetadata)
+        case denied
+        /// A log has appeared in the meantime.
+        case surveyAgain
+    }
+
+    let directory: DataDirectory
+    /// The disk of the log and the snapshots.
+    let disk: any Disk
+    let logger: Logger
+    private let newcomer: () throws(BootError) -> Newcomer
+
+    package var logOptions = LogOptions()
+    package var databaseOptions = Environment.Options()
+    /// The number of applied entries that are read into memory for members that lag behind.
+    package var appliedMax = UInt64.max
+    /// Whether the member founds a cluster if it has promised nothing yet (--initial-cluster-state=new).
+    package var isFounder = true
+    /// The other members, for a member that returns without any data.
+    var knownPeers: [ClusterMember] = []
+    /// False leaves a sound database of an earlier format as it is, for a caller that only reads it.
+    var isConverting = true
+    /// False refuses a member that is healing, for a caller that would not keep it from voting.
+    var isHealable = true
+    /// Whether a member that has lost a part of its state may get it back from the others.
+    package var mayHeal = false
+    /// Is asked when there is such a loss and a remedy, and may wait for other members.
+    package var consent: (DirectorySurvey) -> Consent = { $0.identity.map(Consent.granted) ?? .denied }
+    /// Which of the stored members the flags describe, if they leave no doubt.
+    package var intended: ([ClusterMember]) -> MemberID? = { _ in nil }
+    /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
+    package var forcedPeerURL: String?
+    /// Begins to read the log beside the database, and returns what waits for the result. Without a second
+    /// thread the log is read when it is waited for.
+    package var meanwhile: (@escaping OutlineReading) -> OutlineReading = { $0 }
+    /// Called when the records of the database begin to be read. Its result is told how far that is.
+    package var loadProgress: () -> LoadProgress.Report = { { _, _ in } }
+
+    /// The folders of `directory` must exist. `newcomer` is asked for the identity of a member without a log.
+    package init(
+        directory: DataDirectory, disk: any Disk, logger: Logger,
+        newcomer: @escaping () throws(BootError) -> Newcomer
+    ) {
+        self.directory = directory
+        self.disk = disk
+        self.logger = logger
+        self.newcomer = newcomer
+    }
+
+    /// For a tool, which founds no member.
+    package init(existing directory: DataDirectory, logger: Logger) {
+        self.init(directory: directory, disk: SystemDisk(), logger: logger) { () throws(BootError) in
+            throw .configuration("the member has never been part of a cluster")
+        }
+        isFounder = false
+    }
+
+    var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
+
+    /// The directory stays locked as long as the database of the result is open.
+    package func run() throws(BootError) -> Boot {
+        let format = try DataFormat(of: directory, on: disk)
+        // The lock comes before anything is read or removed, because another process may be using the
+        // directory.
+        let lock = try lock()
+        let found = try DatabaseFile(at: directory.database)
+        let claim = found == .etcd ? try EtcdClaim(directory.database) : nil
+        defer { withExtendedLifetime(claim) {} }
+        let opener = DatabaseOpener(
+            path: directory.database, options: databaseOptions, lock: lock, progress: loadProgress)
+        var opened: OpenDatabase?
+        let (survey, plan) = try plan { () throws(BootError) in
+            try self.survey { known throws(DatabaseOpener.Failure) in
+                opened = nil
+                let database = try opener.open(known: known)
+                opened = database
+                return database.state
+            }
+        }
+        // Nobody has the file open when it is replaced.
+        if case .keep = plan.database {} else { opened = nil }
+        let boot = try carryOut(plan, survey) { () throws(BootError) in
+            if let opened { opened } else { try opener.openAsIs() }
+        }
+        try stopMark.remove()
+        try spendTicket()
+        // This comes last, so that a start which is refused leaves the files to the release that wrote them.
+        switch boot.environment.format {
+        case .checked: try format.declareNewest()
+        case .plain: if isConverting { try format.convert(boot.environment, logger: logger) }
+        }
+        return boot
+    }
+
+    /// What `run` would do with what `read` finds. Throws why it would be refused.
+    package func plan(
+        _ read: () throws(BootError) -> DirectorySurvey
+    ) throws(BootError) -> (survey: DirectorySurvey, plan: StartPlan) {
+        let remedy: StartPlan.Remedy = forcedPeerURL != nil ? .force : mayHeal ? .heal : .refuse
+        while true {
+            let survey = try read()
+            guard isHealable || survey.mark == nil else { throw .healing(directory) }
+            if remedy != .force, let found = survey.localID, let wanted = intended(survey.members),
+                found != wanted, survey.members.contains(where: { $0.id == found })
+            {
+                throw .logOfPeer(found, intended: wanted, directory)
+            }
+            var granted: LogMetadata?
+            if remedy != .refuse, survey.hasNewLoss {
+                switch consent(survey) {
+                case .granted(let identity): granted = identity
+                case .denied: break
+                case .surveyAgain: continue
+                }
+            }
+            return (survey, try StartPlan(survey, remedy: remedy, granted: granted))
+        }
+    }
+
+    private func carryOut(
+        _ plan: StartPlan, _ survey: DirectorySurvey, open: () throws(BootError) -> OpenDatabase
+    ) throws(BootError) -> Boot {
+        try journal { () throws(JournalError) in try snapshots.removeTemporaries() }
+        try backend { () throws(BackendError) in try removeLeftovers(of: directory.database) }
+        if case .create = plan.log { return try found(survey, open) }
+        let rebuilder = DatabaseRebuilder(survey: survey, disk: disk, logger: logger)
+        try rebuilder.setRejectedAside()
+        try prepareLog(plan, survey)
+        try rebuilder.run(plan.database)
+        let database = try open()
+        if case .replace(_, let base, _, _) = plan.log {
+            return try restart(database, from: base?.id ?? .zero, plan.mark)
+        }
+        // The database contains everything up to its consistent index. So the log is read from the newest
+        // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
+        let recorded = survey.outline?.snapshots.map(\.id) ?? []
+        let base = recorded.filter { $0.index <= database.state.consistentIndex }.max()
+        return try restart(database, from: base ?? .zero, plan.mark)
+    }
+
+    func lock() throws(BootError) -> ProcessLock {
+        try backend { () throws(BackendError) in try ProcessLock(database: directory.database) }
+    }
+
+    // A new member.
+
+    private func found(
+        _ survey: DirectorySurvey, _ open: () throws(BootError) -> OpenDatabase
+    ) throws(BootError) -> Boot {
+        let newcomer = try newcomer()
+        do throws(DiskError) {
+            // That etcd was stopped before it created its log, so its database is empty.
+            let path = directory.database
+            if survey.isOfEtcd { try SystemDisk().rename(path, to: path + ".etcd") }
+        } catch {
+            throw .disk(error)
+        }
+        if survey.ownState == nil { try directory.space.requireMinimum() }
+        let database = try open()
+        let state = database.state
+        let metadata = LogMetadata(memberID: newcomer.localID, clusterID: newcomer.clusterID)
+        let log = try journal { () throws(JournalError) in
+            try DurableLog.create(in: directory.wal, metadata: metadata, options: logOptions, disk: disk)
+        }
+        logger.info(
+            "starting local member",
+            metadata: [
+                "local-member-id": "\(newcomer.localID.hex)",
+                "cluster-id": "\(String(newcomer.clusterID, radix: 16))",
+            ])
+        return Boot(
+            log: log, metadata: metadata, start: newcomer.start, lastSnapshot: LogIndex(0), newestFile: nil,
+            environment: database.environment, keyspace: database.keyspace, state: state,
+            founders: newcomer.others)
+    }
+
+    // A member that ran before.
+
+    private func restart(
+        _ database: OpenDatabase, from base: EntryID, _ mark: PromiseFile.Content?
+    ) throws(BootError) -> Boot {
+        let state = database.state
+        let newest = try journal { () throws(JournalError) in
+            try snapshots.newest(among: [base], scrutiny: .ends)
+        }
+        let recovery = try journal { () throws(JournalError) in
+            try DurableLog.recover(
+                in: directory.wal, from: base, applied: state.consistentIndex,
+                appliedMax: appliedMax, options: logOptions,
+                disk: disk)
+        }
+        report(recovery.report)
+        // The commit index of the log may be old, because it is not synced by itself. Everything in the
+        // database was committed.
+        var hardState = recovery.hardState
+        hardState.commit = max(hardState.commit, state.consistentIndex)
+        let applied = state.applied
+        let metadata = recovery.metadata
+        let compacted = recovery.compacted
+        var entries = recovery.entries
+        let isPristine = entries.isEmpty && recovery.hardState == HardState() && base == .zero
+        var log = recovery.intoLog()
+        if isPristine, isFounder, mark == nil {
+            return try foundAgain(log, metadata, database)
+        }
+        if let forcedPeerURL {
+            let forced = try ForcedCluster(
+                localID: metadata.memberID, peerURL: forcedPeerURL, base: compacted, entries: entries,
+                hardState: hardState,
+                configuration: applied.configuration, applied: state.consistentIndex)
+            try force(forced, &entries, &hardState, &log)
+            if mark != nil { try healingMark.remove() }
+        }
+        var start = Node.Restart(
+            hardState: hardState, compacted: compacted, entries: entries, applied: applied)
+        if let mark, forcedPeerURL == nil { (start.amnesia, start.remains) = (mark.amnesia, mark.remains) }
+        start.remains.voters = knownPeers.filter { !$0.isLearner }.map(\.id)
+        announce(metadata, hardState, state)
+        return Boot(
+            log: log, metadata: metadata, start: .restart(start), lastSnapshot: base.index,
+            newestFile: newest.snapshot?.metadata, environment: database.environment,
+            keyspace: database.keyspace, state: state, founders: knownPeers)
+    }
+
+    private func force(
+        _ forced: ForcedCluster, _ entries: inout [Entry], _ hardState: inout HardState,
+        _ log: inout DurableLog
+    ) throws(BootError) {
+        entries = entries.prefix { $0.index <= forced.kept.index } + forced.added
+        hardState = forced.hardState
+        do throws(JournalError) {
+            try log.save(forced.added, hardState: hardState, mustSync: true)
+        } catch {
+            throw BootError(error)
+        }
+        logger.warning(
+            "forcing a cluster of one member",
+            metadata: ["removed-members": .stringConvertible(forced.removedCount)])
+    }
+
+    private func announce(_ metadata: LogMetadata, _ hardState: HardState, _ state: StoredState) {
+        logger.info(
+            "restarting local member",
+            metadata: [
+                "local-member-id": "\(metadata.memberID.hex)",
+                "cluster-id": "\(String(metadata.clusterID, radix: 16))",
+                "commit-index": .stringConvertible(hardState.commit.rawValue),
+                "consistent-index": .stringConvertible(state.consistentIndex.rawValue),
+            ])
+    }
+
+    /// 1. A founder has made its log. 2. It is killed before the first write, which carries the founding
+    /// entries. 3. Started from that log it would have no configuration, and never elect or be elected.
+    /// It has promised nothing yet, so it founds again.
+    private func foundAgain(
+        _ log: consuming DurableLog, _ metadata: LogMetadata, _ database: OpenDatabase
+    ) throws(BootError) -> Boot {
+        let newcomer = try newcomer()
+        guard newcomer.localID == metadata.memberID, newcomer.clusterID == metadata.clusterID else {
+            throw .logOfAnother(metadata.memberID, directory)
+        }
+        return Boot(
+            log: log, metadata: metadata, start: newcomer.start, lastSnapshot: LogIndex(0), newestFile: nil,
+            environment: database.environment, keyspace: database.keyspace, state: database.state,
+            founders: newcomer.others)
+    }
+
+    private func report(_ report: RecoveryReport) {
+        guard let repair = report.repair else { return }
+        logger.warning(
+            "repaired WAL: its last record was torn by a crash",
+            metadata: [
+                "path": "\(repair.path)", "offset": .stringConvertible(repair.offset),
+                "copy": "\(repair.copyPath ?? "none: the disk is nearly full")",
+            ])
+    }
+
+    private func backend<R>(_ body: () throws(BackendError) -> R) throws(BootError) -> R {
+        do throws(BackendError) { return try body() } catch { throw BootError(error) }
+    }
+}

@@ -1,0 +1,342 @@
+import Invariants
+import Logging
+import Raft
+import Replication
+import Store
+import Telemetry
+
+/// The work of the replica thread: gives every event to the `Replica`, then carries out its effects or
+/// addresses them to the workers that do.
+///
+/// A member that is alone in its cluster sends no heartbeats. This worker then owns the log and writes it
+/// itself; what arrives during a write is the next batch. Handing each write to a second thread and back
+/// would cost a lone client two more thread changes per request. As soon as there is another member, the log
+/// moves to the journal thread and stays there. One write is then in flight at a time, and the next one
+/// gathers in `effects`. Either way the batches grow with the load and with the time of a sync, without a
+/// parameter.
+///
+/// After each call the driver delivers the outbox. Then, while `isWriteDue`, it calls `write` and `written`
+/// and delivers again.
+package struct ReplicaWorker: ~Copyable {
+    package private(set) var replica: Replica
+    /// Nil after the log has moved to the journal thread.
+    private var journaler: Journaler?
+    private let localID: MemberID
+    private let lessor: Lessor
+    private let status: MemberStatus
+    private var effects = Replica.Effects()
+    /// The write that the journal thread is working on. Nil while there is none, or none that needs a sync.
+    private var writing: WriteSequence?
+    /// Whether the write that gathers in `effects` has waited for a whole tick.
+    private var isWriteOverdue = false
+    private var stalls: StallWatch
+    private var leadership: LeadershipLog
+    /// The last entry sent to the apply thread.
+    private var handedOn = LogIndex(0)
+    private var applied = LogIndex(0)
+    private var isLeading = false
+    private var isAlone = false
+    /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
+    private var snapshotsAsked: [MemberID: Message] = [:]
+    private var etcdPeers: EtcdPeers
+    private var notices = CommitNotices()
+    package var shortPath = ShortPath()
+    package private(set) var isStopping = false
+
+    /// `lateHeartbeats` counts the heartbeats that were sent too late.
+    package init(
+        _ settings: MemberSettings, replica: Replica, journaler: consuming Journaler, lessor: Lessor,
+        status: MemberStatus, logger: Logger, lateHeartbeats: Counter, at now: Instant
+    ) {
+        self.replica = replica
+        self.journaler = consume journaler
+        localID = settings.localID
+        self.lessor = lessor
+        self.status = status
+        stalls = StallWatch(
+            electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
+            logger: logger)
+        etcdPeers = EtcdPeers(logger: logger)
+        let pace = LeadershipLog.Pace(
+            heartbeatInterval: settings.heartbeatInterval, electionTimeout: settings.electionTimeout)
+        leadership = LeadershipLog(
+            localID: settings.localID, pace: pace, logger: logger, lateHeartbeats: lateHeartbeats, now: now)
+    }
+
+    /// Has to be called once, before the first turn.
+    package mutating func begin(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
+        followConfiguration(into: &outbox)
+        publish(replica.status, at: now, into: &outbox)
+        // A member that decides alone disturbs no other by its election: it begins at once.
+        if journaler != nil { replica.handle(.campaign, into: &effects) }
+        try act(at: now, into: &outbox)
+    }
+
+    /// Tells the replica that a heartbeat interval has passed; `late`: how long ago the tick was due. `turn`
+    /// carries out the effects.
+    package mutating func tick(late: Duration, at now: Instant) {
+        let isHealing = replica.status.healing != nil
+        isWriteOverdue = !effects.node.write.isEmpty
+        replica.handle(.tick, into: &effects)
+        if isHealing { status.publish(replica.stalemate) }
+        // A member that is alone has no progress to publish, and no other that could lead in its place.
+        guard journaler == nil else { return }
+        leadership.tick(at: now)
+        if isLeading {
+            status.publish(replica.progress)
+            leadership.heartbeatsLeft(late: late, isDiskBusy: writing != nil, at: now)
+        }
+        let state = StallWatch.State(
+            write: writing, decided: handedOn, applied: status.appliedIndex,
+            expiryPasses: status.expiryPasses, isLeading: isLeading)
+        if let impediment = stalls.look(state, at: now) {
+            replica.handle(.impeded(impediment), into: &effects)
+        }
+    }
+
+    /// Gives every input to the replica, then carries out the effects.
+    package mutating func turn(
+        _ inputs: [ReplicaInput], at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) {
+        if let index = newlyApplied() { replica.handle(.applied(index), into: &effects) }
+        for input in inputs { try take(input, at: now, into: &outbox) }
+        try act(at: now, into: &outbox)
+    }
+
+    /// Proposes these entries directly, without the mailbox, if this member decides alone and the last syncs
+    /// were fast. Otherwise it does nothing and returns false. `isMailWaiting`: this worker or the apply
+    /// worker has inputs that it has not taken yet.
+    package mutating func beginShortPath(
+        _ proposals: [ProposedEntry], isMailWaiting: Bool, at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) -> Bool {
+        guard journaler != nil, !isStopping, shortPath.begin(isMailWaiting: isMailWaiting) else {
+            return false
+        }
+        if let index = newlyApplied() { replica.applied(index) }
+        replica.handle(.propose(proposals), into: &effects)
+        try act(at: now, into: &outbox)
+        return true
+    }
+
+    /// `isApplied`: the driver has given `shortPath.decided` to the apply worker. Otherwise it is sent there.
+    package mutating func endShortPath(isApplied: Bool, into outbox: inout Outbox) {
+        shortPath.end(isApplied: isApplied, into: &outbox)
+    }
+
+    /// When the driver has to make a turn even without an input.
+    package var noticesDue: Instant? { notices.due }
+
+    /// Whether this worker leaves the log to the journal worker, so that no turn waits for a disk.
+    package var hasJournal: Bool { journaler == nil }
+
+    /// Whether this worker owns the log and has something to write. It takes no other call until it has.
+    package var isWriteDue: Bool { journaler != nil && hasWrite }
+
+    /// A commit index alone waits a tick for entries, with which it needs no request of its own to the disk.
+    private var hasWrite: Bool {
+        !effects.node.write.isEmpty && (effects.node.write.mustSync || isWriteOverdue || isStopping)
+    }
+
+    /// Makes the write that is due, and returns when it is durable. `written` has to follow.
+    package mutating func write() throws(MemberFailure) {
+        invariant(isWriteDue, "The replica worker was told to write the log, but no write is due.")
+        try journaler?.save(effects.node.write)
+    }
+
+    /// Tells the replica of that write, and carries out the effects.
+    package mutating func written(
+        since began: Instant, at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) {
+        let sequence = effects.node.write.sequence
+        if effects.node.write.mustSync {
+            shortPath.synced(inNanoseconds: now.nanoseconds - began.nanoseconds)
+        }
+        effects.node.write.removeAll()
+        replica.handle(.persisted(sequence), into: &effects)
+        try act(at: now, into: &outbox)
+    }
+
+    /// Closes the log if this worker still owns it.
+    package mutating func end() throws(MemberFailure) {
+        if let journaler = journaler.take() { try journaler.close() }
+    }
+
+    /// The applied index if it has grown. The apply thread publishes it, but wakes this thread only now and
+    /// then.
+    private mutating func newlyApplied() -> LogIndex? {
+        let index = status.appliedIndex
+        guard index > applied else { return nil }
+        applied = index
+        return index
+    }
+
+    private mutating func take(
+        _ input: ReplicaInput, at now: Instant, into outbox: inout Outbox
+    ) throws(MemberFailure) {
+        switch input {
+        case .proposals(let entries): replica.handle(.propose(entries), into: &effects)
+        case .event(let event):
+            switch event {
+            case .persisted(let sequence): if let last = writing, sequence >= last { writing = nil }
+            case .advanceElection: leadership.lostConnection(at: now)
+            default: break
+            }
+            replica.handle(event, into: &effects)
+        case .messages(let messages): for message in messages { take(message) }
+        case .met(let member, let version):
+            etcdPeers.met(member, etcd: version)
+            replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
+        case .publishProgress: if isLeading { status.publish(replica.progress) }
+        case .snapshotForPeer(let answer): take(answer, into: &outbox)
+        case .record(let metadata):
+            if journaler != nil {
+                try journaler?.record(metadata, into: &outbox)
+            } else {
+                outbox.send(.journal(.snapshot(metadata)))
+            }
+        case .logDamaged(let reason): throw .logDamaged(reason: reason, replica.promises)
+        case .stop: isStopping = true
+        }
+    }
+
+    private mutating func take(_ message: Message) {
+        leadership.received(message)
+        let (committed, place) = (replica.status.committed, effects.node.messages.count)
+        replica.handle(.message(message), into: &effects)
+        if case .proposal = message.payload {
+            notices.proposed(by: message.from, through: replica.status.last)
+        } else if place < effects.node.messages.count,
+            CommitNotices.isNeedless(effects.node.messages[place], to: message, committed: committed),
+            !etcdPeers.contains(message.from), replica.status.healing == nil
+        {
+            // A member that heals does answer, because it acknowledges an entry only once that is committed.
+            effects.node.messages.remove(at: place)
+        }
+    }
+
+    /// Addresses every effect to its worker. The status is published first: no thread may see this member as
+    /// the leader after the message that gave the leadership away has been sent, and the apply thread must
+    /// see it as the leader when it applies the first entry of the term.
+    private mutating func act(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
+        if let loss = effects.node.loss { throw .logLost(loss) }
+        if let news = effects.status {
+            publish(news, at: now, into: &outbox)
+            effects.status = nil
+        }
+        if !effects.refused.isEmpty {
+            for refusal in effects.refused { outbox.send(.refused(refusal)) }
+            effects.refused.removeAll(keepingCapacity: true)
+        }
+        sendMessages(at: now, into: &outbox)
+        handOn(at: now, into: &outbox)
+        if journaler == nil { startWrite(into: &outbox) }
+        if let index = effects.snapshotWanted {
+            outbox.send(.snapshot(.wanted(index)))
+            effects.snapshotWanted = nil
+        }
+    }
+
+    /// Sends committed entries and readers to the apply thread.
+    private mutating func handOn(at now: Instant, into outbox: inout Outbox) {
+        if let metadata = effects.node.restore {
+            tellApply(.restore(metadata), into: &outbox)
+            effects.node.restore = nil
+        }
+        if let last = effects.node.committed.last {
+            handedOn = last.index
+            tellApply(.committed(effects.node.committed, at: now), into: &outbox)
+            effects.node.committed.removeAll(keepingCapacity: true)
+        }
+        if !effects.readable.isEmpty {
+            tellApply(.readable(effects.readable), into: &outbox)
+            effects.readable.removeAll(keepingCapacity: true)
+        }
+        if !effects.droppedReads.isEmpty {
+            outbox.send(.readsDropped(effects.droppedReads))
+            effects.droppedReads.removeAll(keepingCapacity: true)
+        }
+        if !effects.node.configurations.isEmpty {
+            followConfiguration(into: &outbox)
+            publish(replica.status, at: now, into: &outbox)
+            effects.node.configurations.removeAll(keepingCapacity: true)
+        }
+    }
+
+    private mutating func tellApply(_ input: consuming ApplyInput, into outbox: inout Outbox) {
+        if shortPath.isUnderWay { shortPath.keep(input) } else { outbox.send(.apply(input)) }
+    }
+
+    /// Notes whether there are other members, and hands the log to the journal worker if there are.
+    private mutating func followConfiguration(into outbox: inout Outbox) {
+        isAlone = replica.configuration.members.allSatisfy { $0 == localID }
+        guard !isAlone, let journaler = journaler.take() else { return }
+        outbox.send(.journal(.adopt(OwnershipTransfer(journaler))))
+    }
+
+    private mutating func startWrite(into outbox: inout Outbox) {
+        guard writing == nil, hasWrite else { return }
+        if let state = effects.node.write.hardState { leadership.saves(state) }
+        if effects.node.write.mustSync { writing = effects.node.write.sequence }
+        outbox.send(.journal(.write(effects.node.write)))
+        effects.node.write.removeAll()
+    }
+
+    /// Sends messages at once, while the write goes on. The node holds back those that reveal something not
+    /// yet durable. For a snapshot the snapshot thread is asked for a file first.
+    private mutating func sendMessages(at now: Instant, into outbox: inout Outbox) {
+        if effects.node.messages.isEmpty, notices.due == nil { return }
+        var messages = effects.node.messages
+        effects.node.messages.removeAll(keepingCapacity: true)
+        if let index = etcdPeers.withhold(from: &messages) { replica.forget(through: index) }
+        for message in messages {
+            guard case .snapshot(let named) = message.payload else { continue }
+            snapshotsAsked[message.to] = message
+            let compacted = LogIndex(replica.status.first.rawValue - 1)
+            // An older state may have a cluster version on which etcd ends, or entries behind it may.
+            let reaching = etcdPeers.contains(message.to) ? max(named.id.index, compacted) : compacted
+            let want = PeerSnapshots.Want(member: message.to, reaching: reaching, named: named.id.index)
+            outbox.send(.snapshot(.wantedForPeer(want)))
+        }
+        messages.removeAll(where: \.isSnapshot)
+        notices.hold(from: &messages, at: now)
+        if !messages.isEmpty { outbox.send(.messages(messages)) }
+    }
+
+    private mutating func take(_ answer: PeerSnapshot, into outbox: inout Outbox) {
+        switch answer {
+        case .ready(let member, let path, let metadata):
+            guard var message = snapshotsAsked.removeValue(forKey: member) else { return }
+            // The receiver ignores messages of an earlier term. The present leader sends it what it needs.
+            let now = replica.status
+            guard now.role == .leader, now.term == message.term else {
+                return snapshotFailed(for: member, into: &outbox)
+            }
+            message.payload = .snapshot(metadata)
+            outbox.send(.snapshotMessage(message, path: path))
+        case .failed(let member):
+            snapshotsAsked[member] = nil
+            snapshotFailed(for: member, into: &outbox)
+        }
+    }
+
+    private mutating func snapshotFailed(for member: MemberID, into outbox: inout Outbox) {
+        replica.handle(.snapshotSent(to: member, hasArrived: false), into: &effects)
+        outbox.send(.snapshot(.sent(to: member)))
+    }
+
+    private mutating func publish(_ news: Node.Status, at now: Instant, into outbox: inout Outbox) {
+        // Of a status that says nothing new of the leadership nothing is asked: one comes with every batch.
+        if leadership.isNews(news) { leadership.changed(to: news, stall: stalls.present(at: now), at: now) }
+        if status.publish(news, isAlone: isAlone, at: now) { outbox.send(.leaderChanged) }
+        // This follows the status, because the apply thread makes the lessor primary and then reads the
+        // status again.
+        if isLeading, news.role != .leader { lessor.demote() }
+        isLeading = news.role == .leader
+    }
+}
+
+extension Message {
+    fileprivate var isSnapshot: Bool {
+        if case .snapshot = payload { true } else { false }
+    }
+}

@@ -1,0 +1,109 @@
+import Logging
+import Raft
+
+/// Detects what keeps this member from the work of a leader: a write of the log that does not return, an
+/// entry that is not applied, a search for expired leases that does not run. Called by the replica thread at
+/// each tick.
+///
+/// Time is counted in ticks of that thread. So after a pause of the whole process every wait is one tick old,
+/// and the work gets time to finish. Only the lines of the log have real time.
+struct StallWatch {
+    /// The progress of the other threads, as seen at a tick.
+    struct State {
+        /// The write that the journal thread is working on.
+        var write: WriteSequence?
+        /// The last entry sent to the apply thread, and the last one that it has applied.
+        var decided: LogIndex
+        var applied: LogIndex
+        /// The number of searches for expired leases.
+        var expiryPasses: UInt64
+        var isLeading: Bool
+    }
+
+    /// One kind of work, and for how long it has made no progress.
+    private struct Wait {
+        var mark: UInt64?
+        var ticks: UInt64 = 0
+        var since = Instant(nanoseconds: 0)
+        var isReported = false
+    }
+
+    private let electionTicks: UInt64
+    /// The ticks of five searches for expired leases. These have their own pace, so that a short election
+    /// timeout may pass between two of them.
+    private let expiryTicks: UInt64
+    private let logger: Logger
+    private var waits = Impediment.allCases.map { _ in Wait() }
+    /// The impediment that the replica was told last.
+    private var told: Impediment?
+
+    init(electionTicks: UInt64, tick: Duration, logger: Logger) {
+        expiryTicks = UInt64((MemberSettings.expiryInterval * 5 / tick).rounded(.up))
+        self.electionTicks = electionTicks
+        self.logger = logger
+    }
+
+    /// Compares the progress with that of the last tick. Returns an impediment that the replica has to be
+    /// told, `.some(nil)` when there is none any more, and nil when nothing has changed.
+    mutating func look(_ state: State, at now: Instant) -> Impediment?? {
+        // A leader may stall for an election timeout, other members for half of it. An entry that takes long
+        // to apply does so on every member; without the shorter limit the leadership would move from one to
+        // the next for nothing.
+        let limit = state.isLeading ? electionTicks : max(1, electionTicks / 2)
+        var impediment: Impediment?
+        for (place, kind) in Impediment.allCases.enumerated() {
+            let mark: UInt64? =
+                switch kind {
+                case .disk: state.write?.rawValue
+                case .apply: state.applied < state.decided ? state.applied.rawValue : nil
+                case .expiry: state.expiryPasses
+                }
+            count(mark, at: place, kind, state.isLeading, now)
+            if impediment == nil, waits[place].ticks >= patience(with: kind, limit) { impediment = kind }
+        }
+        if impediment == told { return nil }
+        told = impediment
+        return .some(impediment)
+    }
+
+    private func patience(with kind: Impediment, _ ticks: UInt64) -> UInt64 {
+        kind == .expiry ? max(ticks, expiryTicks) : ticks
+    }
+
+    /// Counts the ticks for which `mark` has not changed. Nil means that there is no work.
+    private mutating func count(
+        _ mark: UInt64?, at place: Int, _ kind: Impediment, _ isLeading: Bool, _ now: Instant
+    ) {
+        if let mark, mark == waits[place].mark {
+            waits[place].ticks += 1
+            if waits[place].ticks == patience(with: kind, electionTicks) {
+                waits[place].isReported = true
+                let consequence = isLeading ? "another member is to lead" : "does not campaign"
+                report(kind, now - waits[place].since, consequence)
+            }
+        } else {
+            if waits[place].isReported { report(kind, now - waits[place].since, "goes on") }
+            waits[place] = Wait(mark: mark, since: now)
+        }
+    }
+
+    private func report(_ kind: Impediment, _ time: Duration, _ state: String) {
+        logger.warning("\(Self.text(kind, time))", metadata: ["now": "\(state)"])
+    }
+
+    private static func text(_ kind: Impediment, _ time: Duration) -> String {
+        let what =
+            switch kind {
+            case .disk: "disk"
+            case .apply: "apply"
+            case .expiry: "lease expiry"
+            }
+        return "\(what) stalled for \(time.inTenths) s"
+    }
+
+    /// What the replica was told last, with the time since it began.
+    func present(at now: Instant) -> String? {
+        guard let told, let place = Impediment.allCases.firstIndex(of: told) else { return nil }
+        return Self.text(told, now - waits[place].since)
+    }
+}

@@ -1,0 +1,67 @@
+import Archive
+import EtcdAPI
+import EtcdClient
+import FoundationEssentials
+import Journal
+import SwiftProtobuf
+import Transfer
+
+/// The keys at the revision to which a plan goes back. It serves one plan.
+package struct Past {
+    package let revision: Int64
+    /// Nil if the cluster itself is read.
+    let stored: (any PairCursor)?
+    /// An archive tells when the moment was, and which cluster wrote it.
+    package private(set) var archived: (time: Timestamp, cluster: UInt64?)?
+
+    /// A revision that the cluster has not compacted.
+    package static func history(_ revision: Int64) -> Past { Past(revision: revision, stored: nil) }
+
+    /// Replays an archive into a database in the new folder `scratch`, reads the range from that, and
+    /// removes the folder. `progress` gets the bytes so far.
+    package static func archive(
+        _ path: String, at target: Target, _ range: KeyRange, scratch: String, progress: (UInt64) -> Void
+    ) throws -> Past {
+        let route = try Catalog(opening: path).route(to: target)
+        try SystemDisk().createDirectory(scratch)
+        defer { try? SystemDisk().removeDirectory(scratch) }
+        let (state, time) = try WorkingState.replay(
+            route, to: target, scratch: scratch, progress: progress)
+        var past = try read(state.source, at: nil, range)
+        past.archived = (time, route.cluster)
+        return past
+    }
+
+    /// Reads the range from a backup, at its newest revision or at an earlier one that it holds.
+    package static func backup(
+        _ path: String, at revision: Int64?, _ range: KeyRange, progress: (UInt64) -> Void
+    ) throws -> Past {
+        let source = try StateSource(path: path)
+        try source.verify(progress: progress)
+        return try read(source, at: revision, range)
+    }
+
+    private static func read(_ source: StateSource, at revision: Int64?, _ range: KeyRange) throws -> Past {
+        var sorter = RecordSorter()
+        let held = try source.forEachChange(upTo: revision ?? .max) { bytes in
+            let record = try Pair(serializedBytes: bytes)
+            if range.contains(record.key) { try sorter.add(record) }
+        }
+        if let revision, !held.contains(revision) { throw UndoError.notInBackup(revision, holds: held) }
+        return Past(revision: revision ?? held.upperBound, stored: try sorter.finish())
+    }
+}
+
+extension Catalog {
+    init(opening path: String) throws(ArchiveError) {
+        guard let catalog = Catalog(path) else { throw .noArchive(path) }
+        self = catalog
+    }
+}
+
+extension KeyRange {
+    fileprivate func contains(_ other: Data) -> Bool {
+        if end.isEmpty { return other.elementsEqual(key) }
+        return !other.lexicographicallyPrecedes(key) && (end == [0] || other.lexicographicallyPrecedes(end))
+    }
+}

@@ -1,0 +1,138 @@
+import EtcdAPI
+import EtcdClient
+import Wire
+
+/// What came of writing a plan.
+package struct UndoOutcome: Sendable {
+    /// Why a key of the plan was not written.
+    package enum Skip: String, Sendable {
+        case conflict, leaseGone, tooLarge
+
+        package var text: String {
+            switch self {
+            case .conflict: "it was changed after the plan was made"
+            case .leaseGone: "its lease has ended after the plan was made"
+            case .tooLarge: "with its guard it exceeds the member's --max-request-bytes"
+            }
+        }
+    }
+
+    package var written = 0
+    package var skipped = 0
+    package var transactions = 0
+    /// The revision before the first write. Going back to it undoes the undo.
+    package var revisionBefore: Int64?
+    /// Why the rest of the plan was not written.
+    package var error: String?
+    /// Whether a Txn got no answer, and may have been written besides those that are counted.
+    package var isUncertain = false
+
+    package func writeFields(_ json: inout JSONWriter) {
+        json.number("written", written)
+        json.number("skipped", skipped)
+        json.number("transactions", transactions)
+        json.number("revisionBefore", omitEmpty: revisionBefore ?? 0)
+        json.text("error", omitEmpty: error ?? "")
+        json.flag("uncertain", omitEmpty: isUncertain)
+    }
+}
+
+/// Writes steps in as few transactions as the cluster allows. No call tells its limits, so the first Txn is
+/// as large as it may be anywhere, and each refusal makes the following ones smaller.
+struct PlanWriter {
+    var outcome = UndoOutcome()
+    private let client: Client
+    private let nextStep: () throws -> Step?
+    private var pending: [Step] = []
+    private var countMax = 16_384
+    private var sizeMax = 10 << 20
+
+    init(_ client: Client, _ nextStep: @escaping () throws -> Step?) {
+        self.client = client
+        self.nextStep = nextStep
+    }
+
+    /// Tries one Txn. Returns false if no step was left.
+    mutating func writeNext(_ skipped: ([UInt8], UndoOutcome.Skip) -> Void) async throws -> Bool {
+        let batch = try nextBatch()
+        if batch.isEmpty { return false }
+        let skips: [UndoOutcome.Skip?]
+        do throws(EtcdError) {
+            if try await commit(batch) { return true }
+            skips = try await conflicts(in: batch)
+        } catch {
+            skips = try await adapt(to: error, batch)
+        }
+        var rest: [Step] = []
+        for (step, skip) in zip(batch, skips) {
+            if let skip { skipped(step.key, skip) } else { rest.append(step) }
+        }
+        outcome.skipped += batch.count - rest.count
+        pending.replaceSubrange(..<batch.count, with: rest)
+        return true
+    }
+
+    private mutating func nextBatch() throws -> [Step] {
+        var (count, size) = (0, 0)
+        while count < countMax {
+            while count == pending.count {
+                guard let step = try nextStep() else { return pending }
+                if step.action.writes { pending.append(step) }
+            }
+            size += pending[count].size
+            if count > 0, size > sizeMax { break }
+            count += 1
+        }
+        return Array(pending[..<count])
+    }
+
+    /// Returns false if a guard did not hold, and so nothing was written.
+    private mutating func commit(_ batch: [Step]) async throws(EtcdError) -> Bool {
+        var request = TxnRequest()
+        (request.compare, request.success) = (batch.map(\.condition), batch.map(\.write))
+        let response: TxnResponse
+        do throws(EtcdError) { response = try await client.ask(.txn, request) } catch {
+            outcome.isUncertain = [.deadlineExceeded, .unavailable, .cancelled, .unknown].contains(error.code)
+            throw error
+        }
+        guard response.succeeded else { return false }
+        outcome.revisionBefore = outcome.revisionBefore ?? response.header.revision - 1
+        outcome.written += batch.count
+        outcome.transactions += 1
+        pending.removeFirst(batch.count)
+        return true
+    }
+
+    private func conflicts(in batch: [Step]) async throws(EtcdError) -> [UndoOutcome.Skip?] {
+        var request = TxnRequest()
+        request.success = batch.map(\.read)
+        let response: TxnResponse = try await client.ask(.txn, request)
+        return zip(batch, response.responses).map { step, answer in
+            answer.responseRange.kvs.first?.modRevision ?? 0 == step.pair.modRevision ? nil : .conflict
+        }
+    }
+
+    /// Lowers a limit or finds the steps to leave out, so that the next try gets further. Throws the refusal
+    /// if neither helps.
+    private mutating func adapt(to refusal: EtcdError, _ batch: [Step]) async throws -> [UndoOutcome.Skip?] {
+        var skips = [UndoOutcome.Skip?](repeating: nil, count: batch.count)
+        if refusal.message.hasSuffix("too many operations in txn request"), batch.count > 1 {
+            // Powers of two meet the default of 128.
+            while countMax >= batch.count { countMax /= 2 }
+        } else if refusal.message.hasSuffix("request is too large")
+            || refusal.message.contains("larger than max")
+        {
+            if batch.count == 1 { return [.tooLarge] }
+            sizeMax = batch.reduce(0) { $0 + $1.size } / 2
+        } else if refusal.code == .notFound {
+            var leases = LeaseCache(client)
+            for (place, step) in batch.enumerated() where step.action != .delete {
+                if try await leases.isGone(step.lease) { skips[place] = .leaseGone }
+            }
+            if !skips.contains(.leaseGone) { throw refusal }
+        } else {
+            throw refusal
+        }
+        return skips
+    }
+}

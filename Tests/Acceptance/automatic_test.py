@@ -1,0 +1,302 @@
+"""--initial-cluster-state=auto and its companions: a member keeps one command line, whatever happens to it."""
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+import urllib.request
+
+import pytest
+
+from archive_test import wait_until_archived
+from clusters import Cluster, Member
+from load import Watcher, Writers, assert_nothing_lost
+from moving import insist
+from rpc import message
+from servers import OURS, REAL, Server, eventually, free_ports
+
+QUICK = ["--heartbeat-interval=50", "--election-timeout=500"]
+FOUNDED = "a cluster is founded"
+HEALED = "the member has healed"
+
+
+class AutomaticMember(Member):
+    def __init__(self, cluster, name):
+        super().__init__(cluster, name)
+        self.state = "auto"
+
+    def wipe(self):
+        """Kills it, and takes its volume and its log."""
+        self.kill()
+        shutil.rmtree(self.data)
+        self.log_path.unlink()
+
+
+class AutomaticCluster(Cluster):
+    member_class = AutomaticMember
+
+
+class ListedMember(AutomaticMember):
+    def command(self):
+        command = super().command()
+        place = command.index("--initial-cluster")
+        command[place:place + 2] = [f"--members-file={self.data}.members"]
+        return command
+
+    def start_after_removal(self):
+        """It exits if the others answer too late, so it is started again as by a supervisor."""
+        def waits():
+            if not self.is_running:
+                self.start(wait=False)
+            return "the member was removed, and waits" in self.log_text()
+
+        eventually(waits, seconds=60)
+
+    def lists(self, members):
+        draft = self.data.with_suffix(".draft")
+        draft.write_text("# the members\n" + "".join(f"{each.name}={each.peer_url}\n" for each in members))
+        draft.rename(self.data.with_suffix(".members"))
+
+
+class ListedCluster(Cluster):
+    member_class = ListedMember
+
+    def resize(self, members):
+        """Gives all members this list, starts those on it, and waits until they are the voters."""
+        for each in self.members:
+            each.lists(members)
+        start(members)
+        names = {each.name for each in members}
+        for each in members:
+            eventually(lambda each=each: set(voters(each)) == names, seconds=60)
+
+
+@contextlib.contextmanager
+def unstarted(cluster):
+    with contextlib.ExitStack() as stack:
+        yield stack.push(cluster)
+
+
+def start(members):
+    """Starts those that do not run, and waits for all."""
+    for each in members:
+        if not each.is_running:
+            each.start(wait=False)
+    for each in members:
+        each.wait_until_healthy()
+
+
+def voters(member):
+    """The ids by name, as this member knows them."""
+    with urllib.request.urlopen(member.peer_url + "/members", timeout=20) as answer:
+        return {each.get("name"): each["id"] for each in json.load(answer) if not each.get("isLearner")}
+
+
+def put(member, value):
+    with contextlib.closing(member.client()) as client:
+        return insist(lambda: client.kv("Put", message("PutRequest")(key=b"k", value=value))).header.revision
+
+
+def values(member):
+    with contextlib.closing(member.client()) as client:
+        return [each.value for each in insist(lambda: client.kv("Range", message("RangeRequest")(key=b"k"))).kvs]
+
+
+def assert_kept(writers, member, cluster):
+    with Watcher(member) as watcher:
+        assert_nothing_lost(writers, [watcher], cluster)
+
+
+def test_two_of_three_found_nothing_and_say_whom_they_wait_for():
+    with unstarted(AutomaticCluster(*QUICK)) as cluster:
+        (first, second, third), (port,) = cluster.members, free_ports(1)
+        first.flags.append(f"--listen-metrics-urls=http://127.0.0.1:{port}")
+        for each in (first, second):
+            each.start(wait=False)
+        for each in (first, second):
+            each.logged('"waiting-for":"m3, which does not answer')
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/livez", timeout=20) as answer:
+            assert answer.status == 200
+        assert second.stop() == -signal.SIGTERM
+        assert not list(cluster.folder.glob("*/d/member/wal"))
+        start(cluster.members)
+        put(first, b"founded")
+        assert values(third) == [b"founded"]
+
+
+def test_each_member_returns_from_the_loss_of_its_volume_under_its_id():
+    with AutomaticCluster(*QUICK, "--snapshot-count=50", "--snapshot-catchup-entries=10") as cluster:
+        ids = voters(cluster.members[0])
+        with Writers(cluster.members, count=2, pause=0.01, timeout=3) as writers:
+            for each in cluster.members:
+                writers.wait_for_more(30)
+                each.wipe()
+                each.start().logged(HEALED)
+        assert voters(cluster.members[0]) == ids
+        assert_kept(writers, cluster.members[0], cluster)
+
+
+def test_a_member_returns_to_a_cluster_of_etcd():
+    with Cluster(*QUICK, binary=REAL) as cluster:
+        member = cluster.members[0]
+        put(member, b"kept")
+        member.kill()
+        shutil.rmtree(member.data)
+        member.binary, member.state = OURS, "auto"
+        assert values(member.start()) == [b"kept"]
+
+
+@pytest.mark.release
+def test_an_empty_majority_waits_until_the_last_copy_is_forced():
+    with unstarted(ListedCluster(*QUICK)) as cluster:
+        cluster.resize(cluster.members)
+        holder, *others = cluster.members
+        put(holder, b"last copy")
+        for each in others:
+            each.wipe()
+        for each in others:
+            each.start(wait=False).logged("m1, which has data but no leader")
+        holder.stop()
+        holder.flags.append("--force-new-cluster")
+        cluster.resize(cluster.members)
+        assert [values(each) for each in others] == [[b"last copy"]] * 2
+        assert not any(FOUNDED in each.log_text() for each in others)
+
+
+def test_the_members_follow_their_file_from_three_to_five_to_three_and_up_again():
+    with unstarted(ListedCluster(*QUICK, size=5)) as cluster:
+        three, (kept, emptied) = cluster.members[:3], cluster.members[3:]
+        cluster.resize(three)
+        kept.lists(cluster.members)
+        kept.start(wait=False).logged("to add it")
+        with Writers(three, count=1, pause=0.05, timeout=3) as writers:
+            writers.wait_for_more(10)
+            assert len(voters(three[0])) == 3
+            cluster.resize(cluster.members)
+            before = voters(three[0])
+            kept.stop()
+            emptied.wipe()
+            cluster.resize(three)
+            kept.start_after_removal()
+            cluster.resize(cluster.members)
+        assert {name for name, number in voters(kept).items() if number != before[name]} == {"m4", "m5"}
+        assert (kept.data / "d/member/wal.broken").exists()
+        assert_kept(writers, kept, cluster)
+
+
+@pytest.mark.release
+def test_nobody_is_removed_until_all_have_the_same_sound_list_and_then_also_a_leader():
+    with unstarted(ListedCluster(*QUICK)) as cluster:
+        cluster.resize(cluster.members)
+        leader = cluster.leader()
+        rest = [each for each in cluster.members if each is not leader]
+        rest[0].lists([])
+        rest[0].logged("it names no member")
+        rest[0].lists([leader, rest[0]])
+        for each in (leader, rest[1]):
+            each.lists(rest)
+        eventually(lambda: any("to have the same list" in each.log_text() for each in cluster.members))
+        assert len(voters(leader)) == 3
+        cluster.resize(rest)
+        assert leader.process.wait(timeout=30) == 0
+        leader.start_after_removal()
+
+
+@pytest.mark.release
+def test_a_leader_that_stops_hands_over_to_a_member_whose_new_address_it_does_not_know():
+    def term_of_leader():
+        cluster.etcdctl("move-leader", f"{voters(leader)[leader.name]:x}")
+        status = leader.status(timeout=30)
+        return status.leader == status.header.member_id and status.raftTerm
+
+    with Cluster(size=2) as cluster:
+        leader, moved = cluster.members
+        moved.stop()
+        moved.flags.append(f"--listen-peer-urls=http://127.0.0.1:{free_ports(1)[0]}")
+        moved.start()
+        term = eventually(term_of_leader)
+        leader.stop()
+        moved.logged(f"became candidate at term {term + 1}")
+
+
+def test_an_archive_is_restored_once_when_all_are_empty_and_agree(tmp_path):
+    with Server(OURS, f"--archive-dir={tmp_path}/archive") as source:
+        source.start()
+        eventually(lambda: "etcd_archive_has_base 1" in source.get("/metrics")[1])
+        for value in ("chosen", "newest"):
+            assert source.etcdctl("put", "k", value)[0] == 0
+        wait_until_archived(source, 3)
+    with AutomaticCluster(*QUICK, f"--restore-from={tmp_path}/archive") as cluster:
+        first, second, third = cluster.members
+        assert [values(each) for each in cluster.members] == [[b"newest"]] * 3
+        assert put(first, b"later") > 1_000_000_000
+        first.wipe()
+        second.stop()
+        third.stop()
+        start(cluster.members)
+        assert values(first) == [b"later"]
+
+        for each in cluster.members:
+            each.wipe()
+        for each in (first, second):
+            each.flags.append("--restore-to=2")
+            each.start(wait=False)
+        third.start(wait=False)
+        eventually(lambda: any("from revision 3" in line for line in first.logged("m3, which would found cluster")))
+        third.stop()
+        third.flags.append("--restore-to=2")
+        start(cluster.members)
+        assert [values(each) for each in cluster.members] == [[b"chosen"]] * 3
+
+
+def test_without_its_archive_a_member_founds_nothing_and_data_that_appears_is_left_alone(tmp_path):
+    with AutomaticCluster(size=1) as cluster:
+        (member,) = cluster.members
+        put(member, b"unmounted")
+        member.stop()
+        aside = (member.data / "d").rename(member.data / "aside")
+        member.flags.append(f"--restore-from={tmp_path}")
+        member.start(wait=False).logged("holds no archive")
+        os.rename(member.data / "d", member.data / "hidden")
+        aside.rename(member.data / "d")
+        assert member.process.wait(timeout=30) == 1 and member.logged("has changed while the member waited")
+        assert values(member.start()) == [b"unmounted"]
+
+
+def test_no_client_is_served_before_the_root_password_counts(tmp_path):
+    def is_accepted(member, password):
+        return member.etcdctl("--user", f"root:{password}", "user", "list")[0] == 0
+
+    (secret := tmp_path / "password").write_text("first word\n")
+    with AutomaticCluster("--bcrypt-cost=4", f"--root-password-file={secret}") as cluster:
+        for each in cluster.members:
+            assert each.etcdctl("get", "k", "--consistency=s")[0] != 0
+            eventually(lambda each=each: is_accepted(each, "first word"))
+        member = cluster.members[0]
+        secret.write_text("second")
+        member.stop()
+        member.start()
+        eventually(lambda: is_accepted(member, "first word"))
+        eventually(lambda: member.etcdctl("--user", "root:first word", "auth", "disable")[0] == 0)
+        member.stop()
+        member.start()
+        eventually(lambda: is_accepted(member, "second"))
+        assert not is_accepted(member, "first word")
+        assert not any(b"first word" in path.read_bytes() for path in member.data.glob("d/member/wal/*.wal"))
+
+
+@pytest.mark.parametrize("flags, text", [
+    (["--members-file=missing"], "No such file"),
+    (["--restore-to=5"], "needs --restore-from"),
+    (["--restore-from=archive", "--restore-to=yesterday"], "neither a revision nor a time"),
+    (["--restore-from=archive", "--initial-cluster-state=new"], "need --initial-cluster-state=auto"),
+    (["--root-password-file=/dev/null"], "1 to 72 bytes"),
+])
+def test_flags_that_cannot_work_are_refused_by_a_start_and_by_the_check(flags, text, tmp_path):
+    with Server(OURS, "--initial-cluster-state=auto", *flags) as server:
+        for more in ([], ["--check"]):
+            done = subprocess.run(
+                server.command() + more, check=False, cwd=tmp_path, capture_output=True, text=True, timeout=60)
+            assert done.returncode == 1 and text in done.stdout + done.stderr

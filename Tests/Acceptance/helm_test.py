@@ -1,0 +1,189 @@
+"""The life of a release of the chart on a real node, by the manual. Nobody repairs anything with etcdctl."""
+
+import base64
+import contextlib
+import json
+import os
+import re
+import shutil
+import time
+
+import pytest
+import yaml
+
+from clusters import in_own_network
+from load import Writers
+from machine import patiently
+from node import OUTSIDE, initialise, load_image, prepared, serve_applications
+from rpc import Client, message, outcome
+from s3 import rclone_conf, serve_command
+from shipped import examples, running
+
+pytestmark = pytest.mark.release
+
+QUOTA = 16 << 20
+UNPACK = "tar --extract --file swift-etcd-v*.tar.gz --strip-components=2 --wildcards '*/conf/*'"
+
+
+class Service:
+    """The members as an application reaches them, at the address of the client service."""
+
+    def __init__(self, node, credentials=None):
+        self.node, self.credentials = node, credentials
+        self.endpoint = node("kubectl get service etcd-client --output jsonpath={.spec.clusterIP}") + ":2379"
+
+    def client(self):
+        options = ("grpc.ssl_target_name_override", "etcd-client.default.svc"), ("grpc.use_local_subchannel_pool", 1)
+        return Client(self.endpoint, *options, credentials=self.credentials)
+
+    def attempt(self, service, method, **fields):
+        with contextlib.closing(self.client()) as client:
+            return outcome(client.unary, f"etcdserverpb.{service}", method, message(f"{method}Request")(**fields))
+
+    def call(self, *method, **fields):
+        return patiently(lambda: (result := self.attempt(*method, **fields))[0] == "ok" and result, 60)[1]
+
+    def voters(self):
+        return {each.name: each.ID for each in self.call("Cluster", "MemberList").members if not each.isLearner}
+
+    def metric(self, name):
+        """Its value in each pod."""
+        text = self.node("""for address in $(kubectl get pods --output 'jsonpath={..status.podIP}'); do
+            curl --silent --max-time 20 $address:2381/metrics; done""")
+        return [float(each) for each in re.findall(rf"^{name} (\S+)$", text, re.MULTILINE)]
+
+    def wait_until_available(self, size=3):
+        self.node("kubectl rollout status statefulset/etcd --timeout 10m")
+        self.node(f"kubectl wait statefulset/etcd --for 'jsonpath={{.status.availableReplicas}}={size}' --timeout 5m")
+
+    def assert_has(self, acknowledged):
+        expected = set(acknowledged.copy().items())
+        pairs = self.call("KV", "Range", key=b"load/", range_end=b"load0").kvs
+        assert expected and not expected - {(each.mod_revision, (each.key, each.value)) for each in pairs}
+
+
+def apply(node, **changes):
+    """Changes values of the release."""
+    values = yaml.safe_load((node.home / "values.yaml").read_text())
+    node.write("values.yaml", yaml.safe_dump(values | changes))
+    node(examples("helm", "Install")[0])
+
+
+def credentials(node, secret):
+    data = json.loads(node(f"kubectl get secret {secret} --output json"))["data"]
+    return [base64.b64decode(data[name]) for name in ("ca.crt", "tls.key", "tls.crt")]
+
+
+def install(node):
+    load_image(node, ["localhost/rclone:1"], shutil.which("rclone"))
+    node.write("password", "secret\n")
+    node.write("rclone.conf", rclone_conf(f"{OUTSIDE}:9000"))
+    secrets, values = zip(examples("helm", "A password for root"), examples("helm", "Backups"), strict=True)
+    node("".join(secrets))
+    node.write("values.yaml", "".join(values) + "  image: localhost/rclone:1\n  interval: 20s\n")
+    apply(node, flags={"quota-backend-bytes": QUOTA, "auto-compaction-retention": "10s"})
+    node.until(examples("helm", "Install")[1])
+    service = Service(node, credentials(node, "etcd-client-tls"))
+    assert service.call("Auth", "Authenticate", name="root", password="secret").token
+    service.wait_until_available()
+    return service
+
+
+def roll_out(service, writers):
+    writers.reset_gap()
+    service.node("kubectl rollout restart statefulset/etcd")
+    service.wait_until_available()
+    writers.wait_for_more(10)
+    assert writers.longest_gap < 2, writers.failures[-10:]
+
+
+def lose_a_volume(service, _):
+    before = service.voters()
+    volume = "kubectl get persistentvolumeclaim data-etcd-0 --output jsonpath={.spec.volumeName}"
+    lost = service.node(volume)
+    service.node("kubectl delete persistentvolumeclaim/data-etcd-0 pod/etcd-0")
+    service.wait_until_available()
+    patiently(lambda: service.metric("etcd_server_is_healing") == [0, 0, 0])
+    assert service.node(volume) != lost and service.voters() == before
+
+
+def grow_and_shrink(service, _):
+    pods = "kubectl get pods etcd-{0,1,2} --output jsonpath={..metadata.uid}"
+    before = service.node(pods)
+    for size in (5, 3):
+        apply(service.node, replicas=size)
+        patiently(lambda size=size: sorted(service.voters()) == [f"etcd-{number}" for number in range(size)])
+        service.wait_until_available(size)
+    assert service.node(pods) == before
+    assert credentials(service.node, "etcd-client-tls") == service.credentials
+    for value, refusal in (("replicas=1", "2 of the 3 members must stay"), ("tls.peers=false", "cannot be changed")):
+        assert refusal in service.node(f"! helm upgrade etcd ./chart --values values.yaml --set {value} 2>&1")
+
+
+def fill_and_empty(service, writers):
+    def is_refused():
+        result = service.attempt("KV", "Put", key=b"fill/" + os.urandom(8), value=os.urandom(1 << 20))
+        return "database space exceeded" in str(result)
+
+    patiently(is_refused)
+    service.call("KV", "DeleteRange", key=b"fill/", range_end=b"fill0")
+    writers.wait_for_more(10, 300)
+    patiently(lambda: max(service.metric("etcd_mvcc_db_total_size_in_bytes")) < QUOTA / 2)
+
+
+def lose_all_volumes(service, writers):
+    copied, archived_at = writers.acknowledged.copy(), time.time() + 2
+    patiently(lambda: max(service.metric("etcd_archive_copied_timestamp_seconds")) > archived_at)
+    value, remove = examples("helm", "Restore")
+    service.node(remove)
+    assert service.node("kubectl get persistentvolumeclaims --output name") == ""
+    last = max(writers.acknowledged)
+    writers.acknowledged = copied
+    apply(service.node, **yaml.safe_load(value))
+    writers.wait_for_more(10, 120)
+    assert max(writers.acknowledged.copy()) > last + 10**8
+
+
+def restart_all(service, _):
+    """The value that restores is still set, and must not undo what was written since."""
+    service.node("kubectl delete pods --all")
+    service.wait_until_available()
+    assert "nothing is fetched" in service.node("kubectl logs etcd-0 --container fetch")
+    assert service.call("KV", "Range", key=b"any").header.revision < 2 * 10**9
+
+
+def go_through(service, *steps):
+    with Writers([service], count=1, pause=0.1, keys=2**64) as writers:
+        writers.wait_for_more(10)
+        for step in steps:
+            step(service, writers)
+            writers.wait_for_more(10, 120)
+            service.assert_has(writers.acknowledged)
+            print(f"{time.strftime('%T')} {step.__name__}: the longest pause was {writers.longest_gap:.1f} s")
+            writers.reset_gap()
+
+
+@contextlib.contextmanager
+def kubernetes(folder):
+    with prepared(folder) as node:
+        initialise(node)
+        serve_applications(node)
+        node(UNPACK)
+        yield node
+
+
+@in_own_network
+def test_a_release_looks_after_itself_and_loses_no_write(tmp_path):
+    (store := tmp_path / "s3").mkdir()
+    with kubernetes(tmp_path) as node, running(serve_command(store, f"{OUTSIDE}:9000"), tmp_path / "s3.log"):
+        steps = roll_out, lose_a_volume, grow_and_shrink, fill_and_empty, lose_all_volumes, restart_all
+        go_through(install(node), *steps)
+
+
+@in_own_network
+def test_a_pod_of_the_plain_stateful_set_returns_without_its_volume(tmp_path):
+    with kubernetes(tmp_path) as node:
+        node(examples("containers", "StatefulSet")[0])
+        service = Service(node)
+        service.wait_until_available()
+        go_through(service, lose_a_volume)

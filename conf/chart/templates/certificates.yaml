@@ -1,0 +1,45 @@
+{{- /* The chart's own certificates. An upgrade keeps each while its authority and names stay the same. */}}
+{{- if eq .Values.tls.source "chart" }}
+{{- $name := include "swift-etcd.name" . }}
+{{- $days := 3650 }}
+{{- range $side, $roles := include "swift-etcd.certificates" . | fromYaml }}
+{{- $authority := "" }}
+{{- with (lookup "v1" "Secret" $.Release.Namespace (printf "%s-%s-ca" $name $side)).data }}
+{{- $authority = buildCustomCert (get . "tls.crt") (get . "tls.key") }}
+{{- else }}
+{{- $authority = genCAWithKey (printf "%s-%s-ca" $name $side) $days (genPrivateKey "ecdsa") }}
+{{- end }}
+---
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/tls
+metadata:
+  {{- include "swift-etcd.metadata" (list $ (printf "-%s-ca" $side)) | nindent 2 }}
+data:
+  tls.crt: {{ b64enc $authority.Cert }}
+  tls.key: {{ b64enc $authority.Key }}
+{{- range $role, $_ := $roles }}
+{{- $request := print $authority.Cert (toJson .) | sha256sum }}
+{{- $present := lookup "v1" "Secret" $.Release.Namespace (printf "%s-%s-tls" $name $role) }}
+---
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/tls
+metadata:
+  {{- include "swift-etcd.metadata" (list $ (printf "-%s-tls" $role)) | nindent 2 }}
+  annotations:
+    checksum/request: {{ quote $request }}
+data:
+  {{- if eq (dig "metadata" "annotations" "checksum/request" "" $present) $request }}
+  {{- toYaml $present.data | nindent 2 }}
+  {{- else }}
+  {{- $new := genPrivateKey "ecdsa"
+    | genSignedCertWithKey .commonName (default list .ipAddresses) (default list .dnsNames)
+      $days $authority }}
+  ca.crt: {{ b64enc $authority.Cert }}
+  tls.crt: {{ b64enc $new.Cert }}
+  tls.key: {{ b64enc $new.Key }}
+  {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,11 @@
+{{- $name := include "swift-etcd.name" . -}}
+# The members follow this list while they run. It has one line for each replica.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "swift-etcd.metadata" (list . "-members") | nindent 2 }}
+data:
+  members: |
+    {{- range until (int .Values.replicas) }}
+    {{ $name }}-{{ . }}={{ include "swift-etcd.peerScheme" $ }}://{{ $name }}-{{ . }}.{{ $name }}:2380
+    {{- end }}
