@@ -98,7 +98,7 @@ let package = Package(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
         module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
 
-        module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL"]),
+        module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL", deque]),
 
         module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
 

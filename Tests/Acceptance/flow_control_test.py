@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import signal
 import subprocess
 import time
 
@@ -219,3 +220,16 @@ def test_a_huge_answer_over_a_websocket_takes_little_memory(server):
     first = next(each for each in iter(link.recv_frame, None) if each.opcode == websocket.ABNF.OPCODE_TEXT)
     assert first.data.startswith(b'{"header"') and not first.fin
     link.shutdown()
+
+
+def test_writes_of_many_connections_far_beyond_the_budget_are_all_answered():
+    with Server(OURS, f"--max-inflight-bytes={MIB}") as small, contextlib.ExitStack() as stack:
+        small.start()
+        connections = [stack.enter_context(contextlib.closing(Connection(small))) for _ in range(200)]
+        request = PUT(key=b"k").SerializeToString()
+        calls = b"".join(call(2 * number + 1, b"/etcdserverpb.KV/Put", request) for number in range(200))
+        small.process.send_signal(signal.SIGSTOP)
+        for connection in connections:
+            connection.send(calls)
+        small.process.send_signal(signal.SIGCONT)
+        assert all(min(answer_sizes(connection, 200)) > 0 for connection in connections)

@@ -61,6 +61,8 @@ ELECTION = {"name": encoded(b"e")}
 KINDS = {
     "get": kv("Range", {"key": encoded(b"60k")}, 1000),
     "list": kv("Range", ALL, 100),
+    "sorted list": kv("Range", {**ALL, "key": encoded(b"0"), "sort_order": "DESCEND", "sort_target": "MOD"}, 100),
+    "backup": Kind("etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", "SnapshotRequest", {}, 3),
     "range stream": kv("RangeStream", ALL, 50),
     "nested reads": kv("Txn", {"success": [{"request_txn": {"success": [get(b"k00")] * 120}}] * 4}, 3),
     "write and reads": kv("Txn", {"success": [WRITE, *[get(b"15k")] * 4]}, 1000),
@@ -164,7 +166,7 @@ def is_idle(server):
     return True
 
 
-def leave_unread(server, begun):
+def leave_unread(server, begun, are_held=True):
     """Begins the calls of `begun`, and hangs up when the member has done what it will do for them."""
     with contextlib.ExitStack() as stack:
         clients = [way(server, kind) for way, kind in begun]
@@ -174,7 +176,7 @@ def leave_unread(server, begun):
             next(client, None)
         eventually(lambda: is_idle(server), 300)
         assert server.process.poll() is None, "the member was killed"
-        if begun[0][0] in (over_grpc, over_http2):
+        if are_held and begun[0][0] in (over_grpc, over_http2):
             eventually(lambda: held_bytes(server) > MIB, 120)
         # This client has the same address as the careless one.
         assert HTTP1(server).call("Range", {"key": encoded(b"k19")})["kvs"][0]["value"] == encoded(bytes(1_000_000))
@@ -184,12 +186,16 @@ def leave_unread(server, begun):
 
 @pytest.mark.parametrize(("way", "kind"), CASES)
 def test_answers_that_nobody_reads_stop_neither_the_member_nor_its_other_clients(server, way, kind):
-    leave_unread(server, [(way, KINDS[kind])] * WAYS[way])
+    leave_unread(server, [(way, KINDS[kind])] * WAYS[way], are_held=kind != "backup")
 
 
 def test_all_kinds_at_once_by_all_ways_leave_nothing_reserved(server):
     leave_unread(server, [(way, KINDS[kind]) for way, kind in CASES])
     eventually(lambda: held_bytes(server) == 0, 120)
+
+
+def test_small_writes_of_800_connections_at_once_are_held_back(server):
+    leave_unread(server, [(over_grpc, kv("Put", {"key": encoded(b"w")}, 500))] * 800, are_held=False)
 
 
 def test_4500_gets_at_once_are_all_answered(server):

@@ -7,7 +7,7 @@ import pytest
 
 from advice_test import KEYS, commands, damage_log, refusal, shell
 from clusters import Cluster
-from damage import PUT, count_keys, put_many, snapshots
+from damage import PUT, count_keys, flush, put_many, snapshots
 from healing_test import database
 from peer_healing_test import QUICK, assert_whole, crash, fill
 from rpc import Client
@@ -52,6 +52,55 @@ def test_a_member_does_not_heal_on_the_database_of_an_earlier_cluster(count):
         assert count_keys(victim.start()) == KEYS
         assert victim.logged("the data is not that of the cluster")
         assert b"foreign1" in database(victim).with_suffix(".broken").read_bytes()
+        assert_whole(cluster, ids)
+
+
+@pytest.mark.parametrize("count", [10, 100], ids=["behind", "ahead"])
+def test_a_whole_directory_of_an_earlier_cluster_is_kept_out(count):
+    with Cluster(*QUICK) as cluster:
+        victim = cluster.followers()[0]
+        put_foreign(victim, count)
+        flush(victim)
+        for each in cluster.members:
+            each.kill()
+            (each.data / "d").rename(each.data / "earlier")
+        ids = cluster.__enter__().ids()
+        victim.stop()
+        fill(cluster)
+        shutil.rmtree(victim.data / "d")
+        (victim.data / "earlier").rename(victim.data / "d")
+        victim.start(wait=False).logged("cluster history mismatch")
+        assert victim.etcdctl("get", "foreign1", "--command-timeout=2s")[0] != 0
+        assert "move its --data-dir away, and start it with --initial-cluster-state=auto" in victim.log_text()
+        victim.kill()
+        shutil.rmtree(victim.data / "d")
+        victim.state = "auto"
+        victim.start()
+        assert_whole(cluster, ids)
+
+
+def test_the_snapshot_of_an_earlier_restore_is_not_sent_under_the_name_of_the_newest(tmp_path):
+    with Server(OURS) as source:
+        for name, put in (("own", put_many), ("foreign", put_foreign)):
+            put(source.start(), KEYS)
+            assert source.etcdctl("snapshot", "save", str(tmp_path / name))[0] == 0
+            source.stop()
+    cluster = Cluster(*QUICK)
+    for each in cluster.members:
+        for name, folder in (("own", "d"), ("foreign", "earlier")):
+            assert run(
+                "etcdutl", "snapshot", "restore", tmp_path / name, "--data-dir", each.data / folder,
+                "--name", each.name, "--initial-cluster", cluster.initial,
+                "--initial-advertise-peer-urls", each.peer_url)[0] == 0
+        (newest,) = snapshots(each)
+        (each.data / "earlier/member/snap" / newest.name).replace(newest)
+    with cluster:
+        ids, victim = cluster.ids(), cluster.followers()[0]
+        victim.stop()
+        shutil.rmtree(victim.data / "d")
+        victim.state = "auto"
+        assert count_keys(victim.start()) == KEYS
+        assert any("does not show that it is of this cluster" in each.log_text() for each in cluster.members)
         assert_whole(cluster, ids)
 
 

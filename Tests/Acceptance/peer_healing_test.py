@@ -146,6 +146,18 @@ def test_members_heal_from_different_damages_at_once(tmp_path):
         assert run("etcdutl", "snapshot", "status", tmp_path / "archive")[0] == 0
 
 
+def test_one_of_two_voters_mends_a_log_whose_damaged_part_its_database_has():
+    with Cluster(*QUICK, size=2) as cluster:
+        fill(cluster)
+        ids, (victim, other) = cluster.ids(), cluster.members
+        crash(victim)
+        other.kill()
+        damage_log(victim)
+        victim.start(wait=False).logged("replaced the log")
+        other.start(wait=False)
+        assert_whole(cluster, ids)
+
+
 def test_two_members_that_were_stopped_in_good_order_heal_from_the_third():
     with Cluster(*QUICK) as cluster:
         fill(cluster)

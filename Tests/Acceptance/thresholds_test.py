@@ -6,6 +6,7 @@ The budgets, at which clients are held back, are crossed in flow_control_test.py
 import bisect
 import json
 import random
+import socket
 
 import pytest
 import websocket
@@ -175,26 +176,26 @@ def test_a_message_of_several_megabytes_is_one_chunk_or_frame(servers, ways):
     watch(ways, **delete_large_values(servers, 6))()
 
 
-def test_a_larger_message_comes_in_fragments_that_a_websocket_client_joins(servers):
-    request, answers = json.dumps({"create_request": delete_large_values(servers, 9)}), []
-    for server in servers:
-        link = websocket.create_connection(f"ws://{server.endpoint}/v3/watch", 60, skip_utf8_validation=True)
-        link.send(request)
-        answers.append([json.loads(link.recv())["result"] for _ in range(2)][1])
-        link.shutdown()
-    assert_same(*answers)
-
-
-@pytest.mark.parametrize("count", [4, 5])
-def test_a_message_above_4_mib_and_the_budget_is_one_line_in_several_chunks(tmp_path, count):
+@pytest.mark.parametrize("way", [HTTP1, WebSocket])
+def test_a_message_far_above_the_budget_is_one_chunk_or_frame_too(tmp_path, way):
     with TwoPortServer(OURS, tmp_path, f"--max-inflight-bytes={MIB}").start() as small:
-        request = json.dumps({"create_request": delete_large_values([small], count)})
-        chunks = HTTP1(small).units("/v3/watch", request.encode())
-        _, *line = next(chunks), next(chunks)
-        while not line[-1].endswith(b"\n"):
-            line.append(next(chunks))
-        assert len(json.loads(b"".join(line))["result"]["events"]) == count
-        assert (len(line) == 1) == (count == 4)
+        request = {"create_request": delete_large_values([small], 12)}
+        delete_large_values([small], 1)
+        answers, plain = way(small).watch(request), GRPC(small.endpoint).watch(request)
+        for _ in range(2):
+            assert_same(next(answers), next(plain))
+        assert next(answers)["events"][0]["kv"]["key"] == encoded(b"large/0")
+
+
+def test_a_ping_in_the_middle_of_a_large_frame_is_answered_behind_it(servers):
+    request = json.dumps({"create_request": delete_large_values(servers, 12)})
+    link = websocket.create_connection(f"ws://{servers[0].endpoint}/v3/watch", 60, skip_utf8_validation=True)
+    link.send(request)
+    assert json.loads(link.recv())["result"]["created"] and link.sock.recv(1, socket.MSG_PEEK)
+    link.ping("there?")
+    assert len(json.loads(link.recv_frame().data)["result"]["events"]) == 12
+    assert link.recv_frame().data == b"there?"
+    link.shutdown()
 
 
 def test_nested_txns_are_taken_and_refused_as_by_etcd(tmp_path_factory):

@@ -147,12 +147,17 @@ import Testing
         #expect(!needed.isHeld(stalled) && needed.isHeld(working) && needed.lapsedCount == 1)
     }
 
-    @Test(arguments: [false, true])
-    func `a compaction waits five minutes for a client, and for ever for the member`(isClient: Bool) {
+    @Test(arguments: [false, true], ["none", "operator", "quota"])
+    func `a client that keeps reading is given up only for an operator or the quota`(
+        isClient: Bool, need: String
+    ) {
         let needed = NeededRevisions()
         _ = needed.hold(2, mayLapse: isClient)
+        if need == "operator" { needed.makeUrgent(through: 3) }
+        needed.setSpaceShort(need == "quota")
+        #expect(needed.isOverdue(stalled: .zero, total: .seconds(300)) == (need != "none"))
         let allowed = [1000, 1299, 1300].map { needed.allowsCompaction(at: 3, now: $0 * second) }
-        #expect(allowed == [false, false, isClient])
+        #expect(allowed == [false, false, isClient && need != "none"])
     }
 
     @Test func `a defragmentation finishes the compaction that a stalled read held back`() throws {

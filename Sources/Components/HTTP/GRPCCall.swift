@@ -174,12 +174,19 @@ package final class GRPCCall: HTTP2Stream {
     }
 
     /// Queues the first bytes of a message of `size` bytes. All others have to follow by `send(part:)` before
-    /// the next message.
-    package func send(beginning bytes: [UInt8], ofMessage size: Int) {
+    /// the next message. `textSize` is the sum of `textSize(ofElements:)` over these parts. Without it a
+    /// reader that needs the size of the text holds all parts.
+    package func send(beginning bytes: [UInt8], ofMessage size: Int, textSize: Int? = nil) {
         guard isOpen else { return }
+        inner?.reader?.expectParts(textSize: textSize)
         outbound.append(beginning: bytes, ofMessage: size)
         guard let session else { return tellInner() }
         session.queued(self, bytes: OutboundMessages.prefixBytes + bytes.count)
+    }
+
+    /// The size of some elements of a list in an answer, as its client gets them; 0 for a client of gRPC.
+    package func textSize(ofElements bytes: [UInt8]) -> Int {
+        inner?.reader?.textSize(ofElements: bytes) ?? 0
     }
 
     /// Queues the next bytes of the message that was begun. They are not copied until they are written.

@@ -8,10 +8,15 @@ package protocol GRPCReplyReader: AnyObject {
     func spoke(_ call: GRPCCall)
     /// Called when `GRPCCall.hasBacklog` has become false, so that the client may send again.
     func backlogEnded()
+    /// These two serve `GRPCCall.send(beginning:ofMessage:textSize:)`.
+    func textSize(ofElements bytes: [UInt8]) -> Int
+    func expectParts(textSize: Int?)
 }
 
 extension GRPCReplyReader {
     package func backlogEnded() {}
+    package func textSize(ofElements bytes: [UInt8]) -> Int { 0 }
+    package func expectParts(textSize: Int?) {}
 }
 
 /// One message of an answer.

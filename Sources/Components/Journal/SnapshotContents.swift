@@ -1,4 +1,5 @@
 import Raft
+import Wire
 
 /// Reads the records of one snapshot block by block, from a file of version 1, or from a list and its parts.
 package final class SnapshotContents {
@@ -81,6 +82,24 @@ package final class SnapshotContents {
         try sink(encoder.takeOutput())
     }
 
+    /// The value of one record. Only the blocks that were read for it are verified.
+    package func value(of key: [UInt8], in bucket: String) throws(JournalError) -> [UInt8]? {
+        rewind()
+        while let raw = try next(for: bucket) {
+            var items = ItemReader(raw)
+            do throws(SnapshotFault) {
+                while try items.next() {
+                    guard items.bucket == bucket else { continue }
+                    let record = items.withRecord { (key: $0.copied(), value: $1.copied()) }
+                    if record.key == key { return record.value }
+                }
+            } catch {
+                throw corrupt(error)
+            }
+        }
+        return nil
+    }
+
     func rewind() {
         blocks.rewind()
         seen = SnapshotFooter()
@@ -92,11 +111,13 @@ package final class SnapshotContents {
     }
 
     /// The raw bytes of the next block of records; nil at the end, where the digests were found right.
-    func next() throws(JournalError) -> [UInt8]? {
+    /// With a `bucket`, the parts of all others are passed over.
+    func next(for bucket: String? = nil) throws(JournalError) -> [UInt8]? {
         while true {
             if let raw = try part?.nextLive() { return raw }
             part = nil
             if let following = waiting.popFirst() {
+                if let bucket, following.bucket != bucket { continue }
                 part = PartReader(following, in: ends.file, on: disk)
                 continue
             }

@@ -15,7 +15,8 @@ package final class NeededRevisions: Sendable {
         package var stalled: Duration
         /// The same while an operator waits for the space. etcdctl gives up after 5 s.
         package var stalledIfUrgent: Duration
-        /// For any client, from when the compaction begins to wait.
+        /// For a client that keeps reading, from when the compaction begins to wait. It counts only while an
+        /// operator waits, or space is short.
         package var total: Duration
 
         package init(stalled: Duration, stalledIfUrgent: Duration, total: Duration) {
@@ -41,6 +42,7 @@ package final class NeededRevisions: Sendable {
         var lapsedCount = 0
         /// An operator waits for the compactions up to this revision.
         var urgentThrough = Int64.min
+        var isSpaceShort = false
         var patience = Patience(stalled: .seconds(30), stalledIfUrgent: .seconds(2), total: .seconds(300))
     }
 
@@ -51,6 +53,9 @@ package final class NeededRevisions: Sendable {
         set { state.withLock { $0.patience = newValue } }
     }
 
+    /// Says whether the database is near its quota, at which a slow reader would stop all writes.
+    package func setSpaceShort(_ isShort: Bool) { state.withLock { $0.isSpaceShort = isShort } }
+
     /// The reads of clients that hold a revision now.
     package var readCount: Int { state.withLock { $0.holds.values.count(where: \.mayLapse) } }
     /// The reads that compactions have passed.
@@ -59,9 +64,9 @@ package final class NeededRevisions: Sendable {
     /// Applies `patience` to a watcher in the middle of a response. Its hub holds one revision for all its
     /// watchers, and gives up each by itself.
     package func isOverdue(stalled: Duration, total: Duration) -> Bool {
-        let patience = patience
-        return total >= patience.total || stalled >= patience.stalled
-            || stalled >= patience.stalledIfUrgent && isOperatorWaiting
+        let (patience, isSpaceShort) = state.withLock { ($0.patience, $0.isSpaceShort) }
+        if stalled >= patience.stalled || total >= patience.total && isSpaceShort { return true }
+        return (stalled >= patience.stalledIfUrgent || total >= patience.total) && isOperatorWaiting
     }
 
     /// Whether an urgent compaction is held back.
@@ -107,6 +112,7 @@ package final class NeededRevisions: Sendable {
         return state.withLock { state in
             let patience = state.patience
             let stalledMax = revision <= state.urgentThrough ? patience.stalledIfUrgent : patience.stalled
+            let isPressing = revision <= state.urgentThrough || state.isSpaceShort
             let blocking = Array(state.holds.lazy.filter { $0.value.revision < revision })
             for (ticket, hold) in blocking where hold.blockingSince == nil {
                 state.holds[ticket]?.blockingSince = now
@@ -114,7 +120,7 @@ package final class NeededRevisions: Sendable {
             let areOverdue = blocking.allSatisfy { _, hold in
                 hold.mayLapse
                     && (isOver(stalledMax, since: hold.stalledSince)
-                        || isOver(patience.total, since: hold.blockingSince))
+                        || isPressing && isOver(patience.total, since: hold.blockingSince))
             }
             guard areOverdue else { return false }
             for (ticket, _) in blocking { state.holds[ticket] = nil }

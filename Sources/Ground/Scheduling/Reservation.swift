@@ -33,6 +33,9 @@ package struct Tally: Sendable {
         set { numbers[resource.rawValue] = newValue }
     }
 
+    /// The requests that are being received, or wait for the log or a background thread.
+    package var requestBytes: Int { self[.smallRequests] + self[.largeRequests] }
+
     /// The sum over the resources that are memory.
     package var bytes: Int {
         self[.answers] + self[.largeRequests] + self[.smallRequests] + self[.earlyBytes]

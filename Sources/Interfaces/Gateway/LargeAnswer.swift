@@ -7,6 +7,8 @@ import Scheduling
 protocol AnswerSource: WebStreamSource {
     /// The connection for which its memory counts.
     var share: Share? { get }
+    /// As `produce`. Returns how many bytes its last line lacks, if that is unfinished and measured.
+    func produceLines(into output: inout [UInt8], limit: Int) -> Int?
 }
 
 /// An answer that is too large to be held: read from its source, turned into JSON and written field by field,
@@ -61,6 +63,11 @@ final class LargeAnswer: AnswerSource {
                 return
             }
         }
+    }
+
+    func produceLines(into output: inout [UInt8], limit: Int) -> Int? {
+        produce(into: &output, limit: limit)
+        return nil
     }
 
     /// True while the source has not made its next bytes.

@@ -1,3 +1,4 @@
+import DequeModule
 import EtcdAPI
 import HTTP
 import Net
@@ -14,8 +15,6 @@ import Wire
 final class StreamExchange: GRPCReplyReader, WebBodyReceiver, AnswerSource, WebClientObserver {
     /// Larger messages are written as the client takes them.
     private static let wholeBytesMax = 64 * 1024
-    /// A larger message that comes in parts is one chunk only if the memory budget has room for it.
-    private static let oneChunkBytesMax = 4 << 20
     /// gRPC's prefix is a flag and the size of the message.
     private static let prefixBytes = 5
     /// The messages that another thread reads at a time, and the services then get in one pass.
@@ -34,7 +33,9 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, AnswerSource, WebC
     /// The message that is being written, if it is large.
     private var large: LineWriter?
     private var largeMemory: Reservation?
-    private var isChunked = false
+    private var framing = LineWriter.Framing.plain
+    /// An element for each queued message that comes in parts.
+    private var textSizes: Deque<Int?> = []
 
     /// Nil while another thread reads it.
     private var values: ValueReader?
@@ -174,8 +175,22 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, AnswerSource, WebC
         }
     }
 
+    func textSize(ofElements bytes: [UInt8]) -> Int {
+        let size = LineWriter.textSize(ofEvents: bytes, in: question.route.response)
+        if size == nil { refusal = .unreadableAnswer }
+        return size ?? 0
+    }
+
+    func expectParts(textSize: Int?) { textSizes.append(textSize) }
+
+    func produceLines(into output: inout [UInt8], limit: Int) -> Int? {
+        framing = .sized
+        produce(into: &output, limit: limit)
+        return large?.bytesLeft
+    }
+
     func produceChunks(into output: inout [UInt8], limit: Int) -> Bool {
-        isChunked = true
+        framing = .chunk
         produce(into: &output, limit: limit)
         return true
     }
@@ -203,19 +218,20 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, AnswerSource, WebC
         if large?.missing == 0 { refusal = .unreadableAnswer }
         guard let status = refusal ?? (call.isRead ? call.outcome : nil) else { return }
         // Half of a message cannot be taken back.
+        if large?.bytesLeft != nil { return stream?.close() ?? () }
         if large?.hasBegun == true { append(line: [UInt8(ascii: "\n")], to: &output) }
         if status != .ok { append(line: status.jsonLine, to: &output) }
         isFinished = true
     }
 
     private func append(line: [UInt8], to output: inout [UInt8]) {
-        if isChunked { output.appendChunk(line) } else { output += line }
+        if framing == .chunk { output.appendChunk(line) } else { output += line }
     }
 
     private func append(_ reply: GRPCReply, of call: GRPCCall, to output: inout [UInt8]) {
         switch reply {
         case .bytes(let message) where message.count > Self.wholeBytesMax:
-            beginLarge(message, size: message.count, .oneChunk)
+            beginLarge(message, size: message.count, textSize: nil)
         case .bytes(let message):
             do throws(WireError) {
                 append(line: try ResponseWriter.line(message, as: question.route.response), to: &output)
@@ -225,17 +241,22 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, AnswerSource, WebC
             source.released()
         case .part(let part) where large == nil:
             let size = part.prefix(Self.prefixBytes).reduce(0) { $0 << 8 | Int($1) }
-            let isHeld = isChunked && size <= max(Self.oneChunkBytesMax, call.share.scheduler.freeAnswerBytes)
-            beginLarge(Array(part.dropFirst(Self.prefixBytes)), size: size, isHeld ? .oneChunk : .manyChunks)
-        case .part(let part): large?.add(part)
+            let head = Array(part.dropFirst(Self.prefixBytes))
+            let textSize = textSizes.removeFirst().flatMap { events in
+                LineWriter.textSize(ofHead: head, in: question.route.response).map { $0 + events }
+            }
+            beginLarge(head, size: size, textSize: textSize)
+        case .part(let part):
+            large?.add(part)
+            if large?.holdsMessage == false { largeMemory?.resize(to: part.count) }
         }
     }
 
-    private func beginLarge(_ bytes: [UInt8], size: Int, _ chunks: LineWriter.Framing) {
-        large = LineWriter(question.route.response, size: size, isChunked ? chunks : .plain)
+    private func beginLarge(_ bytes: [UInt8], size: Int, textSize: Int?) {
+        large = LineWriter(question.route.response, size: size, textSize: textSize, framing)
         large?.add(bytes)
         guard let share else { return }
-        largeMemory = Reservation(chunks == .oneChunk ? size : bytes.count, of: .answers, for: share)
+        largeMemory = Reservation(large?.holdsMessage == true ? size : bytes.count, of: .answers, for: share)
     }
 
     func closed() { over() }

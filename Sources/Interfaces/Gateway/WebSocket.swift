@@ -27,12 +27,14 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     /// Beyond so many of them only the last ping is answered (RFC 6455 section 5.5.3).
     private static let unreadBytesMax = 1 << 20
     private var lastPing: [UInt8]?
-    /// A line is one frame, as in etcd, because simple clients do not join frames. Beyond this size it is
-    /// not held any longer, and leaves in fragments (RFC 6455 section 5.4).
+    /// A line is one frame, as in etcd, because simple clients do not join frames. The answer of a unary
+    /// call is not measured. Beyond this size it leaves in fragments (RFC 6455 section 5.4).
     private static let frameBytesMax = 8 << 20
     /// The part of the answer's present line that is in no frame yet.
     private var line: [UInt8] = []
     private var isFragmented = false
+    /// What the last frame of `output` lacks. No other frame can be sent meanwhile.
+    private var frameBytesLeft = 0
     /// The memory of `line` and `output`, for an answer that comes in pieces.
     private var memory: Reservation?
     private var isOver = false
@@ -127,7 +129,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         do throws(WebSocketFrames.Ending) {
             while !isOver, let message = try frames.next() { handle(message) }
         } catch {
-            WebSocketFrames.appendClose(error, to: &output)
+            if frameBytesLeft == 0 { WebSocketFrames.appendClose(error, to: &output) }
             leave()
         }
         connection?.requestFlush()
@@ -143,11 +145,11 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
             var request = request
             request.body = message.payload
             application.handle(request, WebResponder(self))
-        case .ping where output.count >= Self.unreadBytesMax: lastPing = message.payload
+        case .ping where output.count >= Self.unreadBytesMax || frameBytesLeft > 0: lastPing = message.payload
         case .ping: WebSocketFrames.append(.pong, message.payload, to: &output)
         case .pong: break
         case .close:
-            WebSocketFrames.appendClose(answering: message.payload, to: &output)
+            if frameBytesLeft == 0 { WebSocketFrames.appendClose(answering: message.payload, to: &output) }
             leave()
         }
     }
@@ -191,7 +193,7 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     func finishStream() {
         if isOver { return }
         appendFrame(isLast: true)
-        WebSocketFrames.appendClose(.normal, to: &output)
+        if frameBytesLeft == 0 { WebSocketFrames.appendClose(.normal, to: &output) }
         leave()
         connection?.requestFlush()
     }
@@ -202,15 +204,29 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
 
     func cut() { connection?.close() }
 
-    private func appendLines(_ bytes: [UInt8]) {
-        var rest = bytes[...]
+    /// `lineBytesLeft` is what the last line lacks, with its line feed.
+    private func appendLines(_ bytes: [UInt8], lineBytesLeft: Int? = nil) {
+        var rest = bytes.dropFirst(frameBytesLeft)
+        output += bytes.prefix(frameBytesLeft)
+        frameBytesLeft -= bytes.count - rest.count
+        answerLastPing()
         while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
             line += rest[..<end]
             appendFrame(isLast: true)
             rest = rest[(end + 1)...]
         }
         line += rest
+        if let lineBytesLeft, !line.isEmpty {
+            frameBytesLeft = lineBytesLeft - 1
+            WebSocketFrames.appendHead(.text, size: line.count + frameBytesLeft, to: &output)
+            output += exchange(&line, with: [])
+        }
         if isFragmented ? !line.isEmpty : !mayHoldLine { appendFrame(isLast: false) }
+    }
+
+    private func answerLastPing() {
+        guard frameBytesLeft == 0, !isOver, let ping = lastPing.take() else { return }
+        WebSocketFrames.append(.pong, ping, to: &output)
     }
 
     /// While memory is short, fragments begin earlier.
@@ -233,13 +249,18 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
     func produce(into output: inout [UInt8], limit: Int) {
         if let source, self.output.count < limit {
             var piece: [UInt8] = []
-            source.produce(into: &piece, limit: limit)
-            appendLines(piece)
+            var lineBytesLeft: Int?
+            if let answer = source as? any AnswerSource {
+                lineBytesLeft = answer.produceLines(into: &piece, limit: limit)
+            } else {
+                source.produce(into: &piece, limit: limit)
+            }
+            appendLines(piece, lineBytesLeft: lineBytesLeft)
             if source.isFinished { finishStream() }
             // A connection that gets no output does not ask again by itself.
             if !piece.isEmpty, self.output.isEmpty { requestFlush() }
         }
-        if let ping = lastPing.take(), !isOver { WebSocketFrames.append(.pong, ping, to: &self.output) }
+        answerLastPing()
         let piece = self.output[writtenBytes...].prefix(limit)
         output += piece
         writtenBytes = piece.endIndex

@@ -23,17 +23,21 @@ enum WebSocketFrames {
     static func append(
         _ opcode: Opcode, _ payload: some Collection<UInt8>, isLast: Bool = true, to output: inout [UInt8]
     ) {
+        appendHead(opcode, size: payload.count, isLast: isLast, to: &output)
+        output += payload
+    }
+
+    static func appendHead(_ opcode: Opcode, size: Int, isLast: Bool = true, to output: inout [UInt8]) {
         output.append((isLast ? 0x80 : 0) | opcode.rawValue)
-        switch payload.count {
-        case ..<126: output.append(UInt8(payload.count))
+        switch size {
+        case ..<126: output.append(UInt8(size))
         case ..<65_536:
             output.append(126)
-            output.appendBigEndian(UInt64(payload.count), bytes: 2)
+            output.appendBigEndian(UInt64(size), bytes: 2)
         default:
             output.append(127)
-            output.appendBigEndian(UInt64(payload.count), bytes: 8)
+            output.appendBigEndian(UInt64(size), bytes: 8)
         }
-        output += payload
     }
 
     static func appendClose(_ ending: Ending, to output: inout [UInt8]) {

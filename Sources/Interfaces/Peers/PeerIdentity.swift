@@ -9,6 +9,8 @@ package struct PeerIdentity: Sendable {
     package var version: String
     /// The version that the member stands for at present (`Membership.toldVersion`).
     package var toldVersion: @Sendable () -> String
+    /// The `Lineage` of its state as text; nil while there is none to be compared.
+    package var lineage: @Sendable () -> String?
     /// The lowest cluster version this member can be part of, `3.0.0`.
     package var minimumVersion: String
     /// The URLs at which others reach this member (--initial-advertise-peer-urls).
@@ -16,7 +18,7 @@ package struct PeerIdentity: Sendable {
 
     package init(
         member: MemberID, cluster: UInt64, version: String, minimumVersion: String, peerURLs: [String],
-        toldVersion: (@Sendable () -> String)? = nil
+        toldVersion: (@Sendable () -> String)? = nil, lineage: @escaping @Sendable () -> String? = { nil }
     ) {
         invariant(
             member.rawValue != 0, "The id of this member is 0, which other members take for no member.")
@@ -24,6 +26,7 @@ package struct PeerIdentity: Sendable {
         self.cluster = cluster
         self.version = version
         self.toldVersion = toldVersion ?? { version }
+        self.lineage = lineage
         self.minimumVersion = minimumVersion
         self.peerURLs = peerURLs
     }

@@ -196,7 +196,8 @@ package struct Restore {
                 if let value = change.value { try transaction.put(change.bucket, change.key, value) }
             }
             let index = position.id.index.rawValue
-            let stamp = HistoryStamp(index: index, term: 1, data: plan.entries[plan.members.count - 1].data)
+            let stamp = HistoryStamp(
+                index: index, term: 1, data: plan.entries[plan.members.count - 1].data, lineage: .restored)
             try transaction.put(.meta, MetaKey.stamp, stamp.record(at: index))
             if let bump {
                 // Without key or value, as etcd leaves it there: HashKV includes it.

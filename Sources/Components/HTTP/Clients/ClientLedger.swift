@@ -144,6 +144,9 @@ extension ClientLedger {
         scheduler.held[.smallRequests] >= halfBudget || scheduler.held[.largeRequests] > halfBudget
     }
 
+    /// True while that also holds in the middle of a large message.
+    var isOverfullOfRequests: Bool { scheduler.held[.smallRequests] >= scheduler.limits.budgetBytes }
+
     /// True while flow control is not enough, because many connections have used their first window.
     var isCrowded: Bool { scheduler.held[.earlyBytes] > halfBudget }
 

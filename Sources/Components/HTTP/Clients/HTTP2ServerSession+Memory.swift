@@ -21,7 +21,8 @@ struct SessionMemory {
 /// its memory. Small requests, pings and resets still pass.
 ///
 /// Nothing here waits for something that waits itself:
-/// 1. A connection that was promised memory for a message is read until that message is whole.
+/// 1. A connection that was promised memory for a message is read until that message is whole, unless it
+///    waits only for its own entries.
 /// 2. An entry ends by its answer or its timeout, whatever its connection does.
 /// 3. A reservation lapses when its client sends nothing.
 extension HTTP2ServerSession {
@@ -153,7 +154,8 @@ extension HTTP2ServerSession {
             hasWaitingMessages && ledger.isCrowded && !hasMuchUnread
             || share.waiting[.log] > 0 && ledger.isFullOfRequests
             || hasManyWaitingForRoom(share) && share.waiting[.log] + share.reservations[.log] > 0
-        let mustPause = isHeavy && memory.promised.isEmpty
+        let mustPause =
+            isHeavy && memory.promised.isEmpty || share.waiting[.log] > 0 && ledger.isOverfullOfRequests
         guard mustPause != memory.isPaused else { return }
         memory.isPaused = mustPause
         guard mustPause else { return host?.resumeReading() ?? () }
@@ -165,7 +167,7 @@ extension HTTP2ServerSession {
     /// `stalledBytes` sums up what clients have sent of messages that they do not finish. Beyond the limit
     /// for one connection such calls are ended.
     func tickMemory(stalledBytes: inout Int) {
-        memory.silentTicks += 1
+        if !memory.isPaused { memory.silentTicks += 1 }
         memory.calmTicks = hasWaitingMessages ? 0 : memory.calmTicks + 1
         for stream in memory.promised where memory.silentTicks > RequestClaim.silentTicksMax {
             stream.claim?.lapse()

@@ -109,6 +109,7 @@ package final class StateMachine {
             let obstacle: InapplicableEntry.Reason?
             do { obstacle = try apply(entry, at: now, into: &results) } catch { throw .keyspace(error) }
             if let obstacle { throw .entry(InapplicableEntry(index: entry.index, reason: obstacle)) }
+            followLineage(entry)
             consistentIndex = entry.index
             consistentTerm = entry.term
             isChanged = true
@@ -222,9 +223,18 @@ package final class StateMachine {
         stamp = state.stamp
     }
 
+    private func followLineage(_ entry: Entry) {
+        if entry.index == LogIndex(1) { membership.lineage = .founded }
+        // The entries that name the founders are the same at every founding.
+        guard membership.lineage.isPending, entry.kind == .normal, !entry.data.isEmpty else { return }
+        membership.lineage = membership.lineage.settled(byRequest: entry.data, at: entry.index.rawValue)
+    }
+
     private func enqueueFlush(after entries: [Entry]) {
         if let last = entries.last(where: { !$0.data.isEmpty }) {
-            stamp = HistoryStamp(index: last.index.rawValue, term: last.term.rawValue, data: last.data)
+            stamp = HistoryStamp(
+                index: last.index.rawValue, term: last.term.rawValue, data: last.data,
+                lineage: membership.lineage)
         }
         // A change of a role also changes the auth revision.
         if !changes.isEmpty { changes += auth.takeUnstoredRoles() }

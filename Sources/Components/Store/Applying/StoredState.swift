@@ -149,6 +149,7 @@ package struct StoredState: Sendable, Equatable {
             members: members, removed: removed, clusterVersion: clusterVersion, downgrade: downgrade,
             refusedLearners: refusedLearners)
         _ = membership.setHasEtcd(hasEtcd)
+        membership.lineage = stamp?.lineage ?? .unknown
         alarms.restore(self.alarms)
         auth.restore(self.auth)
         var attached: [(key: [UInt8], lease: Int64)] = []

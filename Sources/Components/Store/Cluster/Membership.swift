@@ -42,6 +42,7 @@ package final class Membership: Sendable {
     private let role = Atomic(LocalRole.voter)
     /// The value of `expectsEtcd`, which every write reads.
     private let isEtcdExpected = Atomic(false)
+    private let rawLineage = Atomic(Lineage.unknown.rawValue)
 
     package init(localID: MemberID, clusterID: UInt64) {
         self.localID = localID
@@ -49,6 +50,11 @@ package final class Membership: Sendable {
     }
 
     package var clusterID: UInt64 { state.withLock { $0.clusterID } }
+
+    package internal(set) var lineage: Lineage {
+        get { Lineage(rawValue: rawLineage.load(ordering: .relaxed)) }
+        set { rawLineage.store(newValue.rawValue, ordering: .relaxed) }
+    }
 
     /// All members by ascending id.
     package var members: [ClusterMember] {

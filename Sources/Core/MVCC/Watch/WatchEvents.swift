@@ -82,6 +82,10 @@ package protocol WatchSink: AnyObject {
     func room(for watcher: WatcherID) -> Int
     /// Asked before the first part of a delivery of `size` bytes. After false the watcher waits for `resume`.
     func mayBegin(_ watcher: WatcherID, with part: WatchEvents, of size: Int) -> Bool
+    /// The size of events in the form in which the watcher's client gets them; 0 if that is protobuf.
+    func textSize(of part: WatchEvents, for watcher: WatcherID) -> Int
+    /// Tells the sum of `textSize` over all parts, right before the first one is delivered.
+    func announce(textSize: Int, for watcher: WatcherID)
 
     /// Takes events of a watcher: whole revisions, ascending, each once. `revision` belongs into the
     /// response's header. False when the watcher's stream has no room: nothing was taken then, and the
@@ -99,4 +103,6 @@ package protocol WatchSink: AnyObject {
 
 extension WatchSink {
     package func mayBegin(_ watcher: WatcherID, with part: WatchEvents, of size: Int) -> Bool { true }
+    package func textSize(of part: WatchEvents, for watcher: WatcherID) -> Int { 0 }
+    package func announce(textSize: Int, for watcher: WatcherID) {}
 }

@@ -30,8 +30,9 @@ extension WatchHub {
         /// Both readings must give the same bytes, whatever is compacted between them.
         let hasPrevious: Bool
         var cursor: Int64
-        /// The bytes that the first reading has found.
+        /// The bytes that the first reading has found, and their `WatchSink.textSize`.
         var size = 0
+        var textSize = 0
         /// The bytes that the second reading has delivered; nil during the first.
         var sent: Int?
 
@@ -174,6 +175,7 @@ extension WatchHub {
             guard read.hasBegun || sink.mayBegin(id, with: events, of: read.size) else {
                 return block(member.slot, at: member.next)
             }
+            if !read.hasBegun, !events.isEmpty { sink.announce(textSize: read.textSize, for: id) }
             read.sent = sent
             watchers[member.slot]?.isIdle = false
             if !events.isEmpty { sink.deliver(id, revision: header, part: events, of: read.size) }
@@ -184,6 +186,9 @@ extension WatchHub {
                 deliver(into: sink)
             }
         } else {
+            let textSize = events.isEmpty ? 0 : sink.textSize(of: events, for: id)
+            work += textSize
+            read.textSize += textSize
             read.size += events.byteCount
             if isRead { (read.cursor, read.sent) = (read.subs.lowerBound, 0) }
         }

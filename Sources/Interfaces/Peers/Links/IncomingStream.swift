@@ -39,6 +39,8 @@ final class IncomingStream: HTTPExchange {
     private var url = ""
     /// The beginning of the text with which the other member refused the stream.
     private var refusal: (status: Int, text: [UInt8])?
+    /// The lineage of the other member, until this one has its own to compare it with.
+    private var toldLineage: String?
 
     /// The connections in a row that were taken and not answered.
     private(set) var unansweredCount = 0
@@ -151,6 +153,7 @@ final class IncomingStream: HTTPExchange {
             return
         }
         state = .streaming(connection)
+        toldLineage = head.headers.first { $0.isNamed(PeerHeaders.lineage) }?.value
         context.host?.met(peer.id, etcd: PeerHeaders.etcdVersion(head.headers))
         peer.incomingChanged(kind, nil)
     }
@@ -162,6 +165,10 @@ final class IncomingStream: HTTPExchange {
                 unsafe bytes.withUnsafeBytes { unsafe refusal?.text.append(contentsOf: $0) }
             }
             return
+        }
+        if toldLineage != nil, let own = context.identity.lineage(), toldLineage.take() != own {
+            peer.closeOutgoing()
+            return lose(PeerHeaders.lineageMismatch)
         }
         peer.metrics.receivedBytes.add(bytes.byteCount)
         do throws(StreamError) {

@@ -83,6 +83,8 @@ final class Peer {
     /// then.
     var hangs: Bool { !incoming.isEmpty && incoming.allSatisfy { $0.unansweredCount > urls.urls.count } }
 
+    func closeOutgoing() { for stream in outgoing { stream.cut() } }
+
     private func lost(_ stream: OutgoingStream) {
         outgoing.removeAll { $0 === stream }
         if isMember, outgoing.isEmpty { context.links.set(nil, of: id) }
@@ -169,6 +171,11 @@ final class Peer {
         }
     }
 
+    private static let lineageAdvice =
+        "the two members have the same cluster id, but their data is from different foundings or restores. "
+        + "Stop the one with the wrong data, move its --data-dir away, and start it with "
+        + "--initial-cluster-state=auto"
+
     /// Each change is logged once, because a member that is down is dialled ten times a second.
     private func log(_ kind: StreamKind, _ reason: String?) {
         if let reason, reasons[kind] == reason { return }
@@ -185,6 +192,7 @@ final class Peer {
         }
         upStreams.remove(kind)
         metadata["error"] = "\(reason)"
+        if reason == PeerHeaders.lineageMismatch { metadata["advice"] = "\(Self.lineageAdvice)" }
         context.logger.warning(
             wasUp
                 ? "lost TCP streaming connection with remote peer"

@@ -14,6 +14,9 @@ enum PeerHeaders {
     static let programVersion = "X-Program-Version"
     static let minimumVersion = "X-Min-Cluster-Version"
     static let cluster = "X-Etcd-Cluster-Id"
+    /// Tells apart clusters with the same id. etcd does not have this header.
+    static let lineage = "X-Cluster-Lineage"
+    static let lineageMismatch = "cluster history mismatch"
     static let urls = "X-Peerurls"
     static let to = "X-Raft-To"
     /// The format of the snapshot behind the message. etcd does not have this header; its members send a
@@ -52,7 +55,11 @@ enum PeerHeaders {
             WebHeader(programVersion, identity.version), WebHeader(minimumVersion, identity.minimumVersion),
             WebHeader(cluster, String(identity.cluster, radix: 16)),
             WebHeader(urls, identity.peerURLs.joined(separator: ",")), respectsTerms,
-        ]
+        ] + ofLineage(identity)
+    }
+
+    static func ofLineage(_ identity: PeerIdentity) -> [WebHeader] {
+        identity.lineage().map { [WebHeader(lineage, $0)] } ?? []
     }
 
     /// The member that sent a request, when it says so.
@@ -85,6 +92,9 @@ enum PeerHeaders {
         else { return text(412, "incompatible version", identity) }
         guard request.header(cluster) == String(identity.cluster, radix: 16) else {
             return text(412, "cluster ID mismatch", identity)
+        }
+        if let told = request.header(lineage), let own = identity.lineage(), told != own {
+            return text(412, lineageMismatch, identity)
         }
         return nil
     }

@@ -97,9 +97,10 @@ final class RaftPages: WebApplication {
             reportMismatch(from: from, to: request.header(PeerHeaders.to) ?? "")
             return respond(responder, text(412, "to field mismatch"))
         }
+        let own = [versionHeader, PeerHeaders.respectsTerms] + PeerHeaders.ofLineage(context.identity)
         peer.accept(
             kind, of: PeerHeaders.program(request), responder,
-            WebResponse(status: 200, headers: clusterHeader + [versionHeader, PeerHeaders.respectsTerms]))
+            WebResponse(status: 200, headers: clusterHeader + own))
     }
 
     /// The cluster knows this address under another ID. Start scripts such as Bitnami's wait for these words

@@ -24,7 +24,8 @@ extension KVService {
         return reads.reduced(to: bytes ?? scheduler.limits.readAnswerBytes)
     }
 
-    func header(revision: Int64) -> [UInt8] { responder.responses.begin(revision: revision) }
+    /// It has room for `more` and `count`, which follow at once where the pairs are not copied.
+    func header(revision: Int64) -> [UInt8] { responder.responses.begin(revision: revision, reserving: 16) }
 
     func endOfPass() {
         workOfPass = 0

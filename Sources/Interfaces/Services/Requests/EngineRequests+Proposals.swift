@@ -9,9 +9,6 @@ import Wire
 
 /// Proposes requests for the log.
 extension EngineRequests {
-    /// A connection with fewer queued entries is never refused.
-    private static let refusedEntriesMin = 8
-
     /// Makes an entry of the client's request, whose bytes it contains unchanged, and proposes it. `waiter`
     /// gets the answer.
     ///
@@ -39,9 +36,7 @@ extension EngineRequests {
             }
         }
         if let call {
-            guard admit(id, data, hasFewKeys: hasFewKeys, changes: changes, of: call) else {
-                return .tooManyRequests
-            }
+            admit(id, data, hasFewKeys: hasFewKeys, changes: changes, of: call)
         } else {
             context.engine.propose(id, data, hasFewKeys: hasFewKeys)
         }
@@ -49,20 +44,15 @@ extension EngineRequests {
         return nil
     }
 
-    /// Proposes the entry now or in its turn. Returns false if it is refused.
+    /// Proposes the entry now or in its turn.
     ///
     /// Behind the event loop everything is done in the order of arrival, so a write waits for all that was
     /// proposed before it. That is kept short here, where the clients are known. When the queue grows, its
-    /// connections are not read. Entries are refused only if that is not enough.
-    private func admit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool, changes: Int, of call: GRPCCall)
-        -> Bool
-    {
+    /// connections are not read.
+    private func admit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool, changes: Int, of call: GRPCCall) {
         invariant(call.placeInLog == nil, "A call has proposed an entry before its last one was answered.")
         let (share, whole) = (call.share, max(data.count, changes * Cost.change))
         let cost = whole > scheduler.limits.uncountedEntryCostMax ? whole : 0
-        if share.waiting[.log] >= Self.refusedEntriesMin, requestBytes >= 2 * scheduler.limits.budgetBytes {
-            return false
-        }
         call.requestMemory = call.reserveRequest(bytes: data.count)
         if share.admits(cost, of: .log) {
             call.placeInLog = Reservation(cost, of: .log, for: share)
@@ -70,7 +60,6 @@ extension EngineRequests {
         } else {
             call.schedule(QueuedEntry(self, id, data, call), needing: cost, of: .log)
         }
-        return true
     }
 
     fileprivate func submit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {

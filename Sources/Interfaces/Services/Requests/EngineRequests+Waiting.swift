@@ -110,7 +110,9 @@ extension EngineRequests {
         then: @escaping (Value) -> Void
     ) {
         let (refused, limits) = (refusal(of: call, method, refused), scheduler.limits)
-        guard requestBytes < limits.waitingBytesMax + 2 * limits.budgetBytes else {
+        if call.share.waiting[.worker] > 0,
+            call.share.client.held.requestBytes >= limits.waitingBytesMax + 2 * limits.budgetBytes
+        {
             return refused(.tooManyRequests)
         }
         if makesAnswer { call.reserveAnswer(bytes: 0) }
@@ -129,9 +131,6 @@ extension EngineRequests {
             WaitingCall(call, holding: call.reserveRequest(bytes: size), refused: refused, proceed: start),
             needing: makesAnswer ? limits.wholeAnswerBytes : 0, of: .worker)
     }
-
-    /// The requests of all clients that wait for the log or a background thread.
-    var requestBytes: Int { scheduler.held[.smallRequests] + scheduler.held[.largeRequests] }
 
     private func refusal(of call: GRPCCall, _ method: Method, _ own: ((GRPCStatus) -> Void)?)
         -> (GRPCStatus) -> Void

@@ -8,7 +8,7 @@ import Wire
 struct LongResponse {
     enum Form {
         /// One message, whose parts are queued as they come.
-        case streamed
+        case streamed(textSize: Int?)
         /// Messages with at least one event each, and otherwise fewer than `room` bytes of them. All but the
         /// last have `fragment` set.
         case fragments(room: Int)
@@ -26,9 +26,9 @@ struct LongResponse {
         self.head = head
         self.form = form
         missing = size
-        guard case .streamed = form else { return }
+        guard case .streamed(let textSize) = form else { return }
         responder.countSent(.watch, size: head.count + size)
-        call.send(beginning: head, ofMessage: head.count + size)
+        call.send(beginning: head, ofMessage: head.count + size, textSize: textSize)
     }
 
     var isComplete: Bool { missing == 0 }

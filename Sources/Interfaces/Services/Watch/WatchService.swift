@@ -43,6 +43,17 @@ final class WatchService: WatchSink {
         return unsafe stream.takeUnretainedValue().mayBegin(watcher, id: id, with: part, of: size)
     }
 
+    func textSize(of part: WatchEvents, for watcher: WatcherID) -> Int {
+        stream(of: watcher)?.call.textSize(ofElements: part.bytes) ?? 0
+    }
+
+    func announce(textSize: Int, for watcher: WatcherID) { stream(of: watcher)?.announcedTextSize = textSize }
+
+    private func stream(of watcher: WatcherID) -> WatchStream? {
+        guard case .stream(let stream, _) = watchers.router[watcher] else { return nil }
+        return unsafe stream.takeUnretainedValue()
+    }
+
     func deliver(_ watcher: WatcherID, revision: Int64, part: WatchEvents, of size: Int) {
         switch watchers.router[watcher] {
         case .stream(let stream, let id):

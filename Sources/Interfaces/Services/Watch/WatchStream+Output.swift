@@ -125,7 +125,7 @@ extension WatchStream {
     func deliver(_ watcher: WatcherID, id: Int64, revision: Int64, part: WatchEvents, of size: Int) {
         if sending == nil {
             let head = response(revision: revision, id: id)
-            var form = LongResponse.Form.streamed
+            var form = LongResponse.Form.streamed(textSize: announcedTextSize.take())
             if mustFragment(id, size: head.count + size) {
                 form = .fragments(room: service.context.limits.fragmentBytes - head.count - 2)
                 call.reserveAnswer(bytes: service.context.limits.fragmentBytes)

@@ -45,6 +45,8 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     /// Watchers whose events did not fit into the queue, the first one first.
     var blocked: Deque<WatcherID> = []
     var sending: Sending?
+    /// That of the response which is about to begin, if the hub has measured it.
+    var announcedTextSize: Int?
     /// The size of the largest response, by which the queue may exceed its limit.
     var largestResponse = 0
     /// The watchers that are left to end, after the stream has ended.

@@ -144,6 +144,7 @@ final class Member: Sendable {
                 directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
             )
             worker.isFileNeeded = needsFile
+            worker.lineage = { store.membership.lineage }
             var thread = SnapshotThread(
                 worker, keyspace: store.keyspace, switchboard: links.switchboard,
                 metrics: telemetry.metrics.snapshots)

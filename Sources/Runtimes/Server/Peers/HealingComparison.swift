@@ -21,11 +21,8 @@ final class HealingComparison {
     private var awaited = 0
     private var round = 0
     private var notBefore = MonotonicTime(nanoseconds: 0)
-    /// Whether a majority differed in the last round, which the next one has to confirm.
-    private var isSuspect = false
+    private var rounds = HealingRounds()
 
-    /// After so many rounds without a result the member serves all the same: etcd before 3.4 tells no hash.
-    private static let roundsMax = 5
     private static let pause = Duration.seconds(1)
 
     init(
@@ -63,20 +60,17 @@ final class HealingComparison {
 
     private func judge(voterCount: Int, _ healing: Healing) {
         notBefore = .now() + Self.pause
-        let differences = results.compactMap { if case .different(let what, _) = $0 { what } else { nil } }
-        let agreeing = results.count { $0 != .unknown } - differences.count
-        let isOutvoted = differences.count > voterCount / 2
-        if isOutvoted, isSuspect {
-            healing.found(.state(reason: "it differs from a majority of the voters in: \(differences[0])"))
+        switch rounds.judge(results, voterCount: voterCount) {
+        case .undecided: break
+        case .same: pass()
+        case .outvoted(let what):
+            healing.found(.state(reason: "it differs from a majority of the voters in: \(what)"))
+        case .incomparable:
+            logger.warning(
+                "the state could not be compared with that of another member",
+                metadata: ["advice": "run `etcdctl endpoint hashkv --cluster`"])
+            pass()
         }
-        isSuspect = isOutvoted
-        if agreeing > 0, agreeing >= differences.count { return pass() }
-        guard differences.isEmpty else { return round = 0 }
-        guard round >= Self.roundsMax else { return }
-        logger.warning(
-            "the state could not be compared with that of another member",
-            metadata: ["advice": "run `etcdctl endpoint hashkv --cluster`"])
-        pass()
     }
 
     private func pass() {

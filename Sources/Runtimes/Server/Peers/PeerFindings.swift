@@ -1,3 +1,4 @@
+import MVCC
 import Store
 import Synchronization
 
@@ -9,4 +10,11 @@ final class PeerFindings: Sendable {
     let uncompared = Mutex<Healing?>(nil)
     /// The last result of `ClusterVersionPoll`.
     let versions = Mutex(VersionSteering.Poll.unasked)
+
+    /// A member that heals tells none, so that it gets a leader and can be compared with a majority.
+    func toldLineage(of membership: Membership) -> String? {
+        let lineage = membership.lineage
+        guard lineage.isKnown, uncompared.withLock({ $0 == nil }) else { return nil }
+        return String(lineage.rawValue, radix: 16)
+    }
 }

@@ -63,7 +63,8 @@ final class PeersThread {
                 member: store.membership.localID, cluster: store.membership.clusterID, version: Version.etcd,
                 minimumVersion: Version.minimumCluster,
                 peerURLs: configuration.cluster.advertisePeerURLs.map(\.description),
-                toldVersion: { store.membership.toldVersion.text }),
+                toldVersion: { store.membership.toldVersion.text },
+                lineage: { findings.toldLineage(of: store.membership) }),
             settings: PeerSettings(configuration),
             snapshots: SnapshotDirectory(
                 snapshots,

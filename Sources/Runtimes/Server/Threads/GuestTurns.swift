@@ -50,7 +50,7 @@ final class GuestTurns: Sendable {
 
     /// Gives the replica an input, and makes its turn if that is possible. False when its mailbox is full.
     func give(_ input: ReplicaInput, as guest: Guest) -> Bool {
-        guard Self.isLight(input) else { return switchboard.replica.push(input) }
+        guard Self.isWithinGuestLimits(input) else { return switchboard.replica.push(input) }
         guard switchboard.replica.leave(input) else { return false }
         if switchboard.replica.hasLeft, !turnReplica(as: guest) { switchboard.replica.announce() }
         return true
@@ -79,7 +79,7 @@ final class GuestTurns: Sendable {
     private func deliver(_ letters: [Letter], as guest: Guest) {
         for letter in letters {
             switch letter {
-            case .messages(let messages) where Self.isLight(messages):
+            case .messages(let messages) where Self.isWithinGuestLimits(messages):
                 if switchboard.peers.leave(.send(messages)) { continue }
             case .apply(.committed(let entries, let time)):
                 guard let bell = applier(of: entries, beside: letters, guest),
@@ -111,16 +111,16 @@ final class GuestTurns: Sendable {
         return isWriting && switchboard.journalBell.isAsleep ? switchboard.journalBell : nil
     }
 
-    private static func isLight(_ input: ReplicaInput) -> Bool {
+    private static func isWithinGuestLimits(_ input: ReplicaInput) -> Bool {
         switch input {
         case .proposals(let entries): entries.count <= countMax
-        case .messages(let messages): isLight(messages)
+        case .messages(let messages): isWithinGuestLimits(messages)
         case .event(.persisted): true
         default: false
         }
     }
 
-    private static func isLight(_ messages: [Message]) -> Bool {
+    private static func isWithinGuestLimits(_ messages: [Message]) -> Bool {
         var (count, bytes) = (0, 0)
         for message in messages {
             switch message.payload {

@@ -80,6 +80,7 @@ struct HousekeeperThread {
         while !isStopping {
             startWork(at: MonotonicTime.now())
             upkeep.look(at: MonotonicTime.now())
+            store.keyspace.needed.setSpaceShort(links.sizes.current.inUse >= bytesMax / 4 * 3)
             // An answer ends this wait.
             let rest = Self.rest(until: compactor.next, at: MonotonicTime.now())
             links.switchboard.housekeeperBell.wait(timeout: isReady ? rest : Self.eagerInterval)
@@ -150,9 +151,10 @@ struct HousekeeperThread {
     /// A member checks its quota before it proposes a write. This finds what other members have proposed.
     private var isAlarmDue: Bool {
         guard store.alarms.hasGrown, !store.alarms.isActive(.noSpace) else { return false }
-        let size = links.sizes.current
-        return size.inUse >= min(Int64(member.quotaBytes ?? .max), size.capacity)
+        return links.sizes.current.inUse >= bytesMax
     }
+
+    private var bytesMax: Int64 { min(Int64(member.quotaBytes ?? .max), links.sizes.current.capacity) }
 
     private mutating func announce(_ work: Work, _ announcement: Announcement, at now: MonotonicTime) {
         let id = ids.draw()

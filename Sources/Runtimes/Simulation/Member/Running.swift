@@ -72,13 +72,17 @@ final class Running {
         let (engine, serving) = (SimulatedEngine(status), member.cluster.serving)
         let machine = StateMachine(store, booted.state, boot: source) { engine.add(.compacted(through: $0)) }
         if let size = serving.previousBytesMax { machine.previousBytesMax = size }
-        if let patience = serving.patience { store.keyspace.needed.patience = patience }
+        if let patience = serving.patience {
+            store.keyspace.needed.patience = patience
+            store.keyspace.needed.setSpaceShort(true)
+        }
         applyWorker = ApplyWorker(
             settings, machine: machine, status: status,
             snapshots: member.snapshots)
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
             logger: Member.logger)
+        snapshotWorker.lineage = { [membership = store.membership] in membership.lineage }
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
         journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
             try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)

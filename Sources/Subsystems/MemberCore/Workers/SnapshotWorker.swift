@@ -1,5 +1,7 @@
+import Backend
 import Journal
 import Logging
+import MVCC
 import Raft
 import Replication
 
@@ -29,6 +31,8 @@ package struct SnapshotWorker {
     /// Whether the log has recorded a snapshot. From then on it may lack its beginning, and the database can
     /// only be rebuilt from a file. That of an etcd, which a takeover finds, holds no keys.
     package var isFileNeeded = false
+    /// That of the member's state.
+    package var lineage: () -> Lineage = { .unknown }
 
     /// `newest` is the newest file the log has recorded. `snapshotsMax` files are kept; 0 keeps all.
     package init(directory: SnapshotDirectory, newest: SnapshotMetadata?, snapshotsMax: Int, logger: Logger) {
@@ -170,11 +174,22 @@ package struct SnapshotWorker {
         if isThorough { verificationBegan = now }
         do throws(JournalError) {
             let choice = try directory.newest(among: [file], scrutiny: isThorough ? .everything : .ends)
-            if choice.snapshot != nil { return nil }
+            if choice.snapshot != nil {
+                if peers.wasNewestGiven(to: member), !isThorough { return nil }
+                return try isOwn(file) ? nil : "it does not show that it is of this cluster"
+            }
             return choice.rejected.first.map { describe($0.reason) } ?? "it is missing"
         } catch {
             return describe(error)
         }
+    }
+
+    /// The name proves nothing, because an earlier cluster may have made a snapshot at the same position.
+    private func isOwn(_ file: EntryID) throws(JournalError) -> Bool {
+        guard lineage().isKnown else { return true }
+        let contents = try SnapshotContents(path: directory.path(of: file), disk: directory.disk)
+        let record = try contents.value(of: MetaKey.stamp, in: Bucket.meta.name)
+        return record.flatMap { HistoryStamp(record: $0, at: file.index.rawValue) }?.lineage == lineage()
     }
 
     private func purge() {
