@@ -49,7 +49,7 @@ def carry(source: socket.socket, target: socket.socket) -> None:
     delivery.join()
 
 
-class DistantMember(Member):
+class DistantMember(Member):  # type: ignore[misc]  # The helpers of the tests have no types.
     """Its peers reach it through a relay. Many kernels have no netem."""
 
     def __init__(self, cluster: Cluster, name: str) -> None:
@@ -77,7 +77,7 @@ class DistantMember(Member):
         self.relay.server_close()
 
 
-class DistantCluster(Cluster):
+class DistantCluster(Cluster):  # type: ignore[misc]  # The helpers of the tests have no types.
     member_class = DistantMember
 
 

@@ -1,6 +1,7 @@
 """--initial-cluster-state=auto and its companions: a member keeps one command line, whatever happens to it."""
 
 import contextlib
+import datetime
 import json
 import os
 import shutil
@@ -225,9 +226,10 @@ def test_an_archive_is_restored_once_when_all_are_empty_and_agree(tmp_path):
     with Server(OURS, f"--archive-dir={tmp_path}/archive") as source:
         source.start()
         eventually(lambda: "etcd_archive_has_base 1" in source.get("/metrics")[1])
-        for value in ("chosen", "newest"):
+        for revision, value in ((2, "chosen"), (3, "newest")):
+            between = datetime.datetime.now(datetime.UTC).isoformat()
             assert source.etcdctl("put", "k", value)[0] == 0
-        wait_until_archived(source, 3)
+            wait_until_archived(source, revision)
     with AutomaticCluster(*QUICK, f"--restore-from={tmp_path}/archive") as cluster:
         first, second, third = cluster.members
         assert [values(each) for each in cluster.members] == [[b"newest"]] * 3
@@ -247,6 +249,12 @@ def test_an_archive_is_restored_once_when_all_are_empty_and_agree(tmp_path):
         eventually(lambda: any("from revision 3" in line for line in first.logged("m3, which would found cluster")))
         third.stop()
         third.flags.append("--restore-to=2")
+        start(cluster.members)
+        assert [values(each) for each in cluster.members] == [[b"chosen"]] * 3
+
+        for each in cluster.members:
+            each.wipe()
+            each.flags[-1] = f"--restore-to={between}"
         start(cluster.members)
         assert [values(each) for each in cluster.members] == [[b"chosen"]] * 3
 

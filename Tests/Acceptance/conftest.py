@@ -18,6 +18,7 @@ LONGEST = [
     "peer_healing", "archive", "moving_metrics", "crash", "snapshot", "operations_backup", "ends", "doctor",
     "benchmark_watch", "failover", "takeover", "benchmark", "cluster_etcdctl", "advice", "auth", "round_trip",
     "bad_input", "lifecycle", "proxy", "damaged_files", "operations_space", "operations_page", "tls_cluster",
+    "memory_cap", "undo", "console", "automatic", "suggested_commands", "tls_renewal", "tracing", "surroundings",
 ]
 
 # With CI=true a test that is skipped for any other reason fails.

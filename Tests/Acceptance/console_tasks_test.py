@@ -139,10 +139,15 @@ def test_keys_are_found_by_a_part_of_their_name(page, store):
     expect(matches).to_have_count(100)
     click(page, "Search further")
     expect(matches).to_have_count(200)
+    store.put_all(f"/hay/{number:06}" for number in range(100_000))
+    page.get_by_role("searchbox").fill("eedle")
+    expect(matches).to_have_count(1)
+    click(page, "Search further")
+    expect(matches).to_have_count(2)
 
 
 @pytest.mark.release
-def test_a_prefix_is_exported_and_imported_below_another(page, store):
+def test_a_prefix_is_exported_and_imported_below_another(page, store, tmp_path):
     store.put_all(f"/from/many/{number}" for number in range(130))
     store.put(b"/from/\xff", bytes(range(256)))
     store.put("/from/lock", "", lease=store.lease())
@@ -153,6 +158,10 @@ def test_a_prefix_is_exported_and_imported_below_another(page, store):
     visit(page, store, "prefix=/to/")
     expect(page.get_by_role("heading", name="/to/")).to_be_visible()
     click(page, "Import")
+    with open(tmp_path / "large.json", "wb") as file:
+        file.truncate(100_000_001)
+    page.get_by_label("File").set_input_files(file.name)
+    expect(region(page, "Plan")).to_contain_text("at most 100 MB")
     for text, plan in (
             ("[1", "This is no file of Export"),
             (run(etcdctl(store.server, "get", "/to/", "--prefix", "-w", "json")).stdout, "The same1There is nothing"),

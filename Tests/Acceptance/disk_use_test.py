@@ -1,5 +1,6 @@
 """What a member writes and when, and that no answer depends on it. The tests for a release need root."""
 
+import contextlib
 import os
 import time
 from functools import partial
@@ -7,13 +8,15 @@ from functools import partial
 import pytest
 
 from clusters import Cluster
-from damage import PUT, count_keys, flush, put_many
+from damage import PUT, count_keys, flush, put_many, segments
 from devices import device_counts, on_own_device, throttled
 from healing_test import database, scrubbed
 from load import Writers
 from metrics_test import Metrics
+from moving import revert
 from rpc import message, outcome
-from servers import eventually
+from servers import OURS, REAL, eventually
+from tools import run
 
 NEVER = "--backend-batch-interval=1h"
 COMMITS = "etcd_disk_backend_commit_duration_seconds_count"
@@ -84,6 +87,41 @@ def test_the_archive_does_not_wait_for_the_database_with_a_base(tmp_path):
             return any(int(each.stem, 16) > 10 for each in tmp_path.glob("*/*/*.base"))
 
         eventually(has_later_base, 60)
+
+
+def fill_until_reuse(member):
+    """Writes until the last segment is the file of an earlier one, and is nearly all stale."""
+    names = {}
+    with contextlib.ExitStack() as stack:
+        client = stack.enter_context(contextlib.closing(member.client()))
+        for number in range(600):
+            revision = client.kv("Put", PUT(key=b"large", value=b"v" * 1_000_000)).header.revision
+            if number % 5 == 0:
+                client.compact(revision)
+            # The number of an open file is given to no other.
+            file = stack.enter_context(segments(member)[-1].open("rb"))
+            if names.setdefault(os.fstat(file.fileno()).st_ino, file.name) != file.name:
+                return
+    raise AssertionError("no segment was used again")
+
+
+def test_a_segment_is_used_again_and_is_read_after_a_crash_and_by_etcd():
+    with Cluster("--max-wals=3", "--snapshot-count=10", size=1) as cluster:
+        member = settled(cluster.members[0]).downgrade()
+        fill_until_reuse(member)
+        put_many(member, 20)
+        member.kill()
+        assert run("etcd-dump-logs", member.data / "d")[0] == 0
+        assert count_keys(member.start()) == 21 and not list(member.data.rglob("*.broken"))
+        put_many(member, 30)
+        member.stop()
+        assert revert(member, "3.5")[0] == 0
+        member.binary = REAL
+        assert count_keys(member.start()) == 31
+        put_many(member, 40)
+        member.stop()
+        member.binary = OURS
+        assert count_keys(member.start()) == 41
 
 
 @pytest.mark.release

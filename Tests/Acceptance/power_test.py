@@ -92,6 +92,22 @@ def fill_segment(member, room):
     client.close()
 
 
+def reach_reused_segment(cluster, writers):
+    """Fills segments until the last one of each member ends with a table of stale sectors."""
+    def is_reused(member):
+        with segments(member)[-1].open("rb") as file:
+            file.seek(-12, os.SEEK_END)
+            return file.read(4) == b"STAL"
+
+    for _ in range(6):
+        fill_segment(cluster.leader(), room=0)
+        # A snapshot releases the full one.
+        writers.wait_for_more(400, seconds=120)
+        if all(map(is_reused, cluster.members)):
+            return
+    raise AssertionError("no segment was used again")
+
+
 @pytest.mark.parametrize("kind", FILE_SYSTEMS)
 @pytest.mark.parametrize("size", [1, 3])
 @with_own_mounts
@@ -101,9 +117,10 @@ def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(tmp_path, size,
         member.data = folder
     with powered(tmp_path, kind) as disks, cluster:
         with Writers(cluster.members, seed=SEED, timeout=5) as writers:
+            reach_reused_segment(cluster, writers)
             for number in range(ROUNDS):
                 writers.wait_for_more(20, seconds=120)
-                if is_at_end := number % 10 == 1:
+                if is_at_end := number % 12 == 11:
                     fill_segment(cluster.leader(), room=chance.randrange(2000))
                 disks.cut(chance.randrange(1, 15 * size if is_at_end else 150))
                 if chance.randrange(3) == 0:

@@ -208,6 +208,9 @@ class Server:
     def remove(self):
         if self.process is not None and self.process.poll() is None:
             self.kill()
+        elif self.process and self.process.returncode not in (0, -9, -15) and self.log_path.exists():
+            # pytest shows this only for a test that fails, whose cause it often is.
+            print(f"{self.name} had ended with {self.process.returncode}:\n{self.log_text()[-3000:]}")
         if self.owned:
             shutil.rmtree(self.data, ignore_errors=True)
             self.log_path.unlink(missing_ok=True)

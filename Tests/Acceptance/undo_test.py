@@ -345,12 +345,14 @@ def test_the_commands_are_completed_and_take_no_abbreviation_from_those_of_etcd(
 @pytest.mark.release
 def test_a_million_keys_take_little_memory_and_an_interrupted_undo_goes_on(tmp_path):
     count = int(os.environ.get("UNDO_KEYS", "1000000"))
-    with started(OURS) as store:
+    with started(OURS, f"--archive-dir={tmp_path}/archive") as store:
         revision = store.fill(count, bytes(400_000_000 // count))
         store.run("snapshot", "save", tmp_path / "backup.db")
         store.delete()
         # The limit counts the stacks of threads too, and the values alone have 400 MB.
         store.tool[:0] = ["prlimit", "--data=200000000"]
+        eventually(lambda: f"etcd_archive_revision {revision + 1}\n" in store.server.get("/metrics")[1], 300)
+        assert f"{count} to create" in store.undo(f"--to-revision={revision}", "--archive", tmp_path / "archive")
         process = subprocess.Popen(
             [*store.tool, "undo", "/app/", "--prefix", f"--to-revision={revision}", "--limit=1", "--yes"],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)

@@ -22,7 +22,7 @@ class UpgradedMember(MovingMember):
 
     def format(self):
         mark = self.data / "d/member/format"
-        return int(mark.read_text()) if mark.exists() else 1
+        return int(mark.read_text().split()[0]) if mark.exists() else 1
 
 
 class UpgradedCluster(MovingCluster):
@@ -43,9 +43,9 @@ def test_three_members_are_upgraded_with_snapshots_in_both_directions(tmp_path):
             cluster.call("KV", "Put", key=b"large/%d" % number, value=os.urandom(1 << 19))
         identities, (first, second, third) = cluster.ids(), cluster.members
         first.swap()
-        assert [each.format() for each in cluster.members] == [2, 1, 1]
+        assert [each.format() for each in cluster.members] == [3, 1, 1]
         cluster.send_snapshot(second, first)
         cluster.send_snapshot(first, second)
         second.swap()
         third.swap()
-        assert [each.format() for each in cluster.members] == [2, 2, 2] and cluster.ids() == identities
+        assert [each.format() for each in cluster.members] == [3, 3, 3] and cluster.ids() == identities

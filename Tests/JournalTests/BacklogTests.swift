@@ -16,14 +16,14 @@ import Testing
         let preparation = SegmentPreparation(disk: disk, path: "/0.tmp", options: options)
         for _ in 0..<size * 3 / 4 / 4096 { preparation.follow(saveOf: 4096) }
         #expect(try EventLoop(doorbell: try Doorbell()).run { disk.syncedBacklogs.reduce(0, +) == size })
-        disk.close(try preparation.finish())
+        disk.close(try preparation.finish().file)
         #expect(disk.syncedBacklogs.allSatisfy { $0 < 2 << 20 })
     }
 
     @Test func `large saves get no zeros, and a segment that is needed waits for no more`() throws {
         let preparation = SegmentPreparation(disk: disk, path: "/0.tmp", options: LogOptions())
         for _ in 0..<8 { preparation.follow(saveOf: 6 << 20) }
-        disk.close(try preparation.finish())
+        disk.close(try preparation.finish().file)
         #expect(disk.syncedBacklogs.reduce(0, +) <= Limits.fillChunkSize)
     }
 

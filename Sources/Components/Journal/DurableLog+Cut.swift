@@ -4,8 +4,12 @@ extension DurableLog {
     var tail: OpenFile { segments[segments.count - 1].file }
 
     mutating func writeBuffer(to file: OpenFile) throws(JournalError) {
+        var table = reuse.current.take()
+        defer { reuse.current = table }
         do throws(DiskError) {
-            try buffer.withBlocks(of: writeUnit) { [disk] offset, blocks throws(DiskError) in
+            try buffer.withBlocks(of: writeUnit, isTerminated: reuse.staleEnd != nil) {
+                [disk] offset, blocks throws(DiskError) in
+                table?.note(blocks, at: offset)
                 try disk.write(file, at: offset, blocks)
             }
         } catch {
@@ -29,13 +33,14 @@ extension DurableLog {
         try sync(tail)
         var file = try nextSegment()
         do throws(JournalError) {
+            let name = SegmentName(
+                sequence: segments[segments.count - 1].name.sequence + 1, firstIndex: lastIndex + 1)
+            beginTable(ofSegment: name.sequence)
             buffer.beginSegment()
             appendMetadata()
             if hardState != HardState() { buffer.append(hardState) }
             try writeBuffer(to: file)
             try sync(file)
-            let name = SegmentName(
-                sequence: segments[segments.count - 1].name.sequence + 1, firstIndex: lastIndex + 1)
             let path = joined(directory, name.text)
             do throws(DiskError) {
                 try disk.rename(file.path, to: path)
@@ -62,15 +67,22 @@ extension DurableLog {
         guard case .background = options.preparation, preparation == nil,
             buffer.end >= options.segmentSize / Limits.prepareAtOneIn
         else { return }
-        preparation = SegmentPreparation(disk: disk, path: preparedPath, options: options)
+        let spare = removeSpare(to: preparedPath)
+        preparation = SegmentPreparation(disk: disk, path: preparedPath, options: options, spare: spare)
     }
 
     private mutating func nextSegment() throws(JournalError) -> OpenFile {
         do throws(DiskError) {
-            guard let preparation = preparation.take() else {
-                return try SegmentPreparation.prepare(disk: disk, path: preparedPath, options: options)
+            if let preparation = preparation.take() {
+                let (file, staleEnd) = try preparation.finish()
+                reuse.staleEnd = staleEnd
+                return file
             }
-            return try preparation.finish()
+            if let spare = removeSpare(to: preparedPath), let file = try? spare.prepare(disk: disk) {
+                reuse.staleEnd = spare.stale.end
+                return file
+            }
+            return try SegmentPreparation.prepare(disk: disk, path: preparedPath, options: options)
         } catch {
             throw .disk(error)
         }

@@ -19,6 +19,7 @@ import Raft
 /// 4. The log ends after a failed write or sync, because it is then unknown what is on the disk, and a later
 ///    sync that succeeds would prove nothing (the kernel has dropped the changed pages). Every later call
 ///    throws `.stopped`.
+/// 5. In a reused segment every write ends with a length word of zero, at which the readers of etcd stop.
 ///
 /// The log belongs to one thread. It is `Sendable`, so that another thread can create it.
 package struct DurableLog: ~Copyable, Sendable {
@@ -42,6 +43,9 @@ package struct DurableLog: ~Copyable, Sendable {
     /// The index of the newest recorded snapshot. Only segments before it may be released.
     package internal(set) var snapshotted: LogIndex
     var preparation: SegmentPreparation?
+    /// `--max-wals`. Once the log has so many segments, it uses released ones again; with 0 never.
+    package var segmentsMax = 0
+    var reuse = SegmentReuse()
     /// What was written last to `markFile`, which is nil if the log keeps no mark.
     var mark = SyncMark(sequence: 0, reserved: 0, end: 0)
     var markFile: OpenFile?
@@ -147,8 +151,12 @@ package struct DurableLog: ~Copyable, Sendable {
     /// Writes the buffer. The log ends if this fails.
     private mutating func write(synced: Bool) throws(JournalError) {
         do throws(JournalError) {
+            let isFull = buffer.end >= min(options.segmentSize, reuse.staleEnd ?? .max)
+            if isFull {
+                do throws(DiskError) { try dropStaleSectors() } catch { throw JournalError.disk(error) }
+            }
             try writeBuffer(to: tail)
-            if buffer.end >= options.segmentSize {
+            if isFull {
                 try cut()
                 do throws(DiskError) { try markSegment() } catch { throw JournalError.disk(error) }
             } else {

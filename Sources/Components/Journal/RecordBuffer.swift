@@ -15,7 +15,7 @@ package enum RecordKind: UInt64, Sendable {
 /// The end of a segment in memory: the last block, which is not full, and the records appended since.
 ///
 /// Whole blocks are written to the disk, so that the writes can bypass the page cache. The last block is
-/// written again together with the next records. Behind the records it is zero, like the rest of the segment.
+/// written again together with the next records. Behind the records it is zero.
 /// A record is encoded in one pass, without an allocation. It is padded to a multiple of 8 bytes, so that a
 /// length word never lies in two sectors:
 ///
@@ -60,11 +60,13 @@ struct RecordBuffer: ~Copyable, Sendable {
     var newsSize: Int { count - written }
 
     /// Calls `body` with the blocks of `unit` bytes that contain the new records, and with their offset in
-    /// the segment. `unit` divides `Limits.blockSize`.
+    /// the segment. `unit` divides `Limits.blockSize`. If `isTerminated`, a length word of zero is in them.
     mutating func withBlocks<E: Error>(
-        of unit: Int = Limits.blockSize, _ body: (_ offset: UInt64, borrowing RawSpan) throws(E) -> Void
+        of unit: Int = Limits.blockSize, isTerminated: Bool = false,
+        _ body: (_ offset: UInt64, borrowing RawSpan) throws(E) -> Void
     ) throws(E) {
-        let (start, size) = (written / unit * unit, (count + unit - 1) / unit * unit)
+        let (start, size) = (written / unit * unit, (count + (isTerminated ? 8 : 0) + unit - 1) / unit * unit)
+        memory.grow(to: size, keeping: count)
         unsafe memory.bytes[count..<size].initializeMemory(as: UInt8.self, repeating: 0)
         // Nothing is copied, and the pointer is used only during the call. The memory consists of whole
         // blocks and contains `count` bytes.

@@ -99,6 +99,9 @@ extension DurableLog {
             let last = held[held.count - 1].file
             let erasure = try makeAppendable(last, from: end.offset, options: options, disk: disk)
             let buffer = try buffer(ending: last, at: end.offset, checksum: end.checksum, disk: disk)
+            let stale = try onDisk { () throws(DiskError) in
+                try staleSectors(of: last, behind: end.offset, disk: disk)
+            }
             if options.bypassesCache { disk.bypassCache(last) }
             var report = RecoveryReport()
             report.segmentCount = held.count
@@ -106,10 +109,11 @@ extension DurableLog {
             report.offset = end.offset
             report.snapshots = replay.snapshots
             report.repair = repair ?? erasure
-            let log = DurableLog(
+            var log = DurableLog(
                 directory: directory, metadata: metadata, disk: disk, options: options, segments: held,
                 buffer: buffer, hardState: replay.state ?? HardState(), lastIndex: replay.lastIndex,
                 snapshotted: snapshot.index)
+            log.reuse.staleEnd = stale?.end
             return Recovery(replay: replay, report: report, log: log)
         } catch {
             for segment in held { disk.close(segment.file) }

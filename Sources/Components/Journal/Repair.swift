@@ -86,25 +86,36 @@ extension DurableLog {
         }
     }
 
-    /// Writes zeros over everything else from `offset` on. Sectors are written whole, so that a crash
-    /// meanwhile leaves what a torn write could have left.
+    /// The table of a reused segment whose records end at `offset`. What records cover is no table.
+    static func staleSectors(
+        of file: OpenFile, behind offset: UInt64, disk: any Disk
+    ) throws(DiskError) -> StaleSectors? {
+        try StaleSectors(of: file, disk: disk).flatMap { offset < $0.end ? $0 : nil }
+    }
+
+    /// Writes zeros over everything from `offset` on that is neither zero nor stale. Sectors are written
+    /// whole, so that a crash meanwhile leaves what a torn write could have left.
     private static func erase(
         _ file: OpenFile, from offset: UInt64, disk: any Disk,
         beforeWrite: () throws(DiskError) -> Void = {}
     ) throws(DiskError) {
-        let (size, chunk) = (try disk.size(file), UInt64(Limits.readChunkSize))
+        let stale = try staleSectors(of: file, behind: offset, disk: disk)
+        let (size, chunk) = (min(try disk.size(file), stale?.end ?? .max), UInt64(Limits.readChunkSize))
         var position = offset
         var bytes: [UInt8] = []
         while position < size {
             bytes.removeAll(keepingCapacity: true)
             let end = min(size, (position / chunk + 1) * chunk)
             try disk.read(file, at: position, count: Int(end - position), into: &bytes)
-            if unsafe !bytes.span.bytes.isZero {
+            if unsafe !bytes.span.bytes.isZero, unsafe stale?.explains(bytes.span.bytes, at: position) != true
+            {
                 try beforeWrite()
                 try SegmentPreparation.zero(disk: disk, file: file, from: position, to: end)
             }
             position = end
         }
+        guard stale != nil else { return }
+        try SegmentPreparation.zero(disk: disk, file: file, from: offset, to: (offset + 8).wholeBlocks)
     }
 
     /// Removes segments that were prepared and never used. The segments of the log must be locked, so that no

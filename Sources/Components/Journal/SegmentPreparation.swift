@@ -1,7 +1,8 @@
 import Glibc
 import Synchronization
 
-/// Prepares the next segment: reserves its blocks, fills them with zeros, syncs and locks the file.
+/// Prepares the next segment: reserves its blocks, fills them with zeros, syncs and locks the file. Given a
+/// `SpareSegment`, it prepares that instead.
 ///
 /// A write into blocks that are only reserved makes the file system commit its journal at each sync, which
 /// takes 198 us instead of 120 us per batch of 35 KB. A separate thread writes the zeros in small chunks, at
@@ -16,6 +17,7 @@ import Synchronization
     private let disk: any Disk
     private let path: String
     private let options: LogOptions
+    private let spare: SpareSegment?
     /// Counts the chunks that the thread may write.
     private let chunks = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
     /// The bytes of zeros that saves have earned, and that make no whole chunk yet.
@@ -28,7 +30,8 @@ import Synchronization
     private let thread = Mutex<pthread_t?>(nil)
 
     /// Starts the thread. If that fails, `finish` does the work itself.
-    init(disk: any Disk, path: String, options: LogOptions) {
+    init(disk: any Disk, path: String, options: LogOptions, spare: SpareSegment? = nil) {
+        self.spare = spare
         self.disk = disk
         self.path = path
         self.options = options
@@ -47,6 +50,10 @@ import Synchronization
             thread.withLock { $0 = id }
         } else {
             unsafe Unmanaged<SegmentPreparation>.fromOpaque(context).release()
+            if let spare {
+                try? disk.remove(path)
+                disk.close(spare.file)
+            }
         }
     }
 
@@ -64,9 +71,9 @@ import Synchronization
 
     /// Stops the filler and returns its segment, which the caller now owns. A preparation that failed
     /// (or could not start) is done again here, so that the failure reported is the present one.
-    func finish() throws(DiskError) -> OpenFile {
-        if case .success(let file)? = join() { return file }
-        return try Self.prepare(disk: disk, path: path, options: options)
+    func finish() throws(DiskError) -> (file: OpenFile, staleEnd: UInt64?) {
+        if case .success(let file)? = join() { return (file, spare?.stale.end) }
+        return (try Self.prepare(disk: disk, path: path, options: options), nil)
     }
 
     /// Stops the filler and removes what it made.
@@ -87,6 +94,10 @@ import Synchronization
 
     private func run() {
         let result: Result<OpenFile, DiskError>
+        if let spare {
+            result = Result { () throws(DiskError) in try spare.prepare(disk: disk) }
+            return outcome.withLock { $0 = result }
+        }
         do throws(DiskError) {
             result = .success(
                 try Self.prepare(disk: disk, path: path, options: options) { file throws(DiskError) in
@@ -113,8 +124,7 @@ import Synchronization
         do throws(DiskError) {
             guard try disk.lock(file) else { throw DiskError(.lock, path: path, errno: EWOULDBLOCK) }
             if options.bypassesCache { disk.bypassCache(file) }
-            let block = UInt64(Limits.blockSize)
-            let size = (options.segmentSize + block - 1) / block * block
+            let size = options.segmentSize.wholeBlocks
             if disk.canSpare(size, at: path) {
                 try disk.allocate(file, size: size)
                 try zero(disk: disk, file: file, from: 0, to: size, goesOn: goesOn)

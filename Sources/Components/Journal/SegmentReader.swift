@@ -17,6 +17,8 @@ import Raft
 ///    sector is written whole. The same holds for a length word of zero with other bytes behind it in its
 ///    sector.
 ///
+/// In a segment that is used again, a sector among its `StaleSectors` counts as one of zeros.
+///
 /// Everything else is damage, which is reported with its file and offset. etcd does not have the rules 3 and
 /// 4. It cuts the log there, and with it acknowledged entries.
 struct SegmentReader {
@@ -31,6 +33,8 @@ struct SegmentReader {
     private var buffer: [UInt8] = []
     /// The offset in the file of the first byte of the buffer.
     private var bufferOffset: UInt64
+    /// It is read when a record is found wrong.
+    private var loadedStaleSectors: StaleSectors??
 
     /// Reads from `offset` on, where a record begins. `checksum` is the one before that record; it is 0 at
     /// the start of a log.
@@ -79,11 +83,14 @@ struct SegmentReader {
 
     /// Moves behind the first thing from here on that has the form of a record. False if there is none.
     mutating func resume() throws(JournalError) -> Bool {
-        while offset + 8 <= size {
+        let stale = staleSectors()
+        while offset + 8 <= stale?.end ?? size {
             let count = Int(min(size - offset, UInt64(Limits.blockSize)))
             let start = try load(count, at: offset)
             if isZero(start..<(start + count)) {
                 offset += UInt64(count)
+            } else if isStale(at: offset) {
+                offset = (offset + 1).roundedUp(to: Int(Limits.sectorSize))
             } else if try passOver() {
                 return true
             } else {
@@ -96,6 +103,14 @@ struct SegmentReader {
     /// Returns the next record, or nil at the end of the segment. Throws `.torn` if the log may be cut off
     /// here.
     mutating func next() throws(JournalError) -> Record? {
+        do throws(JournalError) { return try read() } catch {
+            if case .disk = error { throw error }
+            guard isLast, isStale(at: offset) else { throw error }
+            return nil
+        }
+    }
+
+    private mutating func read() throws(JournalError) -> Record? {
         guard offset < size else { return nil }
         guard size - offset >= 8 else { throw cutShort }
         let start = try load(8, at: offset)
@@ -144,25 +159,25 @@ struct SegmentReader {
             guard checksum == 0 || checksum == head.checksum else {
                 throw corrupt(stored: head.checksum, computed: checksum)
             }
-            checksum = head.checksum
         } else {
             guard offset > 0 else { throw malformed(.structure) }
             let computed = unsafe crc32c(checksum, buffer.span.bytes.extracting(data))
             guard computed == head.checksum else {
                 let failure = corrupt(stored: head.checksum, computed: computed)
                 if let flip = Self.flippedByte(stored: head.checksum, computed: computed, count: data.count),
-                    !isZero(sector(around: data.lowerBound + flip, in: bytes))
+                    !isUnwritten(sector(around: data.lowerBound + flip, in: bytes))
                 {
                     throw failure
                 }
                 throw tornOrElse(failure, bytes)
             }
-            checksum = computed
         }
         guard unsafe buffer.span.bytes.extracting(bytes.upperBound..<(bytes.upperBound + padding)).isZero
         else {
-            throw malformed(.padding)
+            let isTorn = isLast && isStale(at: bufferOffset + UInt64(bytes.upperBound))
+            throw isTorn ? .torn(path: file.path, offset: offset) : malformed(.padding)
         }
+        checksum = head.checksum
         let record = Record(kind: kind, offset: offset, data: data)
         offset += UInt64(8 + size + padding)
         return record
@@ -218,12 +233,12 @@ struct SegmentReader {
     }
 
     /// Returns `failure`, or `.torn` if a sector of the record was never written.
-    private func tornOrElse(_ failure: JournalError, _ bytes: Range<Int>) -> JournalError {
+    private mutating func tornOrElse(_ failure: JournalError, _ bytes: Range<Int>) -> JournalError {
         guard isLast else { return failure }
         var start = bytes.lowerBound
         while start < bytes.upperBound {
             let sector = sector(around: start, in: bytes)
-            if isZero(sector) { return .torn(path: file.path, offset: offset) }
+            if isUnwritten(sector) { return .torn(path: file.path, offset: offset) }
             start = sector.upperBound
         }
         return failure
@@ -233,6 +248,25 @@ struct SegmentReader {
     private func sector(around position: Int, in bytes: Range<Int>) -> Range<Int> {
         let start = position - Int((bufferOffset + UInt64(position)) % Limits.sectorSize)
         return max(start, bytes.lowerBound)..<min(start + Int(Limits.sectorSize), bytes.upperBound)
+    }
+
+    private mutating func isUnwritten(_ sector: Range<Int>) -> Bool {
+        isZero(sector) || isStale(at: bufferOffset + UInt64(sector.lowerBound))
+    }
+
+    /// A sector that cannot be read is not stale, so what is wrong in it counts as damage.
+    private mutating func isStale(at position: UInt64) -> Bool {
+        guard let stale = staleSectors() else { return false }
+        let start = position - position % Limits.sectorSize
+        var sector: [UInt8] = []
+        try? disk.read(file, at: start, count: Int(Limits.sectorSize), into: &sector)
+        guard sector.count == Limits.sectorSize else { return false }
+        return unsafe stale.contains(sector.span.bytes, at: start)
+    }
+
+    private mutating func staleSectors() -> StaleSectors? {
+        if loadedStaleSectors == nil { loadedStaleSectors = .some(try? StaleSectors(of: file, disk: disk)) }
+        return loadedStaleSectors ?? nil
     }
 
     private func isZero(_ bytes: Range<Int>) -> Bool { unsafe buffer.span.bytes.extracting(bytes).isZero }

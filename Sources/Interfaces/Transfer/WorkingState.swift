@@ -1,6 +1,7 @@
 import Archive
 import Backend
 import Glibc
+import MVCC
 
 /// A state that is complete: a file as it is, or of a data directory the database with everything its log has
 /// committed.
@@ -30,6 +31,15 @@ package final class WorkingState {
         let environment = try backend { () throws(BackendError) in try Environment(path: temporary.database) }
         let count = try LogCatchUp.run(environment, wal: log)
         return WorkingState(StateSource(environment), caughtUp: count, temporary: temporary)
+    }
+
+    /// As `replay`, with the index of keys in files too. No member may run in the process.
+    package static func replayInFiles(
+        _ route: Route, to target: Target, scratch: String, progress: (UInt64) -> Void
+    ) throws -> (WorkingState, Timestamp) {
+        try ScratchMemory.using(scratch) {
+            try replay(route, to: target, scratch: scratch, progress: progress)
+        }
     }
 
     /// Makes the state of a moment of an archive, and returns it with its time. Its files lie in `scratch`

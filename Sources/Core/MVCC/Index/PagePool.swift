@@ -1,7 +1,9 @@
+import Glibc
+
 /// The memory of the key tree: pages, taken from slabs of 1 MiB, and the keys that are too long for a page.
 @safe final class PagePool {
     private static let slabBytes = 1 << 20
-    private var slabs: [UnsafeMutableRawPointer] = unsafe []
+    private var slabs: [(base: UnsafeMutableRawPointer, isMapped: Bool)] = unsafe []
     private var idle: [Page] = []
     private var nextOffset = PagePool.slabBytes
     /// Bytes of the keys that lie outside the pages.
@@ -9,7 +11,15 @@
     /// Pages in use.
     private(set) var pagesInUse = 0
 
-    deinit { for slab in unsafe slabs.indices { unsafe slabs[slab].deallocate() } }
+    deinit {
+        while let slab = unsafe slabs.popLast() {
+            if unsafe slab.isMapped {
+                unsafe munmap(slab.base, Self.slabBytes)
+            } else {
+                unsafe slab.base.deallocate()
+            }
+        }
+    }
 
     /// Bytes taken from the system for pages.
     var footprint: Int { unsafe slabs.count * PagePool.slabBytes + outsideBytes }
@@ -18,11 +28,13 @@
         pagesInUse += 1
         if let page = idle.popLast() { return page }
         if nextOffset == PagePool.slabBytes {
-            unsafe slabs.append(.allocate(byteCount: PagePool.slabBytes, alignment: Page.size))
+            let mapped = unsafe ScratchMemory.map(PagePool.slabBytes)
+            let base = unsafe mapped ?? .allocate(byteCount: PagePool.slabBytes, alignment: Page.size)
+            unsafe slabs.append((base, mapped != nil))
             nextOffset = 0
         }
         defer { nextOffset += Page.size }
-        guard let slab = unsafe slabs.last else {
+        guard let slab = unsafe slabs.last?.base else {
             fatalError("There is no slab to take a page from, although one has just been added.")
         }
         return unsafe Page(slab + nextOffset)

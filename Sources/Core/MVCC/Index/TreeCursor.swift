@@ -6,6 +6,8 @@
     /// Stands before the first key that is not below `key`.
     init(_ tree: KeyTree, from key: UnsafeRawBufferPointer) {
         self.tree = tree
+        // A tree of many millions of keys is no deeper.
+        path.reserveCapacity(6)
         var page = tree.root
         while true {
             let (index, isFound) = unsafe page.search(

@@ -86,7 +86,7 @@ import Glibc
         let bytes = max(GrowingPile.chunkBytes, (size + 4095) & ~4095)
         // Populated at once, the pages cost no fault each.
         let flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE
-        let map = unsafe mmap(nil, bytes, PROT_READ | PROT_WRITE, flags, -1, 0)
+        let map = unsafe ScratchMemory.map(bytes) ?? mmap(nil, bytes, PROT_READ | PROT_WRITE, flags, -1, 0)
         guard let map = unsafe map, unsafe map != MAP_FAILED else {
             fatalError(
                 "The system has no memory for the \(bytes) bytes that the next keys of the index need.")

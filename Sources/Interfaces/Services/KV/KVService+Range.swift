@@ -24,8 +24,7 @@ extension KVService {
         return reads.reduced(to: bytes ?? scheduler.limits.readAnswerBytes)
     }
 
-    /// It has room for `more` and `count`, which follow at once where the pairs are not copied.
-    func header(revision: Int64) -> [UInt8] { responder.responses.begin(revision: revision, reserving: 16) }
+    func header(revision: Int64) -> [UInt8] { responder.responses.begin(revision: revision) }
 
     func endOfPass() {
         workOfPass = 0

@@ -12,6 +12,8 @@ import Wire
 /// 2: every record of the database has a checksum, and those of bucket `key` lie in blocks
 /// (`DatabaseFormat.checked`); `.snap` files may have version 2.
 ///
+/// 3: the last segment of the log may be a reused one (`StaleSectors`). Files of format 2 stay as they are.
+///
 /// A release that stores anything so that an earlier one would misread it raises `newest`, and converts what
 /// it finds of a lower number at start. `member/format` has the number; without that file it is 1. Every
 /// number has an archive in Tests/Acceptance/Formats that each later release must open whole.
@@ -32,12 +34,15 @@ struct DataFormat {
         let path = FormatFile.path(inMember: directory.member)
         let bytes = try disk.beginning(of: path, size: 40) ?? Array("1".utf8)
         let found = String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
-        let flips = zip(bytes, "2\n".utf8).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount }
-        if let number = Int(found), (1...Self.newest).contains(number) {
-            self.number = number
-        } else if bytes.count == 2, flips == 1 {
+        let isFlipped = ["2\n", "3 3\n"].contains { line in
+            bytes.count == line.count
+                && zip(bytes, line.utf8).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount } == 1
+        }
+        if isFlipped {
             // As without the file, the database tells its format, and the file is written anew.
             number = 1
+        } else if let number = Int(found), (1...Self.newest).contains(number) {
+            self.number = number
         } else if Int(found) ?? 0 > Self.newest {
             throw .laterFormat(path: path, found: found)
         } else {

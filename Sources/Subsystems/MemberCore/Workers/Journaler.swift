@@ -8,7 +8,6 @@ import Telemetry
 /// any more.
 package struct Journaler: ~Copyable, Sendable {
     private var log: DurableLog
-    private let walsMax: Int
     /// Counts the bytes of records. The disk only sees whole blocks.
     private let written: Gauge
     private var counted: UInt64 = 0
@@ -19,8 +18,8 @@ package struct Journaler: ~Copyable, Sendable {
 
     /// `walsMax` is the number of segments that are kept; 0 keeps all.
     package init(log: consuming DurableLog, walsMax: Int, written: Gauge) {
+        log.segmentsMax = walsMax
         self.log = log
-        self.walsMax = walsMax
         self.written = written
     }
 
@@ -61,7 +60,7 @@ package struct Journaler: ~Copyable, Sendable {
 
     private mutating func release(_ snapshot: SnapshotMetadata) throws(JournalError) {
         log.release(upTo: snapshot.id.index)
-        _ = try log.purge(maxWALs: walsMax)
+        _ = try log.purge(maxWALs: log.segmentsMax)
     }
 
     /// Syncs the log and closes its segments.
