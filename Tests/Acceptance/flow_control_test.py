@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import signal
 import subprocess
 import time
@@ -233,3 +234,25 @@ def test_writes_of_many_connections_far_beyond_the_budget_are_all_answered():
             connection.send(calls)
         small.process.send_signal(signal.SIGCONT)
         assert all(min(answer_sizes(connection, 200)) > 0 for connection in connections)
+
+
+def test_small_writes_are_held_back_also_in_the_middle_of_a_large_message():
+    with Cluster(f"--max-inflight-bytes={MIB}", "--election-timeout=2000", size=2) as cluster:
+        leader, path = cluster.leader(), b"/etcdserverpb.KV/Put"
+        request = PUT(key=b"k").SerializeToString()
+        calls = b"".join(call(stream, path, request) for stream in range(3, 40_000, 2))
+        cluster.followers()[0].kill()
+        with contextlib.closing(Connection(leader)) as connection:
+            connection.send(
+                frame(HEADERS, END_HEADERS, 1, request_headers(path)) + frame(DATA, 0, 1, b"\0\0\1\0\0\n"))
+            connection.socket.settimeout(1)
+            with contextlib.suppress(TimeoutError):
+                connection.send(calls)
+            wait_until_idle(leader)
+            eventually(lambda: started_puts(leader))
+            assert started_puts(leader) < 10_000
+
+
+def started_puts(server):
+    counted = re.search(r'^grpc_server_started_total\{grpc_method="Put".* (\d+)$', server.get("/metrics")[1], re.M)
+    return int(counted[1])

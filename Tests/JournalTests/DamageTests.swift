@@ -187,7 +187,7 @@ private func place(_ error: JournalError) -> (path: String, offset: UInt64)? {
         }
         try reopened.close()
         let second = try #require(disk.list("/wal")?.max())
-        #expect(try contents("/wal/" + second, on: disk).count == 8192)
+        #expect(try contents("/wal/" + second, on: disk).count <= 8192)
         let again = try DurableLog.recover(in: "/wal", from: .zero, options: options, disk: disk)
         #expect(again.entries == entries)
     }

@@ -157,19 +157,16 @@ import Testing
         #expect(connections[0].answered == 21)
     }
 
-    @Test func `refuses only the heaviest client when holding it back is not enough`() throws {
+    @Test func `refuses nothing of a read that has brought more writes than the budget holds`() {
         member.isStalled = true
         careless.put(bytes: 10, times: 4000)
         careless.exchange(reading: .max)
         modest.put(bytes: 10, times: 5)
         modest.exchange()
-        #expect(member.scheduler.held.bytes < 2 * Self.budget + 100_000)
+        #expect(member.scheduler.held.bytes > 2 * Self.budget && careless.isPaused)
         member.isStalled = false
-        member.serve([careless, modest], passes: 10)
-        let refused = careless.statuses.count { $0 == .tooManyRequests }
-        #expect(refused > 1000 && refused + careless.answered == 4000 && modest.answered == 5)
-        let rows = try member.call(.clients, ClientsRequest(), as: ClientsResponse.self).clients
-        #expect(rows.filter { $0.total.refusals > 0 }.map { text($0.name) } == ["10.0.0.1"])
+        member.serve([careless, modest]) { careless.statuses.count == 4000 }
+        #expect(careless.answered == 4000 && modest.answered == 5)
     }
 
     @Test func `times out what is queued, and takes writes again afterwards`() {
@@ -197,6 +194,9 @@ import Testing
         careless.readsAnswers = true
         member.serve([careless]) { careless.statuses.count == 100 }
         #expect(pause < 60 ? careless.answered == 100 : careless.statuses.contains(.tooManyRequests))
+        let rows = try member.call(.clients, ClientsRequest(), as: ClientsResponse.self).clients
+        #expect(
+            rows.filter { $0.total.refusals > 0 }.map { text($0.name) } == (pause < 60 ? [] : ["10.0.0.1"]))
     }
 
     @Test func `proposes writes that list pairs only as fast as their client reads`() throws {
