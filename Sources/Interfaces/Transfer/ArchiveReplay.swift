@@ -13,14 +13,17 @@ package final class ArchiveReplay {
     private let keyspace: Keyspace
     /// The revision behind which the replay ends, if that is the target.
     private let revision: Int64?
+    private var isForKeysOnly = false
     private var unflushedSize = 0
     /// The time of the last entry that counts.
     private var time: Timestamp
 
     /// Makes the database at `path`, and returns it with the time of its moment.
-    /// `progress` gets the bytes so far.
+    /// `progress` gets the bytes so far. If `isForKeysOnly`, it ends with the entry that makes the revision.
+    /// That spares it the next one, which may be a deletion of millions of keys.
     package static func run(
-        _ route: Route, to target: Target, path: String, progress: (UInt64) -> Void
+        _ route: Route, to target: Target, path: String, isForKeysOnly: Bool = false,
+        progress: (UInt64) -> Void
     ) throws(TransferError) -> (Environment, Timestamp) {
         var done: UInt64 = 0
         try load(route, to: path) { size in
@@ -29,6 +32,7 @@ package final class ArchiveReplay {
         }
         let environment = try backend { () throws(BackendError) in try Environment(path: path) }
         let replay = try ArchiveReplay(environment, base: route.base.header.to, target)
+        replay.isForKeysOnly = isForKeysOnly
         var (goesOn, failure) = (true, nil as TransferError?)
         try archive { () throws(ArchiveError) in
             try route.forEachBatch { batch in
@@ -100,6 +104,7 @@ package final class ArchiveReplay {
     private func apply(_ entry: Entry, upTo revision: Int64) throws(TransferError) -> Bool {
         let (isReached, compacted) = (keyspace.currentRevision == revision, keyspace.compactedRevision)
         if isReached { try flush() }
+        if isReached, isForKeysOnly { return false }
         try machine.applyInMemory([entry])
         return !isReached || (keyspace.currentRevision == revision && keyspace.compactedRevision == compacted)
     }

@@ -33,24 +33,26 @@ package final class WorkingState {
         return WorkingState(StateSource(environment), caughtUp: count, temporary: temporary)
     }
 
-    /// As `replay`, with the index of keys in files too. No member may run in the process.
-    package static func replayInFiles(
+    /// As `replay`, for a caller that reads only keys. Their index lies in files too, so no member may run in
+    /// the process.
+    package static func replayKeys(
         _ route: Route, to target: Target, scratch: String, progress: (UInt64) -> Void
     ) throws -> (WorkingState, Timestamp) {
         try ScratchMemory.using(scratch) {
-            try replay(route, to: target, scratch: scratch, progress: progress)
+            try replay(route, to: target, scratch: scratch, isForKeysOnly: true, progress: progress)
         }
     }
 
     /// Makes the state of a moment of an archive, and returns it with its time. Its files lie in `scratch`
     /// until it is complete, and have no names from then on.
     package static func replay(
-        _ route: Route, to target: Target, scratch: String, progress: (UInt64) -> Void
+        _ route: Route, to target: Target, scratch: String, isForKeysOnly: Bool = false,
+        progress: (UInt64) -> Void
     ) throws(TransferError) -> (WorkingState, Timestamp) {
         let temporary = try TemporaryDirectory(in: scratch)
         defer { withExtendedLifetime(temporary) {} }
         let (environment, time) = try ArchiveReplay.run(
-            route, to: target, path: temporary.database, progress: progress)
+            route, to: target, path: temporary.database, isForKeysOnly: isForKeysOnly, progress: progress)
         return (WorkingState(StateSource(environment)), time)
     }
 }

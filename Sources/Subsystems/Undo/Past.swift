@@ -25,7 +25,7 @@ package struct Past {
         let route = try Catalog(opening: path).route(to: target)
         try SystemDisk().createDirectory(scratch)
         defer { try? SystemDisk().removeDirectory(scratch) }
-        let (state, time) = try WorkingState.replayInFiles(
+        let (state, time) = try WorkingState.replayKeys(
             route, to: target, scratch: scratch, progress: progress)
         var past = try read(state.source, at: nil, range)
         past.archived = (time, route.cluster)
