@@ -146,7 +146,14 @@ def lose_all_volumes(service, writers):
 
 def restart_all(service, _):
     """The value that restores is still set, and must not undo what was written since."""
-    service.node("kubectl delete pods --all")
+    def pods():
+        return set(service.node("kubectl get pods --output jsonpath={..metadata.uid}").split())
+
+    before = pods()
+    # kubectl's own wait may not end when a pod returns at once under its name.
+    service.node("kubectl delete pods --all --wait=false")
+    patiently(lambda: len(pods() - before) == 3)
+    service.node("kubectl wait pods --all --for condition=Ready --timeout 5m")
     service.wait_until_available()
     assert "nothing is fetched" in service.node("kubectl logs etcd-0 --container fetch")
     assert service.call("KV", "Range", key=b"any").header.revision < 2 * 10**9
