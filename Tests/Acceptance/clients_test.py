@@ -2,11 +2,11 @@
 
 import contextlib
 import ctypes
+import itertools
 import json
 import os
 import pathlib
 import re
-import signal
 
 import pytest
 
@@ -145,29 +145,19 @@ def test_many_large_puts_at_once_are_all_answered_in_little_memory():
 
 def test_doctor_names_a_client_that_is_refused():
     with Server(OURS, "--max-inflight-bytes=1048576").start() as server:
-        connections = [Connection(server) for _ in range(60)]
-        put = PUT(key=b"k").SerializeToString()
-        flood = b"".join(call(2 * number + 1, b"/etcdserverpb.KV/Put", put) for number in range(300))
-        with paused(server.process):
-            for connection in connections:
-                connection.send(flood)
+        assert server.etcdctl("put", "k", "v" * 50_000)[0] == 0
+        connection, streams = Connection(server), itertools.count(1, 2)
+        # It reads no answer, so its requests wait until they take 64 MiB.
+        request = RANGE(key=b"k", range_end=b"l" * 15_000).SerializeToString()
 
         def findings():
+            for stream in itertools.islice(streams, 1000):
+                connection.send(call(stream, b"/etcdserverpb.KV/Range", request))
             report = json.loads(run("etcdctl", "doctor", "-w", "json", "--endpoints", server.endpoint)[1])
             return [each for each in report["findings"] if "refuses those of 127.0.0.1:" in each["text"]]
 
-        assert eventually(findings)[0]["next"] == f"etcdctl top --endpoints=http://{server.endpoint}"
-        for connection in connections:
-            connection.close()
-
-
-@contextlib.contextmanager
-def paused(process):
-    process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        process.send_signal(signal.SIGCONT)
+        assert eventually(findings, 60)[0]["next"] == f"etcdctl top --endpoints=http://{server.endpoint}"
+        connection.close()
 
 
 def loops(server):
