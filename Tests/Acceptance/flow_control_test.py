@@ -254,5 +254,5 @@ def test_small_writes_are_held_back_also_in_the_middle_of_a_large_message():
 
 
 def started_puts(server):
-    counted = re.search(r'^grpc_server_started_total\{grpc_method="Put".* (\d+)$', server.get("/metrics")[1], re.M)
+    counted = re.search(r'(?m)^grpc_server_started_total\{grpc_method="Put".* (\d+)$', server.get("/metrics")[1])
     return int(counted[1])

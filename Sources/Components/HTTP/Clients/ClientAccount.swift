@@ -34,9 +34,15 @@ package final class ClientAccount {
     /// Unique among the accounts and records of the ledger.
     package var number: Int { share.number }
 
-    /// Whether its client has taken next to nothing for `HTTPLimits.stallTimeout`.
-    package var hasStoppedReading: Bool {
-        session.map { $0.now >= $0.lastProgress + $0.limits.stallTimeout } ?? false
+    /// When the connection was last found without unread answers.
+    private var lastDrained = MonotonicTime(nanoseconds: 0)
+
+    /// Whether its client has taken next to nothing for `HTTPLimits.stallTimeout`, although it had answers
+    /// to read. It has to be asked at every tick while a call waits.
+    package func hasStoppedReading() -> Bool {
+        guard let session else { return false }
+        if session.unsentBytes == 0 { lastDrained = session.now }
+        return session.now >= max(session.lastProgress, lastDrained) + session.limits.stallTimeout
     }
 
     /// From now on the connection counts for this user, and so does what it has cost in the last second

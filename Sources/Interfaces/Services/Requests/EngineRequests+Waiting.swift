@@ -75,7 +75,7 @@ extension EngineRequests {
         let task = WaitingCall(
             call,
             holding: Reservation(max(size, Self.waitingBytesMin), of: .waitingRequests, for: call.share),
-            isOverdue: { [self, deadline] in now >= deadline && call.account?.hasStoppedReading == true },
+            isOverdue: { [self, deadline] in call.account?.hasStoppedReading() == true && now >= deadline },
             refused: refused,
             proceed: { [responder] turn in
                 // The answer, or the call's own reservation, takes its place.
