@@ -1,5 +1,6 @@
 """Clients that write and watch while a cluster is hurt, and what they know afterwards."""
 
+import contextlib
 import queue
 import random
 import threading
@@ -95,6 +96,30 @@ class Writers:
             client.close()
 
 
+def answers_of(call, client):
+    """Yields the answers of a stream until it ends or fails. Then its client is closed.
+
+    When a server stops just as a stream is opened, Python's gRPC may record the failure and yet never return from
+    reading. So another thread reads, and is left behind in that case.
+    """
+    answers = queue.Queue()
+
+    def read():
+        with contextlib.closing(client), contextlib.suppress(grpc.RpcError):
+            for answer in call:
+                answers.put(answer)
+        answers.put(None)
+
+    threading.Thread(target=read, daemon=True).start()
+    while True:
+        try:
+            yield from iter(lambda: answers.get(timeout=0.5), None)
+            return
+        except queue.Empty:
+            if call.done():
+                return
+
+
 class Watcher:
     """Follows every key through one member, again from where it was when its stream breaks."""
 
@@ -128,13 +153,8 @@ class Watcher:
 
     def _watch(self):
         while not self._stop.is_set():
-            client = connect(self.member)
-            try:
-                self._follow(client)
-            except grpc.RpcError:
-                self._stop.wait(0.05)
-            finally:
-                client.close()
+            self._follow(connect(self.member))
+            self._stop.wait(0.05)
 
     def _follow(self, client):
         requests = queue.Queue()
@@ -144,7 +164,7 @@ class Watcher:
         self._call = client.stream(
             "etcdserverpb.Watch", "Watch", iter(requests.get, None), "WatchRequest", "WatchResponse")
         try:
-            for answer in self._call:
+            for answer in answers_of(self._call, client):
                 if answer.canceled:
                     self.faults.append(f"cancelled: {answer.cancel_reason} at {answer.compact_revision}")
                     return
@@ -154,6 +174,7 @@ class Watcher:
                     self.next = answer.events[-1].kv.mod_revision + 1
         finally:
             requests.put(None)
+            self._call.cancel()
 
     def _take(self, event):
         revision, key = event.kv.mod_revision, event.kv.key
