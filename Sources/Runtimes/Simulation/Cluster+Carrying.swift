@@ -26,9 +26,15 @@ extension Cluster {
         guard let to = place(of: stream.message.to) else { return false }
         trace.event(now, 11, to, stream.metadata.id.index.rawValue)
         var hasArrived = false
-        if network.reaches(from: stream.sender.member, to: to), let running = members[to].running {
+        let isAwaited = !stream.isGivenUp
+        if isAwaited, phase == .wild, !scenario.isOrderly, chance.happens(200) {
+            // A newer snapshot, and the entries after that, may overtake it.
+            stream.isGivenUp = true
+            queue.add(.snapshotArrives(stream), at: now + chance.between(500_000, 4_000_000))
+        } else if network.reaches(from: stream.sender.member, to: to), let running = members[to].running {
             hasArrived = members[to].receive(stream, running)
         }
+        guard isAwaited else { return true }
         queue.add(
             .snapshotSent(stream.sender, to: stream.message.to, hasArrived: hasArrived),
             at: now + chance.between(100, 50_000))

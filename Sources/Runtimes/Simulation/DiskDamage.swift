@@ -73,7 +73,16 @@ struct DiskDamage {
             try? SystemDisk().remove(member.directory.database)
             damageSnapshots(of: member)
         }
-        if part != .state { damageLog(part, of: member, proven: part == .everything ? LogIndex(0) : flushed) }
+        guard part != .state else { return }
+        let before = try? LogOutline(of: member.directory.wal, disk: member.disk)
+        damageLog(part, of: member, proven: part == .everything ? LogIndex(0) : flushed)
+        if part == .logZeroed, let before,
+            let after = try? LogOutline(of: before.directory, disk: member.disk)
+        {
+            member.cluster.referee.expect(
+                after.last == before.last || after.shortfall != nil,
+                "member \(member.place) cannot tell that its log has lost its end")
+        }
     }
 
     /// Flips a bit in every snapshot, except one that a running member is about to install.
@@ -97,11 +106,13 @@ struct DiskDamage {
             for path in part == .log ? segments : [newest] { try? member.disk.remove(path) }
             try? member.disk.syncDirectory(folder)
             return
-        case .logCut: return member.disk.damage(newest) { $0.removeLast($0.count - placeNearEnd(of: $0)) }
-        case .logZeroed:
-            return member.disk.damage(newest) { bytes in
-                for place in placeNearEnd(of: bytes)..<bytes.count { bytes[place] = 0 }
+        case .logCut, .logZeroed:
+            guard let place = try? placeNearEnd(ofLog: folder, on: sound) else { return }
+            member.disk.damage(newest) { bytes in
+                let lost = max(0, bytes.count - place)
+                bytes = bytes.dropLast(lost) + repeatElement(0, count: part == .logCut ? 0 : lost)
             }
+            return
         default:
             for _ in 0..<(part == .logBit ? 1 : 3) { member.disk.damage(chance.pick(segments)) { flip(&$0) } }
         }
@@ -113,8 +124,11 @@ struct DiskDamage {
     }
 
     /// The start of a sector, mostly among the last records, which the database does not have yet.
-    private mutating func placeNearEnd(of bytes: [UInt8]) -> Int {
-        let end = bytes.lastIndex { $0 != 0 } ?? 0
+    /// A segment that is used again has old bytes behind them.
+    private mutating func placeNearEnd(ofLog folder: String, on disk: SimulatedDisk) throws -> Int {
+        var reader = try LogReader(in: folder, disk: disk)
+        var end = 0
+        while let record = try reader.next() { end = Int(record.offset) }
         return max(0, end - chance.below(chance.happens(700) ? 1024 : end + 1)) / 512 * 512
     }
 

@@ -59,7 +59,9 @@ extension Member {
 
     /// Makes one call of the replica worker, delivers its letters, and begins the write that is due.
     func drive(_ running: Running, _ call: () throws(MemberFailure) -> Void) {
+        let (before, voters) = (running.replica.status, running.replica.configuration.voters)
         do { try call() } catch { return end(for: error) }
+        if before.role == .leader { checkCommit(of: running.replica, since: before, by: voters) }
         if isHealing { observeStalemate(running) }
         observeLeadership(running)
         deliver(running)
@@ -74,6 +76,20 @@ extension Member {
         } else if running.replicaWorker.shortPath.isUnderWay {
             endShortPath(running)
         }
+    }
+
+    /// A leader commits only what a majority of the voters has acknowledged. A damaged member may take that
+    /// back within the same turn.
+    private func checkCommit(of replica: Replica, since before: Node.Status, by voters: [MemberID]) {
+        let status = replica.status
+        guard status.committed > before.committed, status.role == .leader, status.term == before.term,
+            replica.configuration.voters == voters, !cluster.members.contains(where: \.isHealing)
+        else { return }
+        let count = replica.progress.count { voters.contains($0.id) && $0.match >= status.committed }
+        cluster.referee.expect(
+            count > voters.count / 2,
+            "member \(place) commits \(status.committed.rawValue), which \(count) of \(voters.count) voters have"
+        )
     }
 
     /// Comes before the delivery, because the chase of leaders cuts them off before their messages are sent.

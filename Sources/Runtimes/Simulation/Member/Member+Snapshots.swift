@@ -156,6 +156,8 @@ final class SnapshotStream {
     let bytes: [UInt8]
     /// Set if the bytes are a bbolt file.
     let tree: [UInt8]?
+    /// True when the sender has given the transfer up, although all its bytes are under way.
+    var isGivenUp = false
 
     init(sender: BootID, message: Message, metadata: SnapshotMetadata, bytes: [UInt8], tree: [UInt8]?) {
         self.tree = tree
