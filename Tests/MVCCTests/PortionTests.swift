@@ -141,6 +141,7 @@ import Testing
         needed.setStalled(stalled, since: 0)
         if isUrgent { needed.makeUrgent(through: 4) }
         #expect(needed.allowsCompaction(at: 2, now: 0) && needed.isOperatorWaiting == isUrgent)
+        #expect(!needed.allowsCompaction(at: 3, now: 0))
         #expect(!needed.allowsCompaction(at: 3, now: seconds * second - 1))
         #expect(!needed.allowsCompaction(at: 4, now: seconds * second) && needed.isHeld(stalled))
         #expect(needed.allowsCompaction(at: 3, now: seconds * second))
@@ -155,9 +156,18 @@ import Testing
         _ = needed.hold(2, mayLapse: isClient)
         if need == "operator" { needed.makeUrgent(through: 3) }
         needed.setSpaceShort(need == "quota")
-        #expect(needed.isOverdue(stalled: .zero, total: .seconds(300)) == (need != "none"))
+        #expect((needed.pressingThrough >= 3) == (need != "none"))
         let allowed = [1000, 1299, 1300].map { needed.allowsCompaction(at: 3, now: $0 * second) }
         #expect(allowed == [false, false, isClient && need != "none"])
+    }
+
+    @Test func `a read that had stalled before the operator came has 2 s to be spooled`() {
+        let needed = NeededRevisions()
+        needed.setStalled(needed.hold(2, mayLapse: true), since: 0)
+        #expect(!needed.allowsCompaction(at: 3, now: 0))
+        needed.makeUrgent(through: 3)
+        #expect(
+            [10, 11, 12].map { needed.allowsCompaction(at: 3, now: $0 * second) } == [false, false, true])
     }
 
     @Test func `a defragmentation finishes the compaction that a stalled read held back`() throws {
@@ -170,7 +180,8 @@ import Testing
         try keyspace.compact(at: 4)
         keyspace.enqueueFlush([], position: 1)
         for _ in 0..<3 { #expect(try flusher.flush().deleted == 0) }
-        try flusher.defragment()
+        pin.setStalled(since: -30 * second)
+        try flusher.defragment(finishesCompactions: true)
         #expect(try keyspace.environment.read().count(.key) == 1 && !pin.isIntact)
     }
 }

@@ -91,7 +91,7 @@ import Testing
     }
 
     @Test(arguments: [EtcdAPI.Method.range, .rangeStream, .watch])
-    func `a physical compaction waits for a client that reads, and 2 s for one that stalls`(
+    func `without a spool a physical compaction waits for a client that reads, and 2 s for one that stalls`(
         method: EtcdAPI.Method
     ) throws {
         let member = try filled(window: 1000)

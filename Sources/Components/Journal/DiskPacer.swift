@@ -10,7 +10,7 @@
 package struct DiskPacer: Sendable {
     /// Work that is done in steps, with pauses between them.
     package enum Work: Hashable, Sendable {
-        case snapshot, archiveBase, backup, compaction, scrub, freeing
+        case snapshot, archiveBase, backup, spool, compaction, scrub, freeing
     }
 
     /// Who waits for a piece of work. The raw value is the share of one core that it may take.

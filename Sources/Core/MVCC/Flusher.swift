@@ -119,19 +119,16 @@ package struct Flusher: ~Copyable {
     var isHeld: Bool { keyspace.isWaitingForDumps }
 
     /// Rewrites the database file without its free pages (`Environment.defragment`). Flush thread;
-    /// applies go on until the tail is full, reads go on.
-    package mutating func defragment() throws(MVCCError) {
+    /// applies go on until the tail is full, reads go on. With `finishesCompactions` it first deletes what
+    /// compactions may delete by now.
+    package mutating func defragment(finishesCompactions: Bool = false) throws(MVCCError) {
         keyspace.writerLock.lock()
         defer { keyspace.writerLock.unlock() }
         _ = try flushInTurn()
-        // Compactions that stalled readers have held back are finished first, or no space would be freed.
         let compacted = keyspace.compactedRevision
-        keyspace.needed.makeUrgent(through: compacted)
-        if keyspace.needed.isOperatorWaiting {
-            while let next = compactions.first, next.revision <= compacted {
-                let report = try flushInTurn()
-                if report.deleted == 0, report.endedCompaction == nil { break }
-            }
+        while finishesCompactions, let next = compactions.first, next.revision <= compacted {
+            let report = try flushInTurn()
+            if report.deleted == 0, report.endedCompaction == nil { break }
         }
         do throws(BackendError) {
             try keyspace.environment.defragment()

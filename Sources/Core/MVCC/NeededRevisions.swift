@@ -2,7 +2,8 @@ import Invariants
 import Synchronization
 
 /// The register of old revisions that reads, hashes and watch hubs still need. A compaction is accepted at
-/// once, but deletes nothing while a lower revision is held here.
+/// once, but deletes nothing while a lower revision is held here. It is *pressing* while an operator waits
+/// for it or space is short. The answers that it waits for are then spooled, which ends their holds.
 ///
 /// It reads no clock. Times are nanoseconds from an origin that all callers share. Invariants:
 /// 1. A hold keeps only what was not compacted when it began. Callers check that under the keyspace's lock.
@@ -13,14 +14,21 @@ package final class NeededRevisions: Sendable {
     package struct Patience: Sendable {
         /// For a client that takes nothing of its answer.
         package var stalled: Duration
-        /// The same while an operator waits for the space. etcdctl gives up after 5 s.
+        /// The same while an operator waits for the space, and the time that its answer has to be spooled.
+        /// etcdctl gives up after 5 s.
         package var stalledIfUrgent: Duration
-        /// For a client that keeps reading, from when the compaction begins to wait. It counts only while an
-        /// operator waits, or space is short.
+        /// For a client that keeps reading an answer that cannot be spooled, while the compaction presses.
         package var total: Duration
 
         package init(stalled: Duration, stalledIfUrgent: Duration, total: Duration) {
             (self.stalled, self.stalledIfUrgent, self.total) = (stalled, stalledIfUrgent, total)
+        }
+
+        /// `pressed` is the time for which a pressing compaction has waited, if one does.
+        fileprivate func isOver(stalled time: Duration, pressed: Duration?, isUrgent: Bool) -> Bool {
+            if time >= stalled { return true }
+            guard let pressed else { return false }
+            return pressed >= total || isUrgent && min(time, pressed) >= stalledIfUrgent
         }
     }
 
@@ -33,7 +41,7 @@ package final class NeededRevisions: Sendable {
         var revision: Int64
         let mayLapse: Bool
         var stalledSince: Int64?
-        var blockingSince: Int64?
+        var pressedSince: Int64?
     }
 
     private struct State {
@@ -44,6 +52,8 @@ package final class NeededRevisions: Sendable {
         var urgentThrough = Int64.min
         var isSpaceShort = false
         var patience = Patience(stalled: .seconds(30), stalledIfUrgent: .seconds(2), total: .seconds(300))
+
+        var pressingThrough: Int64 { isSpaceShort ? .max : urgentThrough }
     }
 
     private let state = Mutex(State())
@@ -63,15 +73,17 @@ package final class NeededRevisions: Sendable {
 
     /// Applies `patience` to a watcher in the middle of a response. Its hub holds one revision for all its
     /// watchers, and gives up each by itself.
-    package func isOverdue(stalled: Duration, total: Duration) -> Bool {
-        let (patience, isSpaceShort) = state.withLock { ($0.patience, $0.isSpaceShort) }
-        if stalled >= patience.stalled || total >= patience.total && isSpaceShort { return true }
-        return (stalled >= patience.stalledIfUrgent || total >= patience.total) && isOperatorWaiting
+    package func isOverdue(stalled: Duration, pressed: Duration?) -> Bool {
+        patience.isOver(stalled: stalled, pressed: pressed, isUrgent: pressed != nil && isOperatorWaiting)
     }
 
+    var pressingThrough: Int64 { state.withLock { $0.pressingThrough } }
+
     /// Whether an urgent compaction is held back.
-    var isOperatorWaiting: Bool {
-        state.withLock { state in state.holds.values.contains { $0.revision < state.urgentThrough } }
+    package var isOperatorWaiting: Bool { isHeld(below: state.withLock { $0.urgentThrough }) }
+
+    func isHeld(below revision: Int64) -> Bool {
+        state.withLock { $0.holds.values.contains { $0.revision < revision } }
     }
 
     /// Keeps the state at `revision`, and all later changes, until `release`.
@@ -100,27 +112,24 @@ package final class NeededRevisions: Sendable {
     /// Does nothing if the hold is released or has lapsed.
     func release(_ ticket: Ticket) { state.withLock { $0.holds[ticket] = nil } }
 
-    func makeUrgent(through revision: Int64) {
+    /// Says that an operator waits for the compactions up to `revision`.
+    package func makeUrgent(through revision: Int64) {
         state.withLock { $0.urgentThrough = max($0.urgentThrough, revision) }
     }
 
     /// Whether a compaction may delete records now. If only overdue reads are in its way, they lapse.
     func allowsCompaction(at revision: Int64, now: Int64) -> Bool {
-        func isOver(_ limit: Duration, since time: Int64?) -> Bool {
-            time.map { .nanoseconds(now - $0) >= limit } ?? false
-        }
-        return state.withLock { state in
-            let patience = state.patience
-            let stalledMax = revision <= state.urgentThrough ? patience.stalledIfUrgent : patience.stalled
-            let isPressing = revision <= state.urgentThrough || state.isSpaceShort
+        state.withLock { state in
+            let (isPressing, isUrgent) = (revision <= state.pressingThrough, revision <= state.urgentThrough)
             let blocking = Array(state.holds.lazy.filter { $0.value.revision < revision })
-            for (ticket, hold) in blocking where hold.blockingSince == nil {
-                state.holds[ticket]?.blockingSince = now
-            }
-            let areOverdue = blocking.allSatisfy { _, hold in
-                hold.mayLapse
-                    && (isOver(stalledMax, since: hold.stalledSince)
-                        || isPressing && isOver(patience.total, since: hold.blockingSince))
+            var areOverdue = true
+            for (ticket, hold) in blocking {
+                let pressedSince = isPressing ? hold.pressedSince ?? now : nil
+                state.holds[ticket]?.pressedSince = pressedSince
+                let isOver = state.patience.isOver(
+                    stalled: .nanoseconds(now - (hold.stalledSince ?? now)),
+                    pressed: pressedSince.map { .nanoseconds(now - $0) }, isUrgent: isUrgent)
+                if !hold.mayLapse || !isOver { areOverdue = false }
             }
             guard areOverdue else { return false }
             for (ticket, _) in blocking { state.holds[ticket] = nil }

@@ -33,6 +33,9 @@ package final class ReadPin: @unchecked Sendable {
         keyspace.needed.setStalled(ticket, since: nanoseconds)
     }
 
+    /// Whether a pressing compaction waits for this pin.
+    package var isPressed: Bool { oldest < keyspace.pressingRevision && keyspace.needed.isHeld(ticket) }
+
     /// True if all selections so far were complete. After the pin has lapsed they may miss keys.
     package var isIntact: Bool { keyspace.compactedRevision <= oldest || keyspace.needed.isHeld(ticket) }
 
@@ -72,6 +75,12 @@ package final class ReadPin: @unchecked Sendable {
 }
 
 extension Keyspace {
+    /// The compactions up to this revision are pressing.
+    var pressingRevision: Int64 { min(compactedRevision, needed.pressingThrough) }
+
+    /// Whether a read, a hash or a watch keeps a compaction from deleting.
+    package var isCompactionHeldBack: Bool { needed.isHeld(below: compactedRevision) }
+
     /// Pins the revisions from this one on, as far as they are not compacted, and at least the current one.
     package func pin(from revision: Int64 = .max) -> ReadPin { lock.read { ReadPin(self, from: revision) } }
 }

@@ -72,6 +72,8 @@ package struct ServicesContext: Sendable {
     /// Told the size of each large entry that this event loop proposes, or 0. Returns how long the next one
     /// has to wait for the disk.
     package var entryPause: @Sendable (_ proposedBytes: Int) -> Duration = { _ in .zero }
+    /// Without it, compactions wait for slow clients as they do when it is full.
+    package var spoolSpace: (any SpoolSpace)?
     package var log: CallLog?
     /// Told of each call when its answer is sent; nil: there are no traces.
     package var trace: (@Sendable (EndedCallReport) -> Void)?

@@ -24,13 +24,14 @@ struct LoopSetup: Sendable {
     private let sockets: Sockets
     private let budget: ConnectionBudget
     private let log: CallLog
+    private let spool: SpoolFiles
     /// Nil unless the member heals after this start.
     private let healing: HealingProgress?
 
     init(
         configuration: ServerConfiguration, store: MemberStore, links: MemberLinks,
         telemetry: MemberTelemetry, security: MemberSecurity, sockets: Sockets, budget: ConnectionBudget,
-        healing: HealingProgress?
+        healing: HealingProgress?, spool: SpoolFiles
     ) {
         self.configuration = configuration
         self.store = store
@@ -40,6 +41,7 @@ struct LoopSetup: Sendable {
         self.sockets = sockets
         self.budget = budget
         self.healing = healing
+        self.spool = spool
         let diagnostics = configuration.diagnostics
         log = CallLog(
             thresholds: CallLog.Thresholds(
@@ -105,6 +107,7 @@ struct LoopSetup: Sendable {
                 $0.pause(afterProposing: bytes, loop: index, of: loopCount, unflushedBytes: lag, at: $1)
             }
         }
+        context.spoolSpace = spool
         context.log = log
         context.refusal = { [status = links.status] in
             status.hasLostDirectory ? .directoryLost : status.hasDiverged ? .diverged : nil

@@ -11,6 +11,7 @@ package enum LongPath: CaseIterable, Sendable {
     case callIsRefused
     case writeIsAnsweredByTheReader
     case rangeComesInChunks
+    case answerIsSpooled
     case pinLapses
     case answerIsCutOff
     case revisionIsSentInParts

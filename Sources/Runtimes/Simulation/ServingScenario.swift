@@ -17,6 +17,7 @@ struct ServingScenario {
     /// Nil leaves these two as the daemon has them.
     var patience: NeededRevisions.Patience?
     var previousBytesMax: Int?
+    var spoolBytes = 0
     /// Whether so few calls may wait for memory that a careless client gets refusals.
     var refusesWaitingCalls = false
 
@@ -76,5 +77,6 @@ struct ServingScenario {
             stalled: tick * chance.pick([4, 10]), stalledIfUrgent: tick * 4,
             total: tick * chance.pick([5, 3_000]))
         http.stallTimeout = tick * chance.pick([20, 600])
+        spoolBytes = chance.pick([0, 500, .max])
     }
 }

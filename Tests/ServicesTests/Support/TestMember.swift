@@ -50,7 +50,7 @@ final class TestMember: SessionHost {
 
     /// `role`: any but `learner`, which serves next to nothing.
     init(
-        window: UInt32 = 0x7000_0000, role: LocalRole = .voter,
+        window: UInt32 = 0x7000_0000, role: LocalRole = .voter, spool: (any SpoolSpace)? = nil,
         _ change: (inout ServicesLimits) -> Void = { _ in }
     ) throws {
         // Members are never freed, and the address space has room for only 128 maps of the usual size.
@@ -79,6 +79,7 @@ final class TestMember: SessionHost {
                     return time
                 }
             })
+        context.spoolSpace = spool
         context.entryPause = { [diskRoom] bytes in
             diskRoom.value.withLock { room in
                 room -= bytes

@@ -27,10 +27,10 @@ package protocol MessageReader: AnyObject {
 }
 
 extension MessageReader {
-    /// Appends the ready bytes to a message that is collected whole.
-    package func drain(onto message: inout [UInt8]) throws(MVCCError) {
+    /// Appends the ready bytes, or the first `count` of them, to `message`.
+    package func drain(onto message: inout [UInt8], upTo count: Int = .max) throws(MVCCError) {
         let start = message.count
-        message += repeatElement(0, count: readyBytes)
+        message += repeatElement(0, count: min(count, readyBytes))
         // The buffer does not leave the closure.
         try unsafe message.withUnsafeMutableBufferPointer { (all) throws(MVCCError) in
             _ = try unsafe drain(into: .init(rebasing: UnsafeMutableRawBufferPointer(all)[start...]))

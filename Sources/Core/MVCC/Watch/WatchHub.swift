@@ -166,6 +166,12 @@ package final class WatchHub {
         follow(id.slot, from: next)
     }
 
+    /// Whether a pressing compaction waits for what is kept for a watcher.
+    package func isPressed(_ id: WatcherID) -> Bool {
+        guard live(id) != nil, let revision = details[id.slot]?.keptFrom else { return false }
+        return revision <= reader.keyspace.pressingRevision
+    }
+
     /// Lets compactions delete what a watcher has still to get of a delivery in parts. It is for one whose
     /// client has not read for long.
     package func stopKeeping(for id: WatcherID) {

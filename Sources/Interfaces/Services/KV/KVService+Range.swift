@@ -32,7 +32,7 @@ extension KVService {
     }
 
     func tick() {
-        for read in pausedReads.values { read.followConnection() }
+        pausedReads.forEachStream(isWaiting: { $0.wantsSpool }) { $0.tick() }
     }
 
     func range(_ call: GRPCCall, _ bytes: borrowing RawSpan) {

@@ -9,7 +9,8 @@ import Store
 /// Drives the `MessageReader` of one call. Its first steps run at once, and most reads end there. The others
 /// take turns in the `Scheduler`, and pause whenever their client has not taken what is ready.
 ///
-/// It reserves all its working memory before the first step, so it never waits for memory.
+/// It reserves all its working memory before the first step, so it never waits for memory. When a
+/// pressing compaction waits for it, it goes on without its client, by a `SpoolingReader`.
 final class ReadTask: ScheduledTask, MessageSource {
     enum Request {
         /// `since` is when the loop took it up.
@@ -32,13 +33,18 @@ final class ReadTask: ScheduledTask, MessageSource {
     /// Both are nil when the answer is sent, given up or failed.
     private var reader: (any MessageReader)?
     private var memory: Reservation?
-    /// When its client last took bytes. It is nil while the task runs or is queued.
-    private var pausedSince: MonotonicTime?
+    /// True while the task neither runs nor is queued.
+    private var isPaused = false
+    private var isSpooling = false
+    /// When its client last took bytes. It is nil while the client waits for the member.
+    private var stalledSince: MonotonicTime?
     /// True while the call holds this task as its message.
     private var isSending = false
     private var becameReady: (() -> Void)?
     private var collected: [UInt8] = []
     private(set) var size = 0
+    /// The bytes of the present message that the call has not taken.
+    private var unsent = 0
 
     init(
         _ service: KVService, _ call: GRPCCall, _ request: Request, _ reader: any MessageReader,
@@ -71,6 +77,7 @@ final class ReadTask: ScheduledTask, MessageSource {
     }
 
     func resume(_ turn: inout Turn) -> Bool {
+        if isSpooling { followConnection() }
         turn.cost += step(workMax: .max) * Cost.key
         return !pauseIfBlocked()
     }
@@ -88,7 +95,7 @@ final class ReadTask: ScheduledTask, MessageSource {
 
     /// Returns the units of work.
     private func step(workMax: Int) -> Int {
-        invariant(pausedSince == nil, "A read was resumed while it waits for its client.")
+        invariant(!isPaused, "A read was resumed while it waits for its client.")
         if !call.isOpen, !isSending { end() }
         guard let reader, reader.canAdvance else { return 0 }
         defer { if readyBytes > 0 { becameReady.take()?() } }
@@ -109,22 +116,50 @@ final class ReadTask: ScheduledTask, MessageSource {
         if reader.canAdvance { return false }
         invariant(isSending, "A read waits for a client that has been sent nothing.")
         service.pausedReads[call.id] = self
-        setPaused(since: service.requests.now)
+        isPaused = true
+        setStalled(since: stalledSince ?? service.requests.now)
         return true
     }
 
-    private func setPaused(since time: MonotonicTime?) {
-        if time != pausedSince { reader?.pin.setStalled(since: time?.nanoseconds) }
-        pausedSince = time
+    private func resumeIfUnblocked() {
+        guard isPaused, reader?.canAdvance == true else { return }
+        isPaused = false
+        service.pausedReads[call.id] = nil
+        call.schedule(self)
+    }
+
+    private func setStalled(since time: MonotonicTime?) {
+        if time != stalledSince { reader?.pin.setStalled(since: time?.nanoseconds) }
+        stalledSince = time
     }
 
     /// A client that is busy with the other answers of its connection has not stalled.
-    func followConnection() {
-        if let pausedSince, let time = call.progressAhead { setPaused(since: max(pausedSince, time)) }
+    private func followConnection() {
+        if let stalledSince, let time = call.progressAhead { setStalled(since: max(stalledSince, time)) }
+    }
+
+    /// Whether `tick` may resume the task.
+    var wantsSpool: Bool { isSpooling || reader?.pin.isPressed == true }
+
+    /// Has to be called at every tick while the task is paused.
+    func tick() {
+        followConnection()
+        guard wantsSpool, let reader, let stalledSince, let space = service.context.spoolSpace else { return }
+        if service.requests.now - stalledSince >= service.context.keyspace.needed.patience.stalled {
+            // Nothing else would ever free the spool of such a call.
+            if isSpooling, call.mayStall { fail(ReadError(.compacted(reader.pin.currentRevision))) }
+            return
+        }
+        if !isSpooling, unsent > 0 {
+            isSpooling = true
+            let pieceBytes = service.context.limits.reads.copiedBytesMax
+            self.reader = SpoolingReader(reader, unsent: unsent, pieceBytes: max(1, pieceBytes), in: space)
+        }
+        resumeIfUnblocked()
     }
 
     private func deliver(_ size: Int, from reader: any MessageReader) throws(MVCCError) {
-        self.size = size
+        (self.size, unsent) = (size, size)
         let responder = service.responder
         if case .lookup(let done) = request {
             memory?.resize(to: requestBytes + reader.workingBytes + size)
@@ -184,7 +219,8 @@ final class ReadTask: ScheduledTask, MessageSource {
     private func end() {
         reader.take()?.pin.release()
         memory = nil
-        if pausedSince.take() != nil { service.pausedReads[call.id] = nil }
+        if isPaused { service.pausedReads[call.id] = nil }
+        isPaused = false
     }
 
     /// After a failure `fill` is to be called, which tells of it.
@@ -201,12 +237,9 @@ final class ReadTask: ScheduledTask, MessageSource {
             fail(ReadError(error))
             return 0
         }
-        guard pausedSince != nil else { return count }
-        setPaused(since: reader.canAdvance ? nil : service.requests.now)
-        if pausedSince == nil {
-            service.pausedReads[call.id] = nil
-            call.schedule(self)
-        }
+        unsent -= count
+        resumeIfUnblocked()
+        setStalled(since: isPaused || isSpooling && reader.readyBytes > 0 ? service.requests.now : nil)
         return count
     }
 

@@ -4,7 +4,7 @@ import MVCC
 import Wire
 
 /// A WatchResponse whose events come in parts, or are too large to be copied for each watcher. Nothing else
-/// may be sent on its stream until it is complete.
+/// may be sent on its stream until all of it is queued.
 struct LongResponse {
     enum Form {
         /// One message, whose parts are queued as they come.
@@ -20,6 +20,8 @@ struct LongResponse {
     private var missing: Int
     /// The events of the next message.
     private var gathered: [UInt8] = []
+    /// The parts or messages for which the queue had no room. Nil until a compaction presses.
+    var spool: Spool?
 
     /// `head`: the fields before the events, which have `size` bytes.
     init(head: [UInt8], size: Int, _ form: Form, to call: GRPCCall, _ responder: Responder) {
@@ -31,29 +33,52 @@ struct LongResponse {
         call.send(beginning: head, ofMessage: head.count + size, textSize: textSize)
     }
 
+    /// Whether all its events have come.
     var isComplete: Bool { missing == 0 }
+    var hasSpooled: Bool { spool?.isEmpty == false }
 
-    mutating func add(_ part: WatchEvents, to call: GRPCCall, _ responder: Responder) {
+    /// `isQueueFull` sends the part to the spool, if there is one.
+    mutating func add(_ part: WatchEvents, to call: GRPCCall, isQueueFull: Bool, _ responder: Responder) {
+        func pass(_ piece: [UInt8]) {
+            if hasSpooled || isQueueFull && spool != nil {
+                spool?.append(piece)
+            } else {
+                queue(piece, in: call, responder)
+            }
+        }
         let bytes = part.bytes
         missing -= bytes.count
         switch form {
-        case .streamed: return call.send(part: bytes)
+        case .streamed: return pass(bytes)
         case .fragments(let room):
             var start = 0
             for end in part.ends {
-                if !gathered.isEmpty, gathered.count + end - start >= room { send(to: call, responder) }
+                if !gathered.isEmpty, gathered.count + end - start >= room { pass(endFragment()) }
                 gathered += bytes[start..<end]
                 start = end
             }
         }
-        if isComplete { send(isLast: true, to: call, responder) }
+        if isComplete { pass(endFragment(isLast: true)) }
     }
 
-    private mutating func send(isLast: Bool = false, to call: GRPCCall, _ responder: Responder) {
+    /// Moves one fragment, or a part of up to `count` bytes, from the spool to the queue. Returns false if
+    /// the spool cannot be read.
+    mutating func unspool(upTo count: Int, to call: GRPCCall, _ responder: Responder) -> Bool {
+        let count = if case .streamed = form { count } else { Int.max }
+        guard let piece = spool?.removeFirst(upTo: count) else { return false }
+        queue(piece, in: call, responder)
+        return true
+    }
+
+    private func queue(_ piece: [UInt8], in call: GRPCCall, _ responder: Responder) {
+        if case .streamed = form { call.send(part: piece) } else { responder.send(call, .watch, piece) }
+    }
+
+    private mutating func endFragment(isLast: Bool = false) -> [UInt8] {
         var message = head
         message.appendField(WatchResponse.Field.fragment, !isLast)
         message += gathered
         gathered = []
-        responder.send(call, .watch, message)
+        return message
     }
 }

@@ -132,7 +132,7 @@ final class WatchService: WatchSink {
 
     func tick() {
         if watchers.hub.count > 0 { watchers.haveWork = true }
-        streams.forEachStream(isWaiting: { $0.isWaiting }) { $0.tick(self) }
+        streams.forEachStream(isWaiting: { $0.isWaiting || $0.sending != nil }) { $0.tick(self) }
     }
 
     func endAll(_ status: GRPCStatus) {

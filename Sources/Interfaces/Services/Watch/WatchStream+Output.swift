@@ -14,10 +14,13 @@ extension WatchStream {
 
     /// A response that is partly sent, and what waits for its end.
     struct Sending {
-        let watcher: WatcherID
+        /// Nil when the hub has delivered all events, and the last ones wait in the spool.
+        var watcher: WatcherID?
         var response: LongResponse
-        let began: MonotonicTime
+        /// When the queue last took a part.
         var lastPart: MonotonicTime
+        /// Since when a pressing compaction waits for the watcher.
+        var pressedSince: MonotonicTime?
         var isBlocked = false
         var answers: [[UInt8]] = []
         var answerBytes = 0
@@ -44,7 +47,10 @@ extension WatchStream {
 
     /// After 0 the watcher is resumed when the client has read.
     func room(for watcher: WatcherID) -> Int {
-        let room = room
+        if sending?.watcher == watcher, sending?.response.spool?.hasRoom == true {
+            return limits.sharedEventBytesMin
+        }
+        let room = sending?.response.hasSpooled == true ? 0 : room
         guard room > 0, call.isOpen, sending == nil && !awaitsMemory || sending?.watcher == watcher else {
             block(watcher)
             return 0
@@ -109,14 +115,6 @@ extension WatchStream {
     /// More than the fields before the events of a response.
     private static let headBytesMax = 64
 
-    /// Whether compactions need no longer leave alone what a long response has still to send.
-    func isOverdue(_ sending: Sending) -> Bool {
-        let (now, progress) = (
-            service.requests.now, max(sending.lastPart, call.progressAhead ?? sending.lastPart)
-        )
-        return service.context.keyspace.needed.isOverdue(stalled: now - progress, total: now - sending.began)
-    }
-
     private func mustFragment(_ id: Int64, size: Int) -> Bool {
         size >= service.context.limits.fragmentBytes && watching[id]?.mayFragment == true
     }
@@ -136,16 +134,30 @@ extension WatchStream {
             sending = Sending(
                 watcher: watcher,
                 response: LongResponse(head: head, size: size, form, to: call, service.responder),
-                began: service.requests.now, lastPart: service.requests.now)
+                lastPart: service.requests.now)
         }
         guard var sending = sending.take() else { return }
         invariant(sending.watcher == watcher, "Events were put into the response of another watcher.")
         service.responder.counters.events += UInt64(part.count)
-        sending.lastPart = service.requests.now
-        sending.response.add(part, to: call, service.responder)
-        guard sending.response.isComplete else { return self.sending = sending }
+        sending.response.add(part, to: call, isQueueFull: room == 0, service.responder)
+        if sending.response.hasSpooled {
+            call.expectDrained()
+        } else {
+            sending.lastPart = service.requests.now
+        }
+        if sending.response.isComplete {
+            (sending.watcher, sending.pressedSince) = (nil, nil)
+            if watching[id]?.watcher != watcher { service.watchers.end(watcher) }
+        }
+        self.sending = consume sending
+        endSendingIfQueued()
+    }
+
+    /// Lets the stream go on if the whole response is in the queue.
+    func endSendingIfQueued() {
+        guard sending?.watcher == nil, sending?.response.hasSpooled == false, let sending = sending.take()
+        else { return }
         call.reserveAnswer(bytes: 0)
-        if watching[id]?.watcher != watcher { service.watchers.end(watcher) }
         for answer in sending.answers { send(answer) }
         if !blocked.isEmpty { schedule() }
     }

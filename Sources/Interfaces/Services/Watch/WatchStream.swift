@@ -197,10 +197,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     /// Cancels a watcher whose next event is compacted. The header of this answer has no revision, as in
     /// etcd.
     func compacted(_ watcher: WatcherID, id: Int64, compactRevision: Int64) {
-        // Half of a response cannot be taken back. The client asks again, and hears of the compaction then.
-        if sending?.watcher == watcher {
-            return end(GRPCStatus(.unavailable, GRPCStatus(.compacted).message), because: .clientTooSlow)
-        }
+        if sending?.watcher == watcher { return abandonResponse() }
         watching[id] = nil
         compactedIDs.insert(id)
         service.responder.noteWatches(1, of: call, .compacted)
@@ -240,14 +237,10 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     }
 
     private func resumeWatchers(atMost limit: Int) -> Int {
+        if sending != nil { return 1 + continueSending() / Self.watcherCost }
         guard room > 0 else {
             call.expectDrained()
             return 0
-        }
-        if let sending {
-            if sending.isBlocked { service.watchers.resume(sending.watcher) }
-            self.sending?.isBlocked = false
-            return 1
         }
         if awaitsMemory { return 0 }
         let count = min(limit, blocked.count)
@@ -265,9 +258,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         }
         call.resumeInput()
         grant = nil
-        if let sending, isOverdue(sending) {
-            service.watchers.hub.stopKeeping(for: sending.watcher)
-        }
+        if sending != nil { reviewSending() }
         looksLeft = Self.looksPerTick
         if progressRequests > 0 { reportProgress() }
         if notifying == nil, service.requests.now >= progressDue {
@@ -297,7 +288,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     private func forgetWatchers(_ reason: EndReason) {
         service.responder.noteWatches(watching.count, of: call, reason)
         account?.countEnded(watches: watching.count)
-        if let sending = sending.take() { service.watchers.end(sending.watcher) }
+        if let watcher = sending.take()?.watcher { service.watchers.end(watcher) }
         if (2...Self.fewWatchers).contains(watching.count) {
             // The order shows in that of later events, and must not depend on hashes in a simulated run.
             for (_, watched) in watching.sorted(by: { $0.key < $1.key }) {

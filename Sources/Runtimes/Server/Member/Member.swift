@@ -98,7 +98,8 @@ final class Member: Sendable {
         let setup = LoopSetup(
             configuration: configuration, store: store, links: links, telemetry: telemetry,
             security: security, sockets: sockets, budget: budget,
-            healing: progress.isUnderWay ? progress : nil)
+            healing: progress.isUnderWay ? progress : nil,
+            spool: SpoolFiles(in: directory.snapshots, logger: telemetry.logger))
         for index in 0..<loopCount { try threads.start("loop-\(index)") { setup.runLoop(index) } }
     }
 

@@ -28,6 +28,8 @@ struct FlushThread: ~Copyable {
     private var waitingSnapshots = 0
     private var waitingMaintenance: [MaintenanceInput] = []
     private var waitingDefragmentations: [UInt64] = []
+    /// Until then they wait for readers that hold a compaction back, or they would free no space.
+    private var readersDeadline: MonotonicTime?
     private var isStopping = false
     private var isCompacting = false
     /// When the next slice of a compaction may begin.
@@ -62,8 +64,9 @@ struct FlushThread: ~Copyable {
     consuming func run() {
         var batch: [FlushInput] = []
         flush()
+        defragment()
         while !isStopping {
-            let due = [flushDue(), isCompacting ? sliceDue : nil].compactMap(\.self).min()
+            let due = [flushDue(), isCompacting ? sliceDue : nil, readersDeadline].compactMap(\.self).min()
             switchboard.flushBell.wait(timeout: due.map { $0 - MonotonicTime.now() })
             switchboard.flush.drain(into: &batch)
             for input in batch { take(input) }
@@ -73,6 +76,7 @@ struct FlushThread: ~Copyable {
                 compact()
             }
             batch.removeAll(keepingCapacity: true)
+            defragment()
         }
     }
 
@@ -110,7 +114,9 @@ struct FlushThread: ~Copyable {
         case .forSnapshot: waitingSnapshots += 1
         case .forMaintenance(let id, let operation): waitingMaintenance.append(.flushed(id: id, operation))
         case .forArchive: break
-        case .defragment(let id): waitingDefragmentations.append(id)
+        case .defragment(let id):
+            waitingDefragmentations.append(id)
+            pressReaders()
         case .stop: isStopping = true
         }
     }
@@ -136,7 +142,6 @@ struct FlushThread: ~Copyable {
         waitingSnapshots = 0
         for answer in waitingMaintenance { switchboard.deliver(answer, to: switchboard.maintenance) }
         waitingMaintenance.removeAll()
-        defragment()
     }
 
     /// Tries again while the disk is full. A failed transaction leaves nothing in the database, the log has
@@ -174,14 +179,27 @@ struct FlushThread: ~Copyable {
                 + "all of it. Check the disk and start the member again")
     }
 
+    private mutating func pressReaders() {
+        let keyspace = demand.keyspace
+        guard readersDeadline == nil, keyspace.isCompactionHeldBack else { return }
+        keyspace.needed.makeUrgent(through: keyspace.compactedRevision)
+        readersDeadline = .now() + keyspace.needed.patience.stalledIfUrgent + .milliseconds(500)
+    }
+
     private mutating func defragment() {
+        if let readersDeadline, .now() < readersDeadline, !isStopping,
+            demand.keyspace.needed.isOperatorWaiting
+        {
+            return
+        }
+        let hasWaited = readersDeadline.take() != nil
         for id in waitingDefragmentations {
             metrics.disk.defragsInFlight.set(true)
             defer { metrics.disk.defragsInFlight.set(false) }
             let (began, before) = (MonotonicTime.now(), sizes.current)
             logger.info("defragmenting", metadata: fields(before))
             do throws(MVCCError) {
-                try flusher.defragment()
+                try flusher.defragment(finishesCompactions: hasWaited)
                 let time = MonotonicTime.now() - began
                 metrics.disk.defragDuration.observe(time)
                 publishSizes()

@@ -1,5 +1,6 @@
 import EtcdAPI
 import Logging
+import MVCC
 import MemberCore
 import Net
 import Peers
@@ -29,7 +30,9 @@ final class Reclaimer {
 
     func tick(now: MonotonicTime) {
         guard !isBusy, now >= askDue, tools.links.status.engineStatus.leader != nil else { return }
-        let claims = now >= reclaimDue && tools.upkeep.isReclaimDue
+        // No reader is hurried for work that can wait.
+        let claims =
+            now >= reclaimDue && tools.upkeep.isReclaimDue && !tools.store.keyspace.isCompactionHeldBack
         let alarms = tools.upkeep.policy.hasRoom ? tools.store.alarms.list(.noSpace) : []
         guard claims || !alarms.isEmpty else { return }
         isBusy = true

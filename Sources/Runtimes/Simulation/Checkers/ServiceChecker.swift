@@ -44,6 +44,7 @@ struct ServiceChecker {
             "member \(member.place) has calls that wait at rest")
         referee.expect(
             running.keyspace.needed.readCount == 0, "member \(member.place) pins a revision at rest")
+        referee.expect(running.loop.spool.byteCount == 0, "member \(member.place) has a spool at rest")
     }
 
     /// Why the call should have been answered; nil if it was, or if its failure has a good reason.

@@ -17,6 +17,7 @@ final class SimulatedLoop {
 
     let services: LoopServices
     let scheduler: Scheduler
+    let spool: SimulatedSpoolSpace
     var connections: [ClientConnection] = []
     private unowned let member: Member
     private let boot: BootID
@@ -38,11 +39,13 @@ final class SimulatedLoop {
     ) {
         (self.member, self.boot, self.engine) = (member, boot, engine)
         engine.now = member.loopTime
-        let context = ServicesContext(
+        var context = ServicesContext(
             member: member.id, clusterID: member.cluster.id, limits: member.cluster.serving.limits,
             engine: engine, keyspace: store.keyspace, lessor: store.lessor, membership: store.membership,
             alarms: store.alarms, auth: store.auth, metrics: CallMetrics(loops: 1), boot: ids,
             clock: { engine.now })
+        spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes)
+        context.spoolSpace = spool
         services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader())
         guard let clients = services.clients else { fatalError("The services count no clients.") }
         scheduler = clients.scheduler
@@ -102,6 +105,7 @@ final class SimulatedLoop {
         if waiting[.largeRequests] > 0 { cluster.count(.requestWaitsForMemory) }
         if waiting[.log] > 0 { cluster.count(.entryWaitsForTheLog) }
         if waiting[.time] > 0 { cluster.count(.taskOutlastsItsPass) }
+        if spool.byteCount > 0 { cluster.count(.answerIsSpooled) }
         if services.watchHub.isSendingParts { cluster.count(.revisionIsSentInParts) }
     }
 

@@ -1,0 +1,41 @@
+import DequeModule
+
+/// Room outside the memory for answers that would hold a compaction up. All event loops share it.
+package protocol SpoolSpace: Sendable {
+    /// Reads some of the stored bytes, or returns nil if that fails. Their room is taken while it lives.
+    typealias Stored = (Range<Int>) -> [UInt8]?
+
+    /// False while it is full, or while its disk is behind.
+    var hasRoom: Bool { get }
+    /// Returns nil if the bytes cannot be written. It is called soon after `hasRoom` was true.
+    func store(_ bytes: [UInt8]) -> Stored?
+}
+
+/// The pieces of one answer that are made, and wait in a `SpoolSpace` for their client.
+struct Spool {
+    private let space: any SpoolSpace
+    private var pieces: Deque<(read: SpoolSpace.Stored, unread: Range<Int>)> = []
+    private var hasFailed = false
+    private(set) var byteCount = 0
+
+    init(in space: any SpoolSpace) { self.space = space }
+
+    var isEmpty: Bool { pieces.isEmpty }
+    var hasRoom: Bool { !hasFailed && space.hasRoom }
+
+    /// A piece that cannot be written stays in memory, and the spool has no room from then on.
+    mutating func append(_ bytes: [UInt8]) {
+        let stored = space.store(bytes)
+        if stored == nil { hasFailed = true }
+        pieces.append((stored ?? { Array(bytes[$0]) }, bytes.indices))
+        byteCount += bytes.count
+    }
+
+    /// Removes the first piece, or its first `count` bytes. Returns nil if they cannot be read.
+    mutating func removeFirst(upTo count: Int) -> [UInt8]? {
+        let (read, unread) = pieces.removeFirst()
+        if unread.count > count { pieces.prepend((read, unread.dropFirst(count))) }
+        byteCount -= min(count, unread.count)
+        return read(unread.prefix(count))
+    }
+}
