@@ -88,7 +88,7 @@ extension Member {
         let count = replica.progress.count { voters.contains($0.id) && $0.match >= status.committed }
         cluster.referee.expect(
             count > voters.count / 2,
-            "member \(place) commits \(status.committed.rawValue), which \(count) of \(voters.count) voters have"
+            "member \(place) commits \(status.committed.rawValue), which \(count) voters have"
         )
     }
 
