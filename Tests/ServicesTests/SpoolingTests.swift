@@ -8,7 +8,7 @@ import Testing
 @testable import MVCC
 @testable import Services
 
-/// What becomes of an answer of 4 MB for which a physical compaction waits.
+/// What becomes of an answer of 8 MB for which a physical compaction waits.
 @Suite struct SpoolingTests {
     enum Fault: CaseIterable { case none, full, fillsUp, unwritable, unreadable }
 
@@ -41,7 +41,7 @@ import Testing
         }
     }
 
-    private let values = (10..<50).map { String(repeating: "\($0)", count: 50_000) }
+    private let values = (10..<90).map { String(repeating: "\($0)", count: 50_000) }
 
     /// Returns a closure that lets the client read, and says whether it has got all values.
     private func beginAnswer(_ method: EtcdAPI.Method, at member: TestMember) throws -> () -> Bool {
