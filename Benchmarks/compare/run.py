@@ -14,7 +14,7 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Acceptance"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Acceptance"))
 
 from clusters import Cluster  # noqa: E402
 from servers import REAL_3_4, REPOSITORY, Server  # noqa: E402
