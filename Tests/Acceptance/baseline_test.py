@@ -1,5 +1,6 @@
 """The verdicts of `tools/compare-with-etcd --baseline`."""
 
+import subprocess
 import sys
 import threading
 
@@ -48,3 +49,8 @@ def test_together_both_builds_are_loaded_at_once_and_a_floor_afterwards():
     samples = Options(rounds=2, together=True).samples({"ours": "a", "etcd": "bb", "bare": "floor"}, sample)
     assert samples == {"ours": [1, 1], "etcd": [2, 2], "bare": [5, 5]}
     assert ended[2::3] == ["floor", "floor"]
+
+
+def test_the_comparison_finds_all_its_modules():
+    listed = subprocess.check_output([sys.executable, REPOSITORY / "Benchmarks/compare", "--list"], text=True)
+    assert "slow-disk" in listed

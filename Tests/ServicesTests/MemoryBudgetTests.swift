@@ -38,6 +38,24 @@ import Testing
         #expect(member.scheduler.held.bytes == 0 && careless.server.partialBytes == 0)
     }
 
+    @Test(arguments: [EtcdAPI.Method.leaseGrant, .lock, .unlock, .campaign])
+    func `writes of leases and locks wait for their places in the log`(method: EtcdAPI.Method) throws {
+        member.isStalled = true
+        let streams = try (0..<40).map { number in
+            // The other three requests begin with a name or a key.
+            method == .leaseGrant
+                ? try member.post(method, LeaseGrantRequest.with { $0.ttl = 60 })
+                : try member.post(method, LockRequest.with { $0.name = data("name\(number)") })
+        }
+        member.run()
+        #expect(proposed == 16)
+        member.isStalled = false
+        member.run()
+        // Each answer begins with a header.
+        #expect(try streams.flatMap { try member.responses($0, UnlockResponse.self) }.count == 40)
+        #expect(member.scheduler.reservations[.log] == 0)
+    }
+
     @Test func `takes a message that is larger than the whole budget`() {
         careless.put(bytes: 1_400_000, times: 3)
         member.serve([careless]) { careless.statuses.count == 3 }

@@ -40,7 +40,7 @@ extension LoopServices {
                 if case .deferred(let answer) = reply.outcome { answer.release() }
                 continue
             }
-            waiter.call?.0.releaseEntry()
+            waiter.caller?.releaseEntry()
             responder.answering.ready.nanoseconds = reply.committed
             answer(waiter, reply.outcome)
         }

@@ -13,11 +13,11 @@ extension EngineRequests {
     /// gets the answer.
     ///
     /// Returns nil when the entry is proposed, and otherwise the reason why not. --max-request-bytes limits
-    /// the size of the entry. `hasFewKeys` is explained at `Engine.propose`. The entry of a `call` takes its
+    /// the size of the entry. `hasFewKeys` is explained at `Engine.propose`. The entry of a client takes its
     /// turn among those of other clients, by the number of its `changes`.
     func propose(
         _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan, _ waiter: Waiter,
-        hasFewKeys: Bool = false, changes: Int = 1, of call: GRPCCall? = nil
+        hasFewKeys: Bool = false, changes: Int = 1
     ) -> GRPCStatus? {
         var asker = AuthIdentity()
         if context.auth.isEnabled {
@@ -35,7 +35,7 @@ extension EngineRequests {
             case .refused(let status): return status
             }
         }
-        if let call {
+        if let call = waiter.caller {
             admit(id, data, hasFewKeys: hasFewKeys, changes: changes, of: call)
         } else {
             context.engine.propose(id, data, hasFewKeys: hasFewKeys)
@@ -80,7 +80,7 @@ extension EngineRequests {
         _ waiter: Waiter, hasFewKeys: Bool = false, changes: Int = 1
     ) {
         call.times.waiting = .commit
-        if let refusal = propose(kind, request, waiter, hasFewKeys: hasFewKeys, changes: changes, of: call) {
+        if let refusal = propose(kind, request, waiter, hasFewKeys: hasFewKeys, changes: changes) {
             responder.finish(call, method, refusal)
         }
     }

@@ -131,6 +131,7 @@ final class EngineRequests {
 
     /// Ends a call whose proposal gets no answer.
     func fail(_ waiter: Waiter, _ status: GRPCStatus) {
+        waiter.caller?.releaseEntry()
         switch waiter {
         case .step(let step): step.failed(status)
         case .expiry(let lease):
@@ -140,7 +141,6 @@ final class EngineRequests {
         case .unattended: break
         default:
             guard let (call, method) = waiter.call else { return }
-            call.releaseEntry()
             responder.finish(call, method, status)
         }
     }

@@ -29,6 +29,9 @@ enum Waiter {
     /// A step of a Lock or Election call.
     case step(any QueueStep)
 
+    /// The call that holds the place of the entry in the log; nil for the member's own proposals.
+    var caller: GRPCCall? { if case .step(let step) = self { step.asker } else { call?.0 } }
+
     /// The call to answer and its method; nil for the driver's own proposals and for steps.
     var call: (GRPCCall, Method)? {
         switch self {
