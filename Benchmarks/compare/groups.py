@@ -30,6 +30,7 @@ GROUPS = {
     "cluster": ("Three members of each, all of a kind on one core.", clusters_of_three.throughput),
     "ordinary": ("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.plain),
     "ordinary-tls": ("The same with mutual TLS for clients and between the members.", ordinary.secure),
+    "ordinary-aged": ("The same without TLS, once the members purge segments of their logs.", ordinary.aged),
     "wear": ("What the disk of three members sees, from 20 to 1,000 Puts/s.", disks.wear),
     "slow-disk": ("Three members on disks of 500 write requests a second.", disks.slow),
     "redis": ("One member at saturation, beside etcd and a Redis that syncs every write.", beside_redis.saturated),

@@ -54,7 +54,12 @@ def secure(options: Options, sheet: Sheet) -> None:
     compare(options, sheet, is_secure=True)
 
 
-def compare(options: Options, sheet: Sheet, is_secure: bool) -> None:
+def aged(options: Options, sheet: Sheet) -> None:
+    """After two fills the log has more than --max-wals segments, so that old ones are used again."""
+    compare(options, sheet, is_secure=False, fills=2)
+
+
+def compare(options: Options, sheet: Sheet, is_secure: bool, fills: int = 1) -> None:
     keys, snapshot_count = options.count(KEYS), f"--snapshot-count={options.count(SNAPSHOT_COUNT)}"
     puts = ["put", "--conns", 30, "--clients", 30, "--key-size", 35, "--val-size", VALUE_SIZE, "--key-space-size", keys]
     load = [*puts, "--rate", RATE, "--duration", f"{options.seconds(SECONDS)}s", "--seed", 2]
@@ -64,7 +69,7 @@ def compare(options: Options, sheet: Sheet, is_secure: bool) -> None:
         with tempfile.TemporaryDirectory() as folder:
             make = functools.partial(SecureCluster, folder) if is_secure else Cluster
             with make(*FLAGS, snapshot_count, binary=binary) as cluster:
-                return measure(cluster, [*puts, "--sequential-keys", "--total", keys], load)
+                return measure(cluster, [*puts, "--sequential-keys", "--total", fills * keys], load)
 
     samples = options.samples(options.binaries(), one_round, rounds_max=2)
     for name, rounds in samples.items():
@@ -72,6 +77,7 @@ def compare(options: Options, sheet: Sheet, is_secure: bool) -> None:
         if options.scale == 1 and min(each.puts for each in rounds) < 0.99 * RATE * SECONDS:
             raise RuntimeError(f"{name} did not keep up with {RATE} Puts/s")
     title = f"{RATE:,} Puts/s of {VALUE_SIZE:,} bytes on {keys:,} keys" + (", mutual TLS" if is_secure else "")
+    title += f", each written {fills} times before" if fills > 1 else ""
     command = f"{benchmark_text(*load)}; {snapshot_count}"
     for what, unit, value, target in (
         ("CPU of all members", "us/request", lambda r: r.use.seconds * 1e6 / r.puts, at_most(0.4)),
