@@ -6,7 +6,7 @@ import Replication
 import Store
 
 /// Collects the messages of other members during a pass of the peers thread, and gives them to the replica as
-/// one batch. It also has the timer of the `NoticeAlarm`.
+/// one batch. It also has the timer of the `ReplicaAlarm`.
 final class PeerMail: PeerHost {
     private let switchboard: Switchboard
     private let guests: GuestTurns
@@ -55,11 +55,11 @@ final class PeerMail: PeerHost {
     }
 
     private func keepAlarm() {
-        if let time = switchboard.noticeAlarm.time, time <= loop.now {
-            switchboard.noticeAlarm.clear()
+        if let time = switchboard.replicaAlarm.time, time <= loop.now {
+            switchboard.replicaAlarm.clear()
             if !guests.turnReplica(as: .peers) { switchboard.replicaBell.ring() }
         }
-        let time = switchboard.noticeAlarm.time
+        let time = switchboard.replicaAlarm.time
         if time == alarm?.time { return }
         if let alarm { loop.cancel(alarm.timer) }
         // The timer only begins a pass.

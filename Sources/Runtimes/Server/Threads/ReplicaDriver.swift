@@ -49,7 +49,7 @@ struct ReplicaDriver: ~Copyable {
     private mutating func turn(at now: Instant) {
         do throws(MemberFailure) { try worker.turn(batch, at: now, into: &outbox) } catch { fail(error) }
         batch.removeAll(keepingCapacity: true)
-        if let due = worker.noticesDue { switchboard.noticeAlarm.set(due.monotonic) }
+        if let due = worker.turnDue { switchboard.replicaAlarm.set(due.monotonic) }
     }
 
     /// Returns false when the proposals have to go through the mailbox. Otherwise they are in the log.

@@ -101,7 +101,7 @@ final class Switchboard: Sendable {
     let flushDemand: FlushDemand
     /// Lets other threads send what they have left in `peers`.
     let peersLoan = LoopLoan()
-    let noticeAlarm: NoticeAlarm
+    let replicaAlarm: ReplicaAlarm
 
     init(loopCount: Int, passwordThreads: Int, keyspace: Keyspace, flushing: FlushPolicy) throws(NetError) {
         invariant(
@@ -116,7 +116,7 @@ final class Switchboard: Sendable {
         maintenanceBell = try Doorbell()
         housekeeperBell = try Doorbell()
         peersBell = try Doorbell()
-        noticeAlarm = NoticeAlarm(bell: peersBell)
+        replicaAlarm = ReplicaAlarm(bell: peersBell)
         var workerBells: [Doorbell] = []
         for _ in 0..<passwordThreads { workerBells.append(try Doorbell()) }
         var jobBells: [Doorbell] = []

@@ -65,9 +65,8 @@ extension Member {
         if isHealing { observeStalemate(running) }
         observeLeadership(running)
         deliver(running)
-        if let due = running.replicaWorker.noticesDue, due.nanoseconds != running.noticesPlanned?.nanoseconds
-        {
-            running.noticesPlanned = due
+        if let due = running.replicaWorker.turnDue, due.nanoseconds != running.alarm?.nanoseconds {
+            running.alarm = due
             plan(.turn(running.boot), in: UInt64(max(0, due.nanoseconds - now.nanoseconds)) / 1000)
         }
         if running.replicaWorker.isWriteDue {

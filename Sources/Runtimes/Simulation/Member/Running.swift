@@ -25,7 +25,7 @@ final class Running {
     /// When the tick was due that the next turn begins with.
     var tickDue: Instant?
     /// The time of the last turn that was planned for the commit notices that the worker holds.
-    var noticesPlanned: Instant?
+    var alarm: Instant?
     var leads = false
     /// The last term in which a client has read here because another member leads a later one.
     var probedTerm: Term?

@@ -40,6 +40,7 @@ package struct ReplicaWorker: ~Copyable {
     private var snapshotsAsked: [MemberID: Message] = [:]
     private var etcdPeers: EtcdPeers
     private var notices = CommitNotices()
+    private var groupCommit = GroupCommit()
     package var shortPath = ShortPath()
     package private(set) var isStopping = false
 
@@ -124,7 +125,12 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     /// When the driver has to make a turn even without an input.
-    package var noticesDue: Instant? { notices.due }
+    package var turnDue: Instant? {
+        guard let notice = notices.due, let write = groupCommit.due else {
+            return notices.due ?? groupCommit.due
+        }
+        return notice.nanoseconds < write.nanoseconds ? notice : write
+    }
 
     /// Whether this worker leaves the log to the journal worker, so that no turn waits for a disk.
     package var hasJournal: Bool { journaler == nil }
@@ -177,7 +183,10 @@ package struct ReplicaWorker: ~Copyable {
         case .proposals(let entries): replica.handle(.propose(entries), into: &effects)
         case .event(let event):
             switch event {
-            case .persisted(let sequence): if let last = writing, sequence >= last { writing = nil }
+            case .persisted(let sequence):
+                guard let last = writing, sequence >= last else { break }
+                writing = nil
+                groupCommit.synced(waiting: effects.node.write.entries.count, at: now)
             case .advanceElection: leadership.lostConnection(at: now)
             default: break
             }
@@ -229,7 +238,7 @@ package struct ReplicaWorker: ~Copyable {
         }
         sendMessages(at: now, into: &outbox)
         handOn(at: now, into: &outbox)
-        if journaler == nil { startWrite(into: &outbox) }
+        if journaler == nil { startWrite(at: now, into: &outbox) }
         if let index = effects.snapshotWanted {
             outbox.send(.snapshot(.wanted(index)))
             effects.snapshotWanted = nil
@@ -273,10 +282,14 @@ package struct ReplicaWorker: ~Copyable {
         outbox.send(.journal(.adopt(OwnershipTransfer(journaler))))
     }
 
-    private mutating func startWrite(into outbox: inout Outbox) {
+    private mutating func startWrite(at now: Instant, into outbox: inout Outbox) {
         guard writing == nil, hasWrite else { return }
+        if effects.node.write.mustSync {
+            let count = effects.node.write.entries.count
+            guard groupCommit.mayBegin(entryCount: count, at: now) || isStopping else { return }
+            writing = effects.node.write.sequence
+        }
         if let state = effects.node.write.hardState { leadership.saves(state) }
-        if effects.node.write.mustSync { writing = effects.node.write.sequence }
         outbox.send(.journal(.write(effects.node.write)))
         effects.node.write.removeAll()
     }
