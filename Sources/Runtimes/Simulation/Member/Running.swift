@@ -24,7 +24,7 @@ final class Running {
     var ownWriteBegan: Instant?
     /// When the tick was due that the next turn begins with.
     var tickDue: Instant?
-    /// The time of the last turn that was planned for the commit notices that the worker holds.
+    /// The time of the last turn that was planned for what the replica worker holds back.
     var alarm: Instant?
     var leads = false
     /// The last term in which a client has read here because another member leads a later one.
