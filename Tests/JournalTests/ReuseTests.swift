@@ -79,6 +79,30 @@ private struct Life {
         }
     }
 
+    @Test(arguments: [(2, true), (3, true), (16, true), (17, false)])
+    func `the oldest segment is used again also while the log is longer than it should be`(
+        segments: UInt64, isReused: Bool
+    ) throws {
+        let disk = SimulatedDisk()
+        var log = try DurableLog.create(in: "/wal", metadata: someone, options: Life.options, disk: disk)
+        var index: UInt64 = 0
+        func fill(through sequence: UInt64) throws {
+            while try #require(DurableLog.segmentNames(in: "/wal", disk: disk).last).sequence < sequence {
+                index += 1
+                try log.save(
+                    [entry(index, [UInt8](repeating: 7, count: 999))], hardState: nil, mustSync: true)
+            }
+        }
+        log.segmentsMax = 2
+        try fill(through: segments)
+        log.release(upTo: LogIndex(index + 2))
+        // The first segment of a log has no table.
+        _ = try log.purge(maxWALs: Int(segments))
+        try fill(through: segments + 1)
+        #expect(try (StaleSectors(of: lastSegment(on: disk), disk: disk) != nil) == isReused)
+        try log.close()
+    }
+
     @Test func `the records always end with a length of zero, and the stale ones are no torn write`() throws {
         for saves: UInt64 in 40...200 {
             var (life, disk) = (Life(), SimulatedDisk())

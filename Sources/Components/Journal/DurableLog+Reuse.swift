@@ -40,7 +40,8 @@ extension DurableLog {
     mutating func beginTable(ofSegment sequence: UInt64) {
         guard (2...Self.reusedSegmentsMax).contains(segmentsMax), !options.unsafeNoFsync else { return }
         reuse.finished[sequence - 1] = reuse.current
-        reuse.finished = reuse.finished.filter { [segmentsMax] in sequence - $0.key < segmentsMax }
+        // Until the next purge there may be more than `segmentsMax`.
+        reuse.finished = reuse.finished.filter { sequence - $0.key < Self.reusedSegmentsMax }
         reuse.current = StaleSectors(segmentSize: options.segmentSize)
     }
 
@@ -48,7 +49,10 @@ extension DurableLog {
     /// One that somebody has locked or linked is left to `purge`.
     mutating func removeSpare(to path: String) -> SpareSegment? {
         guard !reuse.finished.isEmpty, let names = try? Self.segmentNames(in: directory, disk: disk),
-            names.count >= segmentsMax, let oldest = names.first, oldest < segments[0].name,
+            let oldest = names.first
+        else { return nil }
+        reuse.finished = reuse.finished.filter { $0.key >= oldest.sequence }
+        guard names.count >= segmentsMax, oldest < segments[0].name,
             let stale = reuse.finished[oldest.sequence],
             var file = try? disk.open(joined(directory, oldest.text), .readWrite)
         else { return nil }
