@@ -86,7 +86,7 @@ private struct Life {
         let disk = SimulatedDisk()
         var log = try DurableLog.create(in: "/wal", metadata: someone, options: Life.options, disk: disk)
         var index: UInt64 = 0
-        func fill(through sequence: UInt64) throws {
+        func fill(_ log: inout DurableLog, through sequence: UInt64) throws {
             while try #require(DurableLog.segmentNames(in: "/wal", disk: disk).last).sequence < sequence {
                 index += 1
                 try log.save(
@@ -94,11 +94,14 @@ private struct Life {
             }
         }
         log.segmentsMax = 2
-        try fill(through: segments)
-        log.release(upTo: LogIndex(index + 2))
+        try fill(&log, through: segments)
+        index += 2
+        try log.save([entry(index - 1, []), entry(index, [])], hardState: nil, mustSync: true)
+        try log.saveSnapshot(SnapshotMetadata(id: entry(index, []).id, configuration: ConfigurationState()))
+        log.release(upTo: LogIndex(index))
         // The first segment of a log has no table.
         _ = try log.purge(maxWALs: Int(segments))
-        try fill(through: segments + 1)
+        try fill(&log, through: segments + 1)
         #expect(try (StaleSectors(of: lastSegment(on: disk), disk: disk) != nil) == isReused)
         try log.close()
     }
