@@ -9,7 +9,7 @@ struct GroupCommit {
     private static let slowSync = Duration.milliseconds(2)
     /// With more entries, the time of a sync is that of their bytes.
     private static let entriesMax = 64
-    /// The mean spans a burst and the stall after it, by which cloud volumes limit their requests.
+    /// The mean spans a burst and the stall after it, on a disk whose requests are throttled.
     private static let syncsInMean = 64
     private static let creditMax = 8
     private static let writesPerTrial = 16

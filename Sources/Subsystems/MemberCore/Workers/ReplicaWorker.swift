@@ -12,8 +12,8 @@ import Telemetry
 /// itself; what arrives during a write is the next batch. Handing each write to a second thread and back
 /// would cost a lone client two more thread changes per request. As soon as there is another member, the log
 /// moves to the journal thread and stays there. One write is then in flight at a time, and the next one
-/// gathers in `effects`. Either way the batches grow with the load and with the time of a sync, without a
-/// parameter.
+/// gathers in `effects`. Either way the batches grow with the load and with the time of a sync. A write
+/// for the journal thread may also wait for more entries (`GroupCommit`).
 ///
 /// After each call the driver delivers the outbox. Then, while `isWriteDue`, it calls `write` and `written`
 /// and delivers again.
