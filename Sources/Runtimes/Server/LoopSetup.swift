@@ -87,7 +87,9 @@ struct LoopSetup: Sendable {
         limits.knowsUsersByCertificate = configuration.security.client.clientCertificateAuth
         limits.bcryptCost = Int(configuration.security.bcryptCost)
         let loopCount = links.switchboard.loops.count
-        limits.serving.budgetBytes = configuration.inflightBytes(in: .own) / loopCount
+        let budget = configuration.inflightBytes(in: .own)
+        limits.reads.sortedPairsMax = budget / SortRoom.budgetBytesPerPair
+        limits.serving.budgetBytes = budget / loopCount
         limits.serving.proposalsMax /= loopCount
         var context = ServicesContext(
             member: store.membership.localID, clusterID: store.membership.clusterID,

@@ -1,27 +1,5 @@
 import Invariants
 import MVCC
-import Synchronization
-
-/// The memory that all sorts of a member share, counted in pairs. A pair takes up to 120 bytes while runs are
-/// merged.
-package final class SortRoom: Sendable {
-    private let free: Mutex<Int>
-
-    package init(pairs: Int = ReadLimits().sortedPairsMax) { free = Mutex(pairs) }
-
-    package var freePairs: Int { free.withLock { $0 } }
-
-    /// Gives a sort more room, as long as it leaves as much for other sorts as it has itself.
-    func reserve(_ pairs: Int, beside reserved: Int) -> Bool {
-        free.withLock { free in
-            guard free - pairs >= reserved + pairs else { return false }
-            free -= pairs
-            return true
-        }
-    }
-
-    func giveBack(_ pairs: Int) { free.withLock { $0 += pairs } }
-}
 
 /// Gives the first pairs of a listing in the order that it asks for.
 ///
@@ -37,10 +15,9 @@ final class RangeSort {
 
     private let sorting: Sorting
     private let limit: Int
-    private let room: SortRoom
     /// The length that a run may have without any of the room.
     private let runMin: Int
-    private var reserved = 0
+    private var reserved: SortRoom.Reservation
     /// The pairs that the present walk has seen, and those that all walks have given.
     private var seenCount = 0
     private var givenCount = 0
@@ -53,10 +30,9 @@ final class RangeSort {
 
     init(by sorting: Sorting, limit: Int64, _ context: ReadContext) {
         (self.sorting, self.limit) = (sorting, limit > 0 ? Int(limit) : .max)
-        (room, runMin) = (context.room, context.limits.portionWork)
+        reserved = SortRoom.Reservation(in: context.room)
+        runMin = context.limits.portionWork
     }
-
-    deinit { room.giveBack(reserved) }
 
     var isEmpty: Bool { runs.isEmpty }
     /// Whether the limit leaves out pairs.
@@ -67,7 +43,7 @@ final class RangeSort {
     var footprint: Int { min(heldCount, 3 * runMin) * MemoryLayout<Entry>.stride }
 
     private var heldCount: Int { runs.reduce(merged.count) { $0 + $1.count } }
-    private var runMax: Int { min(limit - givenCount, runMin + reserved) }
+    private var runMax: Int { min(limit - givenCount, runMin + reserved.pairs) }
 
     private func key(of entry: Entry?, in selection: Selection) throws(MVCCError) -> Sorting.Key? {
         guard let entry else { return nil }
@@ -78,7 +54,7 @@ final class RangeSort {
     func collect(_ portion: PairPortion) throws(MVCCError) {
         // Runs may grow only until one has been cut, because what was cut off is not seen again in this walk.
         let lacking = min(limit - givenCount, heldCount + portion.count + 1) - runMax
-        if bounds.high == nil, lacking > 0, room.reserve(lacking, beside: reserved) { reserved += lacking }
+        if bounds.high == nil, lacking > 0 { reserved.grow(by: lacking) }
         let (selection, first, runMax) = (portion.selection, seenCount, runMax)
         let low = try key(of: bounds.low, in: selection)
         var high = try key(of: bounds.high, in: selection)
