@@ -186,7 +186,7 @@ def leave_unread(server, begun, are_held=True):
 
 @pytest.mark.parametrize(("way", "kind"), CASES)
 def test_answers_that_nobody_reads_stop_neither_the_member_nor_its_other_clients(server, way, kind):
-    leave_unread(server, [(way, KINDS[kind])] * WAYS[way], are_held=kind != "backup")
+    leave_unread(server, [(way, KINDS[kind])] * WAYS[way])
 
 
 def test_all_kinds_at_once_by_all_ways_leave_nothing_reserved(server):
@@ -196,6 +196,14 @@ def test_all_kinds_at_once_by_all_ways_leave_nothing_reserved(server):
 
 def test_small_writes_of_800_connections_at_once_are_held_back(server):
     leave_unread(server, [(over_grpc, kv("Put", {"key": encoded(b"w")}, 500))] * 800, are_held=False)
+
+
+def test_small_events_of_40000_unread_streams_are_held_back(server):
+    kinds = [
+        KINDS["watch"]._replace(
+            request={"create_request": {"key": encoded(b"15k"), "start_revision": 1, "watch_id": number}}, calls=1000)
+        for number in range(40)]
+    leave_unread(server, [(over_grpc, kind) for kind in kinds])
 
 
 def test_4500_gets_at_once_are_all_answered(server):

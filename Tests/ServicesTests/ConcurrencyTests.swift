@@ -3,6 +3,7 @@ import FoundationEssentials
 import HTTP
 import Scheduling
 import SwiftProtobuf
+import Synchronization
 import Testing
 
 @testable import Services
@@ -60,6 +61,24 @@ import Testing
         #expect(member.status(third)?.code == 0)
         #expect(member.services.concurrency.open.isEmpty)
         #expect(member.watcherCount == 0)
+    }
+
+    @Test func `cancelled locks leave in their turns, and a new call does not overtake that`() throws {
+        let member = try TestMember { $0.serving.proposalsMax = 2 }
+        try grant(member, 1, 2, 3, 4, 5, 6, 7, 8, 9)
+        let streams = try (1...9).map { try lock(member, lease: $0) }
+        let before = member.engine.state.withLock { $0.entries.count }
+        member.isStalled = true
+        for stream in streams.dropFirst() { member.reset(stream) }
+        let other = TestConnection(to: member, from: "10.0.0.2:1")
+        other.call(.lock, LockRequest.with { ($0.name, $0.lease) = (data("mutex"), 9) })
+        member.serve([other], passes: 2)
+        #expect(member.engine.state.withLock { $0.entries.count } == before + 2)
+        member.isStalled = false
+        let _: UnlockResponse = try member.call(.unlock, UnlockRequest.with { $0.key = data("mutex/1") })
+        member.serve([other], passes: 5)
+        #expect(try (1...9).filter { try member.get("mutex/\($0)").count == 1 } == [9])
+        #expect(other.answered == 1 && member.scheduler.reservations[.log] == 0)
     }
 
     @Test func `a lock whose session expired while it waited says so`() throws {

@@ -1,5 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
+import Scheduling
 import SwiftProtobuf
 import Testing
 
@@ -89,8 +90,8 @@ import Testing
 
     @Test func `a snapshot is the blobs of its copy, also for a slow writer and a slow reader`() throws {
         let member = try TestMember(window: 50_000)
-        let blobs = (0..<30).map { [UInt8](repeating: $0, count: 32_768) } + [[1, 2, 3], Array(0..<32)]
-        let (stream, copy, id) = try beginSnapshot(of: 30 * 32_768 + 3, on: member)
+        let blobs = (0..<24).map { [UInt8](repeating: $0, count: 32_768) } + [[1, 2, 3], Array(0..<32)]
+        let (stream, copy, id) = try beginSnapshot(of: 24 * 32_768 + 3, on: member)
         for blob in blobs {
             #expect(copy.offer(blob))
             member.services.handle(.copied(id))
@@ -102,10 +103,27 @@ import Testing
         #expect(member.status(stream)?.code == 0)
         let parts = try member.responses(stream, SnapshotResponse.self)
         #expect(parts.map { Array($0.blob) } == blobs)
-        #expect(parts[0].remainingBytes == 29 * 32_768 + 3)
+        #expect(parts[0].remainingBytes == 23 * 32_768 + 3)
         #expect(parts[0].version == "3.7.0")
         #expect(!parts[0].hasHeader)
         #expect(parts.suffix(2).map(\.remainingBytes) == [0, 0])
+    }
+
+    @Test func `a backup begins when its memory is reserved`() throws {
+        let member = try TestMember { $0.serving.budgetBytes = 3 * SnapshotStream.workingBytes }
+        let streams = try (0..<5).map { _ in try member.post(.snapshot, SnapshotRequest()) }
+        member.run()
+        #expect(member.engine.take(\.operations).count == 3)
+        member.reset(streams[0])
+        #expect(member.engine.take(\.operations).count == 1)
+    }
+
+    @Test func `a client is answered beside its unread backup, however small the budget`() throws {
+        let member = try TestMember(window: 50_000) { $0.serving.budgetBytes = 1 }
+        let (_, copy, id) = try beginSnapshot(of: 1 << 30, on: member)
+        while copy.offer(Array(repeating: 1, count: 32_768)) { member.services.handle(.copied(id)) }
+        try member.put("k", "v")
+        #expect(try member.get("k").count == 1)
     }
 
     @Test func `a copy that fails half way ends the snapshot with its text`() throws {

@@ -217,6 +217,34 @@ import Testing
             rows.filter { $0.total.refusals > 0 }.map { text($0.name) } == (pause < 60 ? [] : ["10.0.0.1"]))
     }
 
+    @Test(arguments: [EtcdAPI.Method.put, .deleteRange, .unlock, .status])
+    func `makes short answers only as fast as their client reads`(method: EtcdAPI.Method) {
+        // All four take these bytes as their request.
+        let request = PutRequest.with { $0.key = data("k") }
+        let fitting = Self.budget / ServingLimits().shortAnswerBytes
+        careless.readsAnswers = false
+        careless.call(method, request, times: fitting)
+        member.serve([careless], passes: 30)
+        #expect(member.scheduler.isEmpty)
+        careless.call(method, request, times: 10)
+        modest.call(method, request)
+        member.serve([careless, modest], passes: 5)
+        #expect(member.scheduler.waiting[.shortAnswers] == 10 && modest.answered == 1)
+        careless.readsAnswers = true
+        member.serve([careless]) { careless.statuses.count == fitting + 10 }
+        #expect(careless.answered == fitting + 10 && member.scheduler.held.bytes == 0)
+    }
+
+    @Test func `applies a Put while the reads of its connection wait for memory`() throws {
+        try member.put("k", String(repeating: "v", count: 50_000))
+        careless.readsAnswers = false
+        careless.call(.range, RangeRequest.with { $0.key = data("k") }, times: 100)
+        member.serve([careless], passes: 3)
+        careless.put(bytes: 10)
+        member.serve([careless], passes: 3)
+        #expect(member.scheduler.waiting[.answers] > 0 && member.keyspace.currentRevision == 3)
+    }
+
     @Test func `proposes writes that list pairs only as fast as their client reads`() throws {
         try member.put("k", String(repeating: "v", count: 15_000))
         let request = TxnRequest.with {

@@ -292,6 +292,37 @@ private final class TestStream {
         #expect(member.scheduler.isEmpty && member.scheduler.held.bytes == 0)
     }
 
+    @Test(arguments: [150, 600])
+    func `small events pass a full budget while their own room lasts, and all come`(count: Int) throws {
+        let member = try TestMember(window: 1024) { $0.serving.budgetBytes = 1 << 20 }
+        let streams = (0..<count).map { _ in TestStream(member) }
+        for stream in streams { try stream.create("k") }
+        for _ in 0..<3 { try member.put("k", String(repeating: "v", count: 10_000)) }
+        #expect(member.scheduler.held[.answers] < 2_200_000)
+        #expect(member.scheduler.isEmpty == (count == 150))
+        if count == 150 {
+            member.allow(streams[0].id, 1 << 20)
+            #expect(try member.responses(streams[0].id, WatchResponse.self).flatMap(\.events).count == 3)
+        }
+        for stream in streams { member.allow(stream.id, 1 << 20) }
+        #expect(try streams.allSatisfy { try $0.next().flatMap(\.events).count == 3 })
+        #expect(member.scheduler.isEmpty && member.scheduler.held[.smallEvents] == 0)
+    }
+
+    @Test(arguments: [1, 1 << 20])
+    func `requests wait at the floor of their stream while the budget is full`(budget: Int) throws {
+        let member = try TestMember(window: 1024) {
+            ($0.serving.budgetBytes, $0.serving.clientFloorBytes, $0.serving.connectionFloorBytes) = (
+                budget, 1, 1
+            )
+        }
+        let stream = TestStream(member)
+        for _ in 0..<500 { try stream.create("k") }
+        #expect((member.watcherCount < 500) == (budget == 1))
+        member.allow(stream.id, 1 << 20)
+        #expect(try stream.next().count == 500)
+    }
+
     @Test func `the watchers of a stream that has ended are ended in portions`() throws {
         let member = try TestMember()
         let stream = TestStream(member)

@@ -43,6 +43,8 @@ package final class GRPCCall: HTTP2Stream {
     package var placeInLog: Reservation?
     /// What its answer holds besides the queued bytes (`reserveAnswer`).
     var answerMemory: Reservation?
+    /// The room for a short answer, until the stream ends.
+    var shortAnswerMemory: Reservation?
     /// If true, its client may leave a `MessageSource` unread for longer than `HTTPLimits.stallTimeout`.
     package var mayStall = false
     /// Nil unless messages wait for the handler.
@@ -207,12 +209,12 @@ package final class GRPCCall: HTTP2Stream {
     package func expectDrained() { isAboveLowWater = true }
 
     /// Whether the client of a stream has left so much unread, beyond `allowance`, that its further requests
-    /// have to wait.
+    /// have to wait. There is no allowance while the budget is used up.
     package func hasTooMuchUnread(beyond allowance: Int = 64 * 1024) -> Bool {
+        if mustDrain() { return true }
         let unread = queuedBytes - allowance
         guard unread > 0 else { return false }
         if unread >= HTTPLimits.unreadAnswerBytesMax { return true }
-        if account?.share.hasRoom(forAnswer: 0) == false { return true }
         return session.map { $0.unsentBytes >= $0.limits.unsentBytesMax } ?? false
     }
 
@@ -272,6 +274,7 @@ package final class GRPCCall: HTTP2Stream {
         isOpen = false
         dropBacklog()
         answerMemory = nil
+        shortAnswerMemory = nil
         handler?.cancelled(self)
         if !isLocalClosed { session?.tellSent(self) }
         session = nil

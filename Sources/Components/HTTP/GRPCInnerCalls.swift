@@ -145,6 +145,7 @@ extension GRPCCall {
         outbound.removeAll()
         abort(GRPCStatus(.cancelled, "context canceled"))
         answerMemory = nil
+        shortAnswerMemory = nil
         inner?.unread = nil
         inner?.ownAccount?.close()
     }

@@ -6,6 +6,12 @@ package enum Resource: Int, CaseIterable, Sendable {
     case log
     /// Bytes of answers that are unread, or about to be made.
     case answers
+    /// Bytes for answers that list nothing, such as that of a Put, until they are read. They are counted
+    /// apart, so that a write does not wait behind the large answers of its connection.
+    case shortAnswers
+    /// Bytes of small watch responses for which `answers` had no room. So a stream that is read goes on
+    /// beside others that are not. Once they are queued, they count as `answers` too.
+    case smallEvents
     /// Bytes of requests above `ServingLimits.unreservedRequestBytesMax`, until they are answered.
     case largeRequests
     /// The loop's one place in the pool of background threads. The amount is the size of the answer that the
@@ -22,11 +28,14 @@ package enum Resource: Int, CaseIterable, Sendable {
     case earlyBytes
     /// Bytes of requests that wait for room for their answers.
     case waitingRequests
+
+    /// Whether a connection gives it back when its client reads.
+    var isFreedByReading: Bool { self == .answers || self == .shortAnswers || self == .smallEvents }
 }
 
 /// A number for each resource.
 package struct Tally: Sendable {
-    private var numbers = InlineArray<8, Int>(repeating: 0)
+    private var numbers = InlineArray<10, Int>(repeating: 0)
 
     package internal(set) subscript(resource: Resource) -> Int {
         get { numbers[resource.rawValue] }
@@ -39,7 +48,7 @@ package struct Tally: Sendable {
     /// The sum over the resources that are memory.
     package var bytes: Int {
         self[.answers] + self[.largeRequests] + self[.smallRequests] + self[.earlyBytes]
-            + self[.waitingRequests]
+            + self[.waitingRequests] + self[.shortAnswers]
     }
 }
 
@@ -47,7 +56,7 @@ package struct Tally: Sendable {
 /// so nothing is released twice or never.
 package struct Reservation: ~Copyable {
     private let share: Share
-    private let resource: Resource
+    package let resource: Resource
     package private(set) var amount: Int
 
     /// Takes the amount without asking. It is for what `Share.admits` has just allowed, and for bytes that

@@ -13,7 +13,9 @@ package final class Scheduler {
     }
 
     /// The resources that have queues, in the order in which a pass serves them.
-    private static let queued: [Resource] = [.answers, .log, .largeRequests, .worker, .time]
+    private static let queued: [Resource] = [
+        .shortAnswers, .smallEvents, .answers, .log, .largeRequests, .worker, .time,
+    ]
 
     package let limits: ServingLimits
     /// Makes the event loop run another pass. It must not call the scheduler.
@@ -117,8 +119,8 @@ package final class Scheduler {
     /// False for a task that waits for its own connection or for the disk, so that others may overtake it.
     private func isReady(_ entry: Entry, _ resource: Resource) -> Bool {
         if resource == .log, isLogPaused, entry.amount > 0 { return false }
-        let makesAnswer = resource == .answers || resource == .worker && entry.amount > 0
-        return (!makesAnswer || entry.share.hasRoom(forAnswer: entry.amount)) && entry.task.isReady
+        let memory = resource == .worker && entry.amount > 0 ? .answers : resource
+        return entry.share.hasRoom(for: entry.amount, of: memory) && entry.task.isReady
     }
 
     /// Whether the loop has so much free. Any amount fits while nothing is held.
@@ -129,7 +131,7 @@ package final class Scheduler {
                 && (amount == 0 || held[.log] < limits.proposedCostMax && !isLogPaused)
         case .largeRequests: held[resource] == 0 || held[resource] + amount <= limits.budgetBytes / 2
         case .worker: reservations[.worker] == 0
-        case .answers, .time, .smallRequests, .earlyBytes, .waitingRequests: true
+        case .answers, .shortAnswers, .smallEvents, .time, .smallRequests, .earlyBytes, .waitingRequests: true
         }
     }
 
@@ -154,7 +156,7 @@ package final class Scheduler {
         entry.share.waiting[resource] -= 1
         waiting[resource] -= 1
         // A connection gets no large requests while many of its requests wait here.
-        if resource == .answers, entry.share.waiting[.largeRequests] > 0 { review(.largeRequests) }
+        if resource.isFreedByReading, entry.share.waiting[.largeRequests] > 0 { review(.largeRequests) }
     }
 
     /// Drops all tasks, because the member stops. One whose answer is partly sent may submit itself again.

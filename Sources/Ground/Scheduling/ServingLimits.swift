@@ -12,8 +12,8 @@ package struct ServingLimits: Sendable {
 
     // Memory.
 
-    /// This loop's part of --max-inflight-bytes. Answers may take all of it. Large requests may take half as
-    /// much, and so may the others.
+    /// This loop's part of --max-inflight-bytes. Each of the three kinds of answers may take all of it. Large
+    /// requests may take half as much, and so may the others.
     package var budgetBytes = 64 << 20
     /// A larger request is received only when its memory is reserved. Others have arrived before anything is
     /// known of them.
@@ -26,6 +26,8 @@ package struct ServingLimits: Sendable {
     /// those that do not read cannot stop those that do.
     package var clientFloorBytes = 1 << 20
     package var connectionFloorBytes = 64 << 10
+    /// A stream may always have so much unread. That is about what the stream itself takes.
+    package var streamFloorBytes = 1 << 10
 
     // What a call reserves for its answer.
 
@@ -33,6 +35,8 @@ package struct ServingLimits: Sendable {
     package var readAnswerBytes = 64 << 10
     /// The same for the pairs in the answer to a write.
     package var writeAnswerBytes = 16 << 10
+    /// For an answer that lists nothing, and for the call that holds it.
+    package var shortAnswerBytes = 512
     /// For a message that has to be made whole, such as a list of leases.
     package var wholeAnswerBytes = 1 << 20
 
@@ -53,9 +57,12 @@ package struct ServingLimits: Sendable {
     package var watchConnectionBytesMax = 8 << 20
     /// Events that a lagging watcher has to catch up on are sent when so many bytes are gathered.
     package var watchBatchBytes = 64 << 10
-    /// Events of this size are not copied for each watcher. A response of more than twice as much waits for
-    /// room in the budget.
+    /// Events of this size are not copied for each watcher. A response of up to twice as much is small
+    /// (`Resource.smallEvents`).
     package var sharedEventBytesMin = 16 << 10
 
     package init() {}
+
+    /// The amount of `Resource.log` for an entry of this `Cost`.
+    package func countedCost(ofEntry cost: Int) -> Int { cost > uncountedEntryCostMax ? cost : 0 }
 }

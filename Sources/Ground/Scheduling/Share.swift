@@ -38,10 +38,19 @@ package final class Share {
 
     /// Whether the amount may be reserved at once, without a task. That must not overtake earlier tasks.
     package func admits(_ amount: Int, of resource: Resource) -> Bool {
-        let passesOthers = resource == .answers || resource == .log && amount == 0
+        let passesOthers = resource.isFreedByReading || resource == .log && amount == 0
         return (passesOthers ? waiting[resource] : scheduler.waiting[resource]) == 0
             && scheduler.hasRoom(for: amount, of: resource)
-            && (resource != .answers || hasRoom(forAnswer: amount))
+            && hasRoom(for: amount, of: resource)
+    }
+
+    /// False if its client has to read before the connection may hold so much more.
+    func hasRoom(for amount: Int, of resource: Resource) -> Bool {
+        guard resource.isFreedByReading else { return true }
+        if resource == .answers { return hasRoom(forAnswer: amount) }
+        return held[resource] < scheduler.limits.connectionFloorBytes
+            || scheduler.held[resource] + amount <= scheduler.limits.budgetBytes
+            || resource == .smallEvents && hasRoom(forAnswer: amount)
     }
 
     /// Whether the connection may hold so many bytes of answers more. If not, its client has to read first.
@@ -60,10 +69,11 @@ package final class Share {
         scheduler.reservations[resource] += count
         guard amount < 0 || count < 0 else { return }
         invariant(held[resource] >= 0, "A connection has released more of \(resource) than it held.")
-        guard resource == .answers else { return scheduler.review(resource) }
+        guard resource.isFreedByReading else { return scheduler.review(resource) }
         // Other connections go on when their own clients read, or at the next tick. Otherwise each answer
         // would cause a walk over all connections that do not read.
-        if waiting[.answers] > 0 { scheduler.review(.answers) }
+        if waiting[resource] > 0 { scheduler.review(resource) }
+        guard resource == .answers else { return }
         if waiting[.largeRequests] > 0 { scheduler.review(.largeRequests) }
         if waiting[.worker] > 0 { scheduler.review(.worker) }
     }

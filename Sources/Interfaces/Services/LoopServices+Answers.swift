@@ -219,7 +219,7 @@ extension LoopServices {
             auth.respondToken(call, login, checkedAt: revision, outcome)
         case (.expiry(let lease), .leaseRevoke(let revision)):
             if context.audit != nil { responder.endAudit(expiryOf: lease, revision: revision) }
-        case (.unattended, _): break
+        case (.leaseCheckpoint, _), (.departure, _): break
         default: fatalError("the reply \(outcome) does not answer \(waiter)")
         }
     }

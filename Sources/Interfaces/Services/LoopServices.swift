@@ -213,25 +213,45 @@ package final class LoopServices: GRPCApplication {
         dispatch(call, method, bytes)
     }
 
-    /// Starts a call, once there is room for its answer if that is a list. Writes and Txns ask for room when
-    /// they are decoded.
+    /// Starts a call, once there is room for its answer.
     private func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
-        // The spans do not outlive `request`.
+        let limits = requests.scheduler.limits
         switch method {
+        // These ask for room when they know what they need.
+        case .put, .deleteRange, .txn, .lock, .campaign, .leader, .observe: start(call, method, bytes)
         case .range, .rangeStream:
-            let room = requests.scheduler.limits.readAnswerBytes
+            let room = limits.readAnswerBytes
             if call.admitsAnswer(bytes: room) { return start(call, method, bytes) }
             let request = bytes.copied()
             requests.awaitRoom(for: call, method, bytes: room, holding: request.count) { [self] in
+                // The span does not outlive `request`.
                 unsafe start(call, method, request.span.bytes)
             }
-        case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList:
-            let (request, room) = (bytes.copied(), requests.scheduler.limits.readAnswerBytes)
-            requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) { [self] in
-                unsafe start(call, method, request.span.bytes)
-            }
-        default: start(call, method, bytes)
+        case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList, .clients, .prefixes:
+            start(call, method, bytes, reserving: limits.readAnswerBytes, of: .answers)
+        case .snapshot: start(call, method, bytes, reserving: SnapshotStream.workingBytes, of: .answers)
+        // The answer has the members of the cluster.
+        case .memberAdd, .memberRemove, .memberUpdate, .memberList, .memberPromote:
+            start(call, method, bytes, reserving: 4 * limits.shortAnswerBytes, of: .shortAnswers)
+        default: start(call, method, bytes, reserving: limits.shortAnswerBytes, of: .shortAnswers)
         }
+    }
+
+    private func start(
+        _ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan, reserving room: Int,
+        of resource: Resource
+    ) {
+        guard call.share.admits(room, of: resource) else {
+            let request = bytes.copied()
+            return requests.reserveAnswer(
+                for: call, method, bytes: room, of: resource, holding: request.count
+            ) {
+                // The span does not outlive `request`.
+                unsafe self.start(call, method, request.span.bytes)
+            }
+        }
+        call.reserveAnswer(bytes: room, of: resource)
+        start(call, method, bytes)
     }
 
     private func start(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
@@ -261,6 +281,8 @@ package final class LoopServices: GRPCApplication {
             concurrency.dispatch(call, method, bytes)
         case .healthCheck, .healthWatch, .healthList: health.dispatch(call, method, bytes)
         case .clients:
+            // The answer is made in this step, and must not report its own room.
+            call.reserveAnswer(bytes: 0)
             publishCounters()
             responder.respond(call, method, ClientsResponse(context).encoded)
         case .prefixes: maintenance.prefixes(call, bytes)

@@ -3,6 +3,8 @@
 package enum LongPath: CaseIterable, Sendable {
     case budgetIsUsedUp
     case answerWaitsForMemory
+    case shortAnswerWaitsForMemory
+    case eventPassesFullBudget
     case requestWaitsForMemory
     case entryWaitsForTheLog
     case taskOutlastsItsPass

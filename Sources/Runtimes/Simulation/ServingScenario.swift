@@ -42,6 +42,7 @@ struct ServingScenario {
         limits.serving.connectionAnswerBytesMax = chance.pick([2_000, 20_000])
         limits.serving.connectionFloorBytes = chance.pick([1, 200])
         limits.serving.clientFloorBytes = chance.pick([200, 1_000])
+        limits.serving.streamFloorBytes = min(1_024, 2 * limits.serving.clientFloorBytes)
         limits.serving.readAnswerBytes = chance.pick([1_000, 3_000])
         limits.serving.writeAnswerBytes = 1_000
         limits.serving.proposalsMax = chance.pick([4, 16, 4_096])

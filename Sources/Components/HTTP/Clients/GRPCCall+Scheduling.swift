@@ -37,6 +37,22 @@ extension GRPCCall {
     /// Whether an answer that was admitted may grow by so much.
     package func hasRoom(forAnswer bytes: Int) -> Bool { share.hasRoom(forAnswer: bytes) }
 
+    /// Whether the stream has used its floor, and the budget has no room for more. If so,
+    /// `GRPCHandler.drained` is called when its client has read.
+    package func mustDrain() -> Bool {
+        guard queuedBytes > 0, let share = account?.share,
+            queuedBytes >= share.scheduler.limits.streamFloorBytes, !share.hasRoom(forAnswer: 0)
+        else { return false }
+        expectDrained()
+        return true
+    }
+
+    /// Reserves what was admitted of `answers` or `shortAnswers`.
+    package func reserveAnswer(bytes: Int, of resource: Resource) {
+        guard resource == .shortAnswers else { return reserveAnswer(bytes: bytes) }
+        if isOpen { shortAnswerMemory = Reservation(bytes, of: resource, for: share) }
+    }
+
     /// Reserves the memory that its answer takes outside the queue, in place of its earlier reservation. That
     /// ends when the whole answer is queued, or with the stream.
     package func reserveAnswer(bytes: Int) {

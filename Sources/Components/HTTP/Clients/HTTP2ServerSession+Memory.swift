@@ -43,7 +43,7 @@ extension HTTP2ServerSession {
     }
 
     private func hasManyWaitingForRoom(_ share: Share) -> Bool {
-        share.waiting[.answers] > 0
+        share.waiting[.answers] + share.waiting[.shortAnswers] > 0
             && share.client.held[.waitingRequests] > share.scheduler.limits.waitingBytesMax / 4
     }
 

@@ -41,7 +41,7 @@ final class Access {
     /// The user in whose name a proposal is made: that of the waiting call, or the member itself.
     func identity(of waiter: Waiter) throws(StoreError) -> AuthIdentity {
         switch waiter {
-        case .expiry, .unattended, .noSpace: return context.auth.serverIdentity
+        case .expiry, .leaseCheckpoint, .departure, .noSpace: return context.auth.serverIdentity
         // The password was checked before.
         case .token: return AuthIdentity()
         // As in etcd, the role root is enough even if users or roles change before the entry is applied.

@@ -66,7 +66,7 @@ final class ObserveStream: InnerCall {
 
     private func follow(_ key: Data, from revision: Int64) {
         stopWatching()
-        guard call.queuedBytes < Self.queuedBytesMax else {
+        guard !mustPause() else {
             return state = .paused(key: key, revision: revision)
         }
         state = .following(watch(KeyRange(key: Array(key)), from: revision, wantsDeletes: true))
@@ -120,7 +120,7 @@ final class ObserveStream: InnerCall {
             return false
         case .following:
             send(pair, revision: revision)
-            guard call.isOpen, call.queuedBytes >= Self.queuedBytesMax else { return call.isOpen }
+            guard call.isOpen, mustPause() else { return call.isOpen }
             follow(pair.key, from: pair.modRevision + 1)
             return false
         case .awaiting where !isDelete:
@@ -131,8 +131,12 @@ final class ObserveStream: InnerCall {
         }
     }
 
+    private func mustPause() -> Bool { call.queuedBytes >= Self.queuedBytesMax || call.mustDrain() }
+
     private func lacksRoom(for pair: KeyValue) -> Bool {
-        if grant != nil || pair.value.count <= WatchStream.drainedBytes { return false }
+        if grant != nil || pair.value.count <= service.context.limits.serving.streamFloorBytes {
+            return false
+        }
         return !call.hasRoom(forAnswer: pair.value.count)
     }
 

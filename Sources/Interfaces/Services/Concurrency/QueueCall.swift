@@ -3,7 +3,6 @@ import FoundationEssentials
 import HTTP
 import MVCC
 import Scheduling
-import Scheduling
 import Store
 import SwiftProtobuf
 
@@ -72,7 +71,11 @@ final class QueueCall: InnerCall {
         let room = service.context.limits.serving.writeAnswerBytes
         service.requests.reserveAnswer(for: call, method, bytes: room, holding: value.count, refused: failed)
         {
-            self.service.requests.propose(.txn, request.encoded, for: self)
+            [self] in
+            let propose = { [self] in
+                if call.isOpen { service.requests.propose(.txn, request.encoded, for: self) }
+            }
+            if service.departures[key] == nil { propose() } else { service.departures[key]?.append(propose) }
         }
     }
 
@@ -209,8 +212,5 @@ final class QueueCall: InnerCall {
     }
 
     /// Takes the own key out of the queue; nobody waits for it.
-    private func leave() {
-        _ = service.requests.propose(
-            .deleteRange, DeleteRangeRequest.with { $0.key = key }.encoded, .unattended)
-    }
+    private func leave() { Departure(service, key: key, of: call).start(for: call.share) }
 }

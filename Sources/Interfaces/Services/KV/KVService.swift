@@ -40,26 +40,33 @@ final class KVService {
         write(call, .put, .put, bytes, .put(call), listsPairs: command.wantsPrevious, hasFewKeys: true)
     }
 
-    /// Proposes a write. If its answer may list pairs, their memory is reserved first.
+    /// Proposes a write. The memory for its answer is reserved first.
     @inline(__always) private func write(
         _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ bytes: borrowing RawSpan,
         _ waiter: Waiter, listsPairs: Bool, hasFewKeys: Bool = false, changes: Int = 1
     ) {
-        if listsPairs {
-            // The gateway needs buffers of its own to turn the answer into JSON.
-            let limits = requests.scheduler.limits
-            let room = limits.writeAnswerBytes + (call.isInner ? 2 * limits.readAnswerBytes : 0)
-            guard call.admitsAnswer(bytes: room) else {
-                let request = bytes.copied()
-                return requests.reserveAnswer(for: call, method, bytes: room, holding: request.count) {
-                    // The span does not outlive `request`.
-                    unsafe self.requests.proposeOrRefuse(
-                        call, method, kind, request.span.bytes, waiter, changes: changes)
-                }
+        let resource: Resource = listsPairs ? .answers : .shortAnswers
+        let room = answerBytes(for: call, listsPairs: listsPairs, operations: method == .txn ? changes : 1)
+        guard call.share.admits(room, of: resource) else {
+            let request = bytes.copied()
+            return requests.reserveAnswer(
+                for: call, method, bytes: room, of: resource, holding: request.count
+            ) {
+                // The span does not outlive `request`.
+                unsafe self.requests.proposeOrRefuse(
+                    call, method, kind, request.span.bytes, waiter, changes: changes)
             }
-            call.reserveAnswer(bytes: room)
         }
+        call.reserveAnswer(bytes: room, of: resource)
         requests.proposeOrRefuse(call, method, kind, bytes, waiter, hasFewKeys: hasFewKeys, changes: changes)
+    }
+
+    private func answerBytes(for call: GRPCCall, listsPairs: Bool, operations: Int) -> Int {
+        let limits = requests.scheduler.limits
+        // The answer to an operation without pairs has at most 28 bytes.
+        guard listsPairs else { return limits.shortAnswerBytes * (1 + operations / 16) }
+        // The gateway needs buffers of its own to turn the answer into JSON.
+        return limits.writeAnswerBytes + (call.isInner ? 2 * limits.readAnswerBytes : 0)
     }
 
     func respondPut(_ call: GRPCCall, revision: Int64, previous: [UInt8]?) {

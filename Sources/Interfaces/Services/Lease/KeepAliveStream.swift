@@ -87,7 +87,7 @@ final class KeepAliveStream: GRPCHandler {
 
     func drained(_ call: GRPCCall) {}
 
-    var isWaiting: Bool { !waiting.isEmpty }
+    var isWaiting: Bool { !waiting.isEmpty || call.hasBacklog }
 
     /// Called at every tick.
     func tick() {

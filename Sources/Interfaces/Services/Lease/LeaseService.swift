@@ -94,7 +94,7 @@ final class LeaseService {
         guard status.leader == context.member else { return }
         var request = LeaseCheckpointRequest()
         request.checkpoints = checkpoints.map { id, ttl in .with { ($0.id, $0.remainingTtl) = (id, ttl) } }
-        requests.proposeWhileLeading(status.term, .leaseCheckpoint, request.encoded, .unattended)
+        requests.proposeWhileLeading(status.term, .leaseCheckpoint, request.encoded, .leaseCheckpoint)
     }
 
     /// `loop`: the number of this event loop.

@@ -9,7 +9,7 @@ import Synchronization
 /// further bytes into a file, which is read after those blobs.
 package final class SnapshotCopy: Sendable {
     package static let blobBytes = 32_768
-    private static let blobsMax = 32
+    static let blobsMax = 20
     /// A side that waits is woken when it can go on for as many blobs.
     private static let blobsPerWakeUp = 8
 

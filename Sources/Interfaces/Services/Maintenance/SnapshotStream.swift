@@ -8,6 +8,10 @@ import SwiftProtobuf
 ///
 /// At most a few blobs are queued: more are taken when the connection has room.
 final class SnapshotStream: GRPCHandler {
+    /// What the call reserves before the copy is begun: the queue, the waiting blobs, and a blob in the hands
+    /// of each side. It is below the floor of a client, whose other calls therefore never wait for one
+    /// backup.
+    static let workingBytes = queuedBytesMax + (SnapshotCopy.blobsMax + 2) * SnapshotCopy.blobBytes
     private static let queuedBytesMax = 8 * SnapshotCopy.blobBytes
     private static let digestBytes = 32
 
@@ -51,6 +55,8 @@ final class SnapshotStream: GRPCHandler {
     }
 
     func fill() {
+        // The connection counts what is queued.
+        defer { call.reserveAnswer(bytes: Self.workingBytes - call.queuedBytes) }
         while !isOver, call.isOpen, call.queuedBytes < Self.queuedBytesMax {
             let count = min(UInt64(SnapshotCopy.blobBytes), remaining)
             switch copy.next(count: count > 0 ? Int(count) : Self.digestBytes) {

@@ -51,8 +51,8 @@ extension EngineRequests {
     /// connections are not read.
     private func admit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool, changes: Int, of call: GRPCCall) {
         invariant(call.placeInLog == nil, "A call has proposed an entry before its last one was answered.")
-        let (share, whole) = (call.share, max(data.count, changes * Cost.change))
-        let cost = whole > scheduler.limits.uncountedEntryCostMax ? whole : 0
+        let share = call.share
+        let cost = scheduler.limits.countedCost(ofEntry: max(data.count, changes * Cost.change))
         call.requestMemory = call.reserveRequest(bytes: data.count)
         if share.admits(cost, of: .log) {
             call.placeInLog = Reservation(cost, of: .log, for: share)

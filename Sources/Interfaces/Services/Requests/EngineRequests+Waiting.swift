@@ -64,7 +64,7 @@ extension EngineRequests {
     /// Calls `then` when the call is admitted to make an answer of `bytes`. It waits for as long as its
     /// client goes on reading. `size` is the number of bytes that `then` holds.
     func awaitRoom(
-        for call: GRPCCall, _ method: Method, bytes: Int, holding size: Int,
+        for call: GRPCCall, _ method: Method, bytes: Int, of resource: Resource = .answers, holding size: Int,
         refused: ((GRPCStatus) -> Void)? = nil, then: @escaping () -> Void
     ) {
         let refused = refusal(of: call, method, refused)
@@ -85,20 +85,22 @@ extension EngineRequests {
                 turn.cost += min(bytes, max(0, call.share.held[.answers] - before))
                 responder.answering = AnswerTimes()
             })
-        call.schedule(task, needing: bytes, of: .answers)
+        call.schedule(task, needing: bytes, of: resource)
     }
 
     /// Reserves `bytes` for the answer, at once or as `awaitRoom` does, and then calls `then`.
     func reserveAnswer(
-        for call: GRPCCall, _ method: Method, bytes: Int, holding size: Int = 0,
+        for call: GRPCCall, _ method: Method, bytes: Int, of resource: Resource = .answers,
+        holding size: Int = 0,
         refused: ((GRPCStatus) -> Void)? = nil, then: @escaping () -> Void
     ) {
         func proceed() {
-            call.reserveAnswer(bytes: bytes)
+            call.reserveAnswer(bytes: bytes, of: resource)
             then()
         }
-        if call.admitsAnswer(bytes: bytes) { return proceed() }
-        awaitRoom(for: call, method, bytes: bytes, holding: size, refused: refused, then: proceed)
+        if call.share.admits(bytes, of: resource) { return proceed() }
+        awaitRoom(
+            for: call, method, bytes: bytes, of: resource, holding: size, refused: refused, then: proceed)
     }
 
     /// Has a background thread do `work`, and calls `then` with its value on this one, unless the call has

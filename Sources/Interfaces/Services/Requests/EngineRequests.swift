@@ -138,7 +138,7 @@ final class EngineRequests {
             context.log?.reportRefusal(of: lease, status)
             if context.audit != nil { responder.endAudit(expiryOf: lease, revision: nil) }
             context.lessor.revokeRefused(id: lease, at: context.leaseTime)
-        case .unattended: break
+        case .leaseCheckpoint, .departure: break
         default:
             guard let (call, method) = waiter.call else { return }
             responder.finish(call, method, status)

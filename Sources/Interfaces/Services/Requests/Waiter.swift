@@ -23,9 +23,9 @@ enum Waiter {
     case noSpace(GRPCCall, Method)
     /// The revoke of an expired lease, proposed by the expiry driver.
     case expiry(lease: Int64)
-    /// No call waits for the answer: lease checkpoints, and deletions of keys after abandoned calls of Lock
-    /// and Election.
-    case unattended
+    /// No call waits for the answers to these two.
+    case leaseCheckpoint
+    case departure(Departure)
     /// A step of a Lock or Election call.
     case step(any QueueStep)
 
@@ -49,7 +49,7 @@ enum Waiter {
         case .downgrade(let call): (call, .downgrade)
         case .token(let call, _, _): (call, .authenticate)
         case .noSpace(let call, let method), .auth(let call, let method): (call, method)
-        case .expiry, .unattended, .step: nil
+        case .expiry, .leaseCheckpoint, .departure, .step: nil
         }
     }
 }

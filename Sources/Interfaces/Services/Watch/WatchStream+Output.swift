@@ -8,10 +8,6 @@ import Scheduling
 
 /// Puts events and answers into the queue of the stream, as far as it has room.
 extension WatchStream {
-    /// While memory is short, a stream gets little at a time, and only when less than this is queued. So a
-    /// stream that is read goes on beside many that are not.
-    static let drainedBytes = 1024
-
     /// A response that is partly sent, and what waits for its end.
     struct Sending {
         /// Nil when the hub has delivered all events, and the last ones wait in the spool.
@@ -38,10 +34,11 @@ extension WatchStream {
             || !call.hasRoom(forAnswer: limits.watchStreamBytesMax)
     }
 
-    /// The bytes of events that the queue takes now.
+    /// The bytes of events that the queue takes now. While memory is short, a stream gets little at a time,
+    /// and only when it is below its floor.
     @inline(__always) var room: Int {
         let queued = call.queuedBytes
-        if queued >= Self.drainedBytes, isShortOfMemory { return 0 }
+        if queued >= limits.streamFloorBytes, isShortOfMemory { return 0 }
         return max(0, limits.watchStreamBytesMax - queued)
     }
 
@@ -58,7 +55,7 @@ extension WatchStream {
         return isShortOfMemory ? min(room, limits.sharedEventBytesMin) : room
     }
 
-    private func block(_ watcher: WatcherID) {
+    func block(_ watcher: WatcherID) {
         if sending?.watcher == watcher { sending?.isBlocked = true } else { blocked.append(watcher) }
         call.expectDrained()
     }
@@ -80,42 +77,17 @@ extension WatchStream {
             deliver(watcher, id: id, revision: revision, part: events, of: size)
             return true
         }
+        guard admitsSmall(size + Self.headBytesMax, for: watcher) else { return false }
         service.responder.counters.events += UInt64(events.count)
         let message = service.lastEvents.message(service.responder, id: id, revision: revision, events)
         service.responder.send(call, .watch, message)
         return true
     }
 
-    /// Whether the budget has room for a response that begins with `part`. If not, the watcher is resumed
-    /// when that room is reserved.
-    func mayBegin(_ watcher: WatcherID, id: Int64, with part: WatchEvents, of size: Int) -> Bool {
-        // Fragments are gathered in memory of their own.
-        let isCopied = mustFragment(id, size: size)
-        let bytes = isCopied ? service.context.limits.fragmentBytes : part.byteCount
-        if bytes <= 2 * limits.sharedEventBytesMin { return true }
-        let isGranted = grant.take() != nil
-        if isGranted || !isCopied && service.admittedEvents.sharesBytes(with: part)
-            || call.hasRoom(forAnswer: bytes)
-        {
-            service.admittedEvents = part
-            return true
-        }
-        blocked.append(watcher)
-        if awaitsMemory { return false }
-        awaitsMemory = true
-        let proceed = { [self] (turn: inout Turn) in
-            awaitsMemory = false
-            grant = turn.grant.take()
-            schedule()
-        }
-        call.schedule(WaitingCall(call, proceed: proceed), needing: bytes, of: .answers)
-        return false
-    }
-
     /// More than the fields before the events of a response.
     private static let headBytesMax = 64
 
-    private func mustFragment(_ id: Int64, size: Int) -> Bool {
+    func mustFragment(_ id: Int64, size: Int) -> Bool {
         size >= service.context.limits.fragmentBytes && watching[id]?.mayFragment == true
     }
 
@@ -129,6 +101,9 @@ extension WatchStream {
                 call.reserveAnswer(bytes: service.context.limits.fragmentBytes)
             } else if head.count + size > Responder.messageBytesMax {
                 return end(.answerTooLarge(head.count + size))
+            } else if part.byteCount < size {
+                // The further parts do not wait for memory.
+                call.reserveAnswer(bytes: limits.sharedEventBytesMin)
             }
             largestResponse = max(largestResponse, size)
             sending = Sending(
@@ -158,6 +133,7 @@ extension WatchStream {
         guard sending?.watcher == nil, sending?.response.hasSpooled == false, let sending = sending.take()
         else { return }
         call.reserveAnswer(bytes: 0)
+        releaseReadEvents()
         for answer in sending.answers { send(answer) }
         if !blocked.isEmpty { schedule() }
     }

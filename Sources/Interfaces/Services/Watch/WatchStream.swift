@@ -54,10 +54,12 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     /// True while its next request waits until the client has read.
     private(set) var isWaiting = false
     private var isScheduled = false
-    /// True while a large response waits for room in the budget.
+    /// True while a response waits for room in the budget.
     var awaitsMemory = false
     /// That room, until the hub brings the response again or the next tick comes.
     var grant: Reservation?
+    /// What it holds of `Resource.smallEvents`.
+    var unreadEvents: Reservation?
     private var looksLeft = looksPerTick
     /// The progress requests that the next tick answers.
     private var progressRequests = 0
@@ -121,6 +123,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     }
 
     func drained(_ call: GRPCCall) {
+        releaseReadEvents()
         if !blocked.isEmpty || sending != nil { schedule() }
     }
 
@@ -258,6 +261,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         }
         call.resumeInput()
         grant = nil
+        releaseReadEvents()
         if sending != nil { reviewSending() }
         looksLeft = Self.looksPerTick
         if progressRequests > 0 { reportProgress() }
@@ -299,6 +303,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         }
         (watching, notifying, blocked) = ([:], nil, [])
         grant = nil
+        unreadEvents = nil
         _ = endWatchers(atMost: Self.fewWatchers + 1)
         service.streams[call.id] = nil
     }

@@ -20,16 +20,23 @@ struct ServiceChecker {
         cluster.referee.expect(
             scheduler.reservations[.log] <= limits.serving.proposalsMax,
             "member \(member.place) has proposed \(scheduler.reservations[.log]) entries at once")
-        let budget = limits.serving.budgetBytes
-        guard scheduler.held[.answers] > budget else { return }
-        cluster.count(.budgetIsUsedUp)
+        if scheduler.held[.answers] > limits.serving.budgetBytes { cluster.count(.budgetIsUsedUp) }
         let answer = limits.serving.readAnswerBytes + Self.pairBytesMax
-        let counted = loop.connections.reduce(0) {
-            $0 + max(0, $1.answerBytes - limits.serving.clientFloorBytes - answer - $1.uncontrolledBytes)
-        }
+        check(.answers, of: member, loop) { limits.serving.clientFloorBytes + answer + $0.uncontrolledBytes }
+        let floor = limits.serving.connectionFloorBytes
+        check(.shortAnswers, of: member, loop) { _ in floor + 4 * limits.serving.shortAnswerBytes }
+        check(.smallEvents, of: member, loop) { _ in floor + 4 * limits.serving.sharedEventBytesMin }
+    }
+
+    private func check(
+        _ resource: Resource, of member: Member, _ loop: SimulatedLoop, allowance: (ClientConnection) -> Int
+    ) {
+        let budget = loop.scheduler.limits.budgetBytes
+        guard loop.scheduler.held[resource] > budget else { return }
+        let counted = loop.connections.reduce(0) { $0 + max(0, ($1.held?[resource] ?? 0) - allowance($1)) }
         cluster.referee.expect(
             counted <= budget,
-            "member \(member.place) holds \(counted) bytes of answers in a budget of \(budget)")
+            "member \(member.place) holds \(counted) bytes of \(resource) in a budget of \(budget)")
     }
 
     /// Has to be called when no client has had a call for a while.

@@ -1,5 +1,5 @@
-/// A client that begins many large calls at once while there are faults. Then it reads their answers, or
-/// trickles, stalls, cancels or vanishes. It has no timeout, so the member has to end every call.
+/// A client that begins many large calls or Puts at once while there are faults. Then it reads their answers,
+/// or trickles, stalls, cancels or vanishes. It has no timeout, so the member has to end every call.
 struct CarelessClient {
     private enum Habit: CaseIterable { case reads, trickles, stalls, cancels, vanishes }
 
@@ -41,9 +41,10 @@ struct CarelessClient {
         case .stalls, .cancels: connection.stall(for: chance.between(100_000, 4_000_000))
         case .vanishes: connection.stall(for: 2 * pause)
         }
+        let onlyPuts = chance.happens(120)
         calls = (0...chance.below(habit == .reads ? 8 : 24)).map { [number] place in
-            let call = Call(
-                workload.large(in: cluster), by: "careless client \(number) call \(place)", in: cluster)
+            let operation = onlyPuts ? workload.anyPut() : workload.large(in: cluster)
+            let call = Call(operation, by: "careless client \(number) call \(place)", in: cluster)
             call.isAlone = false
             call.send(over: connection) { _ in }
             return call

@@ -73,6 +73,8 @@ struct Workload {
             .init(compares: compares, success: steps.shuffled(using: &chance), failure: [.range(wide)]))
     }
 
+    mutating func anyPut() -> Operation { .put(put(key: chance.below(scenario.keys))) }
+
     /// Whether it asks to keep a lease alive that this client knows to have ended.
     func isOfEndedLease(_ operation: Operation) -> Bool {
         if case .keepAlive(let lease) = operation { ended.contains(lease) } else { false }

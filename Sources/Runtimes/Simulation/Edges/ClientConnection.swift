@@ -81,7 +81,8 @@ final class ClientConnection {
     private var stalledUntil = Moment.start
     /// The last time at which the client stalls, or is so far behind that the member cannot tell.
     private(set) var slowUntil = Moment.start
-    /// What the member holds for its open calls whether the budget has room or not.
+    /// What the member counts as `Resource.answers` for its open calls, although another resource or the
+    /// floor of a stream has admitted it.
     var uncontrolledBytes = 0
     private let client: HTTP2ClientSession
     private var server: HTTP2ServerSession?
@@ -166,7 +167,7 @@ final class ClientConnection {
     // The member's end.
 
     var timer: MonotonicTime? { serverSocket.timer }
-    var answerBytes: Int { server?.account?.share.held[.answers] ?? 0 }
+    var held: Tally? { server?.account?.share.held }
     var isServed: Bool { server != nil }
     var needsPass: Bool { canRead || canWrite || serverSocket.isClosed }
     private var canRead: Bool { !serverSocket.isPaused && serverSocket.incoming.count > 0 }

@@ -101,6 +101,8 @@ final class SimulatedLoop {
 
     private func countLongPaths() {
         let waiting = scheduler.waiting
+        if waiting[.shortAnswers] > 0 { cluster.count(.shortAnswerWaitsForMemory) }
+        if scheduler.held[.smallEvents] > 0 { cluster.count(.eventPassesFullBudget) }
         if waiting[.answers] > 0 { cluster.count(.answerWaitsForMemory) }
         if waiting[.largeRequests] > 0 { cluster.count(.requestWaitsForMemory) }
         if waiting[.log] > 0 { cluster.count(.entryWaitsForTheLog) }
