@@ -149,13 +149,14 @@ extension HTTP2ServerSession {
     func pauseOrResume() {
         guard let account else { return }
         let (share, ledger) = (account.share, account.ledger)
+        let waitsForEntries =
+            share.waiting[.log] > 0 || share.waiting[.shortAnswers] > 0 && share.reservations[.log] > 0
         // What waits for its client to read needs the window updates, unless entries make room by themselves.
         let isHeavy =
             hasWaitingMessages && ledger.isCrowded && !hasMuchUnread
-            || share.waiting[.log] > 0 && ledger.isFullOfRequests
+            || waitsForEntries && ledger.isFullOfRequests
             || hasManyWaitingForRoom(share) && share.waiting[.log] + share.reservations[.log] > 0
-        let mustPause =
-            isHeavy && memory.promised.isEmpty || share.waiting[.log] > 0 && ledger.isOverfullOfRequests
+        let mustPause = isHeavy && memory.promised.isEmpty || waitsForEntries && ledger.isOverfullOfRequests
         guard mustPause != memory.isPaused else { return }
         memory.isPaused = mustPause
         guard mustPause else { return host?.resumeReading() ?? () }
