@@ -27,13 +27,12 @@ package protocol MessageReader: AnyObject {
 }
 
 extension MessageReader {
-    /// Appends the ready bytes, or the first `count` of them, to `message`.
-    package func drain(onto message: inout [UInt8], upTo count: Int = .max) throws(MVCCError) {
-        let start = message.count
-        message += repeatElement(0, count: min(count, readyBytes))
-        // The buffer does not leave the closure.
-        try unsafe message.withUnsafeMutableBufferPointer { (all) throws(MVCCError) in
-            _ = try unsafe drain(into: .init(rebasing: UnsafeMutableRawBufferPointer(all)[start...]))
+    /// Removes and returns the ready bytes, or the first `count` of them.
+    package func drain(upTo count: Int = .max) throws(MVCCError) -> [UInt8] {
+        let count = min(count, readyBytes)
+        // The buffer does not leave the closure, and only the bytes that were written are kept.
+        return try unsafe [UInt8](unsafeUninitializedCapacity: count) { (room, written) throws(MVCCError) in
+            written = try unsafe drain(into: .init(start: room.baseAddress, count: count))
         }
     }
 }

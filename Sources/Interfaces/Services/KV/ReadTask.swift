@@ -163,7 +163,7 @@ final class ReadTask: ScheduledTask, MessageSource {
         let responder = service.responder
         if case .lookup(let done) = request {
             memory?.resize(to: requestBytes + reader.workingBytes + size)
-            try reader.drain(onto: &collected)
+            collected += try reader.drain()
             guard collected.count == size else { return }
             end()
             return done(.success(collected))

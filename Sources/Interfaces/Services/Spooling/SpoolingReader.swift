@@ -48,8 +48,7 @@ final class SpoolingReader: MessageReader {
                 laterSizes.append(size)
             }
         } else if canMove {
-            var piece: [UInt8] = []
-            try source.drain(onto: &piece, upTo: pieceBytes)
+            let piece = try source.drain(upTo: pieceBytes)
             spool.append(piece)
             unmoved -= piece.count
             work += piece.count / Cost.key
