@@ -307,24 +307,24 @@ let package = Package(
     swiftLanguageModes: [.v6]
 )
 
-// A module lies in the folder of its floor (docs/architecture.md).
-let floors = [
-    "C": "CLMDB CZlib COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
-    "Ground": "EtcdAPI Wire Backend Net HPACK TLS Telemetry Bolt Terminal GoFlags FileOwner Invariants"
-        + " Scheduling",
-    "Core": "Raft MVCC",
-    "Components": "Replication Journal Store HTTP",
-    "Interfaces": "Services Gateway Peers Archive Transfer Profiling Tracing",
-    "Subsystems":
-        "MemberCore DaemonConfiguration Forwarding EtcdClient Doctor Undo Console KubernetesObjects",
-    "Runtimes": "Server Simulation",
-    "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy",
+// A module lies in the folder of its subject (docs/architecture.md).
+let folders = [
+    "Consensus": "Raft Replication",
+    "Storage": "Backend MVCC Journal Store Bolt",
+    "Network": "Net TLS HPACK HTTP Scheduling",
+    "Serving": "Services Gateway Peers Tracing Profiling",
+    "Backup": "Archive Transfer",
+    "Member": "MemberCore Server DaemonConfiguration Simulation",
+    "Client": "EtcdClient Doctor Undo Console KubernetesObjects",
+    "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy Forwarding",
     "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",
+    "Support": "EtcdAPI Wire Telemetry Terminal GoFlags FileOwner Invariants",
+    "C": "CLMDB CZlib COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
     "Plugins": "CommitPlugin PagesPlugin",
 ]
-for (floor, modules) in floors {
+for (folder, modules) in folders {
     for name in modules.split(separator: " ") {
-        package.targets.first { $0.name == name }?.path = "Sources/\(floor)/\(name)"
+        package.targets.first { $0.name == name }?.path = "Sources/\(folder)/\(name)"
     }
 }
 

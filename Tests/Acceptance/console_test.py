@@ -329,7 +329,7 @@ def test_programs_use_the_gateway_beside_the_console_by_any_name(store):
 
 
 def test_the_program_serves_each_file_as_it_is_in_the_sources_and_no_other(store):
-    pages = REPOSITORY / "Sources/Subsystems/Console/Pages"
+    pages = REPOSITORY / "Sources/Client/Console/Pages"
     for path in (each for each in pages.rglob("*.*") if each.suffix != ".json"):
         status, headers, text = ask(f"{store.url}/ui/{path.relative_to(pages)}")
         assert (status, text) == (200, path.read_text())

@@ -13,7 +13,7 @@ from clusters import NamespaceCluster, in_own_network
 from rpc import Client, message
 from servers import OURS, REPOSITORY, Server
 
-TABLES = sorted((REPOSITORY / "Sources/Subsystems/DaemonConfiguration").glob("FlagTable*.swift"))
+TABLES = sorted((REPOSITORY / "Sources/Member/DaemonConfiguration").glob("FlagTable*.swift"))
 ENTRY = re.compile(r'(?:Flag|switched)\(\s*"([^"]+)",(?:\s*\.\w+,)?\s*(?:\.\w+\()?\s*\\(\.[\w.]+(?:\[\.\w+\])?)')
 
 

@@ -15,7 +15,7 @@ from load import Writers
 from metrics_test import FOREIGN, Metrics, grpc_name, make_every_call, until
 from rpc import message
 
-SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources/Ground/Telemetry"
+SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources/Support/Telemetry"
 
 # Families that stand still in a cluster that is well, or for ever, and why.
 REASONS = {

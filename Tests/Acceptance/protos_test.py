@@ -15,7 +15,7 @@ from google.protobuf.message import DecodeError
 
 from servers import REAL, REPOSITORY
 
-PROTOS = REPOSITORY / "Sources/Ground/EtcdAPI/Protos"
+PROTOS = REPOSITORY / "Sources/Support/EtcdAPI/Protos"
 BY_HAND = {"etcdserverpb.Metadata"}  # Journal writes it without generated code.
 
 

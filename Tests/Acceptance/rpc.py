@@ -8,7 +8,7 @@ import tempfile
 
 import grpc
 
-PROTOS = pathlib.Path(__file__).resolve().parents[2] / "Sources/Ground/EtcdAPI/Protos"
+PROTOS = pathlib.Path(__file__).resolve().parents[2] / "Sources/Support/EtcdAPI/Protos"
 
 
 def _modules():

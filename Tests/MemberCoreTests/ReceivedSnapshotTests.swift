@@ -5,7 +5,7 @@ import Testing
 @testable import MemberCore
 
 /// What a member finds at its start that was stopped at some point between "the snapshot file is complete"
-/// and "the database is exchanged" (the order of ../../Sources/Subsystems/MemberCore/README.md).
+/// and "the database is exchanged" (the order of ../../Sources/Member/MemberCore/README.md).
 @Suite struct ReceivedSnapshotTests {
     @Test func `with the file complete but not recorded the member is what it was`() throws {
         let home = try MemberHome(voters: 1, 2)

@@ -10,7 +10,7 @@ RULES = (REPOSITORY / "conf/alerts.yml").read_text()
 
 
 def test_the_server_registers_every_metric_that_a_rule_names():
-    modules = (REPOSITORY / "Sources" / name for name in ("Ground/Telemetry", "Runtimes/Server"))
+    modules = (REPOSITORY / "Sources" / name for name in ("Support/Telemetry", "Member/Server"))
     sources = "".join(path.read_text() for module in modules for path in module.rglob("*.swift"))
     names = set(re.findall(r"\b(?:etcd|process)_\w+", RULES))
     assert len(names) > 10

@@ -17,24 +17,24 @@ def breaches(path, text):
 
 
 @pytest.mark.parametrize("path, line, reason", [
-    ("Sources/Core/Raft/A.swift", "import Synchronization", "Raft may not import Synchronization"),
-    ("Sources/Core/Raft/A.swift", "@testable import Journal", "Raft may not import Journal"),
-    ("Sources/Ground/Net/A.swift", "package import HTTP", "Net may not import HTTP"),
-    ("Sources/Components/Store/A.swift", "import struct Foundation.Data", "Store may not import Foundation"),
-    ("Sources/Core/New/A.swift", "import Glibc", "module New has no row in the import table of tools/tidy"),
-    ("Sources/Ground/Net/A.swift", "let a = try! b()",
+    ("Sources/Consensus/Raft/A.swift", "import Synchronization", "Raft may not import Synchronization"),
+    ("Sources/Consensus/Raft/A.swift", "@testable import Journal", "Raft may not import Journal"),
+    ("Sources/Network/Net/A.swift", "package import HTTP", "Net may not import HTTP"),
+    ("Sources/Storage/Store/A.swift", "import struct Foundation.Data", "Store may not import Foundation"),
+    ("Sources/Storage/New/A.swift", "import Glibc", "module New has no row in the import table of tools/tidy"),
+    ("Sources/Network/Net/A.swift", "let a = try! b()",
          "banned: `try!`: throw, or say why it cannot fail with an invariant"),
-    ("Sources/Ground/Net/A.swift", "fatalError()", "banned: fatalError() without a message"),
-    ("Sources/Ground/Net/A.swift", "nonisolated(unsafe) var a = 1", "banned: nonisolated(unsafe)"),
+    ("Sources/Network/Net/A.swift", "fatalError()", "banned: fatalError() without a message"),
+    ("Sources/Network/Net/A.swift", "nonisolated(unsafe) var a = 1", "banned: nonisolated(unsafe)"),
     ("Tests/NetTests/A.swift", "usleep(100)", "banned: sleeping"),
-    ("Sources/Ground/Net/A.swift", "final class A: @unchecked Sendable {}",
+    ("Sources/Network/Net/A.swift", "final class A: @unchecked Sendable {}",
      "@unchecked Sendable without its proof in a comment beside it"),
-    ("Sources/Ground/Net/A.swift", "// " + "TO" + "DO: later", "unfinished: " + "TO" + "DO"),
-    ("Sources/Ground/Net/A.swift", "let a = 1 ", "blanks at the end of the line"),
-    ("Sources/Ground/Net/A.swift", "\tlet a = 1", "a tab"),
-    ("Sources/Ground/Net/A.swift", "let a = " + "1" * 103, "111 columns, at most 110"),
-    ("Sources/Ground/Net/A.swift", "// As docs/none.md has it.", "there is no such page: docs/none.md"),
-    ("Sources/Ground/Net/README.md", "See `none.md`.", "there is no such page: none.md"),
+    ("Sources/Network/Net/A.swift", "// " + "TO" + "DO: later", "unfinished: " + "TO" + "DO"),
+    ("Sources/Network/Net/A.swift", "let a = 1 ", "blanks at the end of the line"),
+    ("Sources/Network/Net/A.swift", "\tlet a = 1", "a tab"),
+    ("Sources/Network/Net/A.swift", "let a = " + "1" * 103, "111 columns, at most 110"),
+    ("Sources/Network/Net/A.swift", "// As docs/none.md has it.", "there is no such page: docs/none.md"),
+    ("Sources/Network/Net/README.md", "See `none.md`.", "there is no such page: none.md"),
     ("docs/a.md", "[a](#two)", "the link's heading does not exist: #two"),
 ])
 def test_a_breach_is_found(path, line, reason):
@@ -42,15 +42,15 @@ def test_a_breach_is_found(path, line, reason):
 
 
 @pytest.mark.parametrize("path, text", [
-    ("Sources/Ground/Net/A.swift", "import Glibc\nprivate import CPlatform\n"),
-    ("Sources/Ground/Net/A.swift", 'let a = "try! fatalError() usleep(1)"\n'),
-    ("Sources/Ground/Net/A.swift", "// usleep(1) would hold the loop\n"),
-    ("Sources/Ground/Net/A.swift", 'fatalError("the loop is gone")\n'),
-    ("Sources/Ground/Net/A.swift", "final class A: @unchecked Sendable {\n    // One thread owns it.\n}\n"),
-    ("Sources/Ground/Net/A.swift", "// docs/architecture.md, and https://etcd.io/none.md\n"),
-    ("Sources/Ground/Net/B.swift", "// README.md\n"),
+    ("Sources/Network/Net/A.swift", "import Glibc\nprivate import CPlatform\n"),
+    ("Sources/Network/Net/A.swift", 'let a = "try! fatalError() usleep(1)"\n'),
+    ("Sources/Network/Net/A.swift", "// usleep(1) would hold the loop\n"),
+    ("Sources/Network/Net/A.swift", 'fatalError("the loop is gone")\n'),
+    ("Sources/Network/Net/A.swift", "final class A: @unchecked Sendable {\n    // One thread owns it.\n}\n"),
+    ("Sources/Network/Net/A.swift", "// docs/architecture.md, and https://etcd.io/none.md\n"),
+    ("Sources/Network/Net/B.swift", "// README.md\n"),
     ("docs/a.md", "## It's one, not two\n[a](#its-one-not-two) [b](../README.md#pages) [c](https://etcd.io/none)\n"),
-    ("Sources/Ground/EtcdAPI/Generated/a.pb.swift", "package import Foundation  \n" * 500),
+    ("Sources/Support/EtcdAPI/Generated/a.pb.swift", "package import Foundation  \n" * 500),
 ])
 def test_what_is_allowed_passes(path, text):
     assert breaches(path, text) == []
@@ -62,15 +62,15 @@ def test_a_link_to_a_page_that_is_not_there_is_found():
 
 
 def test_lengths_of_files_and_functions_are_bounded():
-    assert breaches("Sources/Ground/Net/A.swift", "let a = 1\n" * 401) == [(401, "401 lines, at most 400")]
+    assert breaches("Sources/Network/Net/A.swift", "let a = 1\n" * 401) == [(401, "401 lines, at most 400")]
     assert breaches("Tests/NetTests/A.swift", "let a = 1\n" * 600) == []
     body = "        a()\n" * 59
-    assert breaches("Sources/Ground/Net/A.swift", f"struct A {{\n    func b() {{\n{body}    }}\n}}\n") == [
+    assert breaches("Sources/Network/Net/A.swift", f"struct A {{\n    func b() {{\n{body}    }}\n}}\n") == [
         (2, "function of 61 lines, at most 60")]
     signature = "    func b(\n        a: Int\n    ) {\n"
     body = "        a()\n" * 56
     text = f"struct A {{\n{signature}{body}    }}\n{signature}{body}    }}\n}}\n"
-    assert breaches("Sources/Ground/Net/A.swift", text) == []
+    assert breaches("Sources/Network/Net/A.swift", text) == []
 
 
 def test_a_name_that_points_up_is_refused_in_every_module():

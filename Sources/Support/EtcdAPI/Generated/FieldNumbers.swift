@@ -1,4 +1,4 @@
-// Written by tools/generate-schema from Sources/Ground/EtcdAPI/Protos; do not edit.
+// Written by tools/generate-schema from Sources/Support/EtcdAPI/Protos; do not edit.
 
 extension UserAddOptions {
     package enum Field {

@@ -1,4 +1,4 @@
-// Written by tools/generate-schema from Sources/Ground/EtcdAPI/Protos; do not edit.
+// Written by tools/generate-schema from Sources/Support/EtcdAPI/Protos; do not edit.
 
 extension Schema.Message {
     package static let internalRaftRequest = Schema.messages[0]
