@@ -69,7 +69,6 @@ let package = Package(
         .target(name: "COpenSSLStart", linkerSettings: [.linkedLibrary("crypto")]),
         .target(name: "CAllocator", linkerSettings: [.linkedLibrary("jemalloc")]),
 
-        // Ground.
         .target(name: "Invariants", exclude: ["README.md"], swiftSettings: strict),
         module("Wire", []),
         // Generated code reads its `nonisolated(unsafe)` default instances without the word `unsafe`.
@@ -87,11 +86,9 @@ let package = Package(
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
         module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", logging]),
 
-        // Core.
         module("Raft", []),
         module("MVCC", ["Backend", "Wire", "CPlatform", "Scheduling", deque]),
 
-        // Components.
         module("Replication", ["Raft"]),
         module("Journal", ["FileOwner", "Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
@@ -104,7 +101,6 @@ let package = Package(
 
         module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
 
-        // Interfaces.
         module("Archive", ["Journal", "Raft", "Wire", "CPlatform"]),
         module(
             "Services",
@@ -128,7 +124,6 @@ let package = Package(
             "DaemonConfiguration",
             ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
 
-        // Subsystems and runtimes.
         module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
         module(
             "MemberCore",
@@ -143,8 +138,8 @@ let package = Package(
         .target(
             name: "Console",
             dependencies: [
-                "Doctor", "EtcdClient", "DaemonConfiguration", "Services", "Store", "HTTP", "Net", "Wire",
-                "Undo", "KubernetesObjects", "Archive", "Gateway", "EtcdAPI", "TLS",
+                "Doctor", "EtcdClient", "HTTP", "Net", "Wire", "Undo", "KubernetesObjects", "Archive",
+                "Gateway", "EtcdAPI", "TLS",
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
         module("KubernetesObjects", ["Archive", "Wire"]),
@@ -153,7 +148,7 @@ let package = Package(
         module(
             "Server",
             [
-                "MemberCore", "Archive", "FileOwner", "Scheduling",
+                "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,

@@ -21,6 +21,7 @@ def breaches(path, text):
     ("Sources/Consensus/Raft/A.swift", "@testable import Journal", "Raft may not import Journal"),
     ("Sources/Network/Net/A.swift", "package import HTTP", "Net may not import HTTP"),
     ("Sources/Storage/Store/A.swift", "import struct Foundation.Data", "Store may not import Foundation"),
+    ("Sources/Support/HTTP/A.swift", "import Net", "the import of Net points up from Sources/Support"),
     ("Sources/Storage/New/A.swift", "import Glibc", "module New has no row in the import table of tools/tidy"),
     ("Sources/Network/Net/A.swift", "let a = try! b()",
          "banned: `try!`: throw, or say why it cannot fail with an invariant"),

@@ -1,18 +1,23 @@
 import EtcdAPI
 import HTTP
 import Net
-import Services
 import Undo
 import Wire
 
 /// Serves `/ui/` on one event loop, of a member or of `etcdctl ui`.
-final class ConsolePages {
+package final class ConsolePages {
     /// What the page reads from `/ui/about` when it starts.
-    struct Settings: Sendable {
+    package struct Settings: Sendable {
         let isReadOnly: Bool
         let times: RevisionTimes
         /// Nil on a member, where the page logs in. Otherwise the user of etcdctl, or empty if it is unknown.
-        var localUser: String?
+        let localUser: String?
+
+        package init(isReadOnly: Bool, times: RevisionTimes, localUser: String? = nil) {
+            self.isReadOnly = isReadOnly
+            self.times = times
+            self.localUser = localUser
+        }
     }
 
     /// Further jobs on this event loop are refused with 429.
@@ -47,15 +52,15 @@ final class ConsolePages {
     private let settings: Settings
     private let jobs: LoopTasks<WebResponse>
 
-    init(_ settings: Settings, loop: EventLoop) {
+    package init(_ settings: Settings, loop: EventLoop) {
         self.settings = settings
         jobs = LoopTasks(loop, capacity: Self.jobsMax)
     }
 
-    static func serves(_ path: String) -> Bool { path == "/ui" || path.hasPrefix(root) }
+    package static func serves(_ path: String) -> Bool { path == "/ui" || path.hasPrefix(root) }
 
     /// The answer of a read-only console to a request that could change something, or nil.
-    func refusal(ofChange request: WebRequest) -> WebResponse? {
+    package func refusal(ofChange request: WebRequest) -> WebResponse? {
         guard settings.isReadOnly, !Self.readingPaths.contains(request.path),
             request.path.hasPrefix("/v3") || Job(rawValue: request.path) == .undo
         else { return nil }
@@ -63,7 +68,7 @@ final class ConsolePages {
     }
 
     /// `access` is asked for jobs only, and returns nil if the request lacks a login.
-    func handle(_ request: WebRequest, _ responder: WebResponder, access: () -> ClusterAccess?) {
+    package func handle(_ request: WebRequest, _ responder: WebResponder, access: () -> ClusterAccess?) {
         responder.headers = Self.protections
         guard let job = Job(rawValue: request.path) else {
             guard request.onlyFetches else { return responder.respond(.onlyAllows("GET, HEAD")) }
@@ -105,7 +110,7 @@ final class ConsolePages {
 }
 
 extension WebRequest {
-    var onlyFetches: Bool { method == "GET" || method == "HEAD" }
+    package var onlyFetches: Bool { method == "GET" || method == "HEAD" }
 }
 
 extension WebResponse {

@@ -4,15 +4,19 @@ import EtcdAPI
 import EtcdClient
 import HTTP
 import KubernetesObjects
-import Services
 import Undo
 import Wire
 
 /// How a job reaches the cluster with the rights of the page's user.
-struct ClusterAccess: Sendable {
+package struct ClusterAccess: Sendable {
     let client: Configuration
     /// Writes the commands that the user is advised to type.
     let etcdctl: SuggestedCommand
+
+    package init(client: Configuration, etcdctl: SuggestedCommand) {
+        self.client = client
+        self.etcdctl = etcdctl
+    }
 }
 
 /// What the page cannot do by the JSON gateway, by the path of its POST. Each runs the code of a command of

@@ -4,7 +4,6 @@ import EtcdClient
 import Gateway
 import HTTP
 import Net
-import Services
 import TLS
 import Undo
 import Wire

@@ -1,7 +1,6 @@
 import DaemonConfiguration
 import HTTP
 import Net
-import Services
 
 /// Decides which pages in a browser may send requests to a member that has the console.
 ///

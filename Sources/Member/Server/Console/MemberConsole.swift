@@ -1,14 +1,14 @@
+import Console
 import DaemonConfiguration
 import Doctor
 import EtcdClient
 import HTTP
 import Net
-import Services
 import Store
 import Undo
 
 /// The console of a member on one event loop. It keeps pages of other origins from the endpoints behind it.
-package final class MemberConsole: WebApplication {
+final class MemberConsole: WebApplication {
     /// Stands for a missing token. With any token a call cannot get the rights of the member's certificate.
     private static let noToken = "none"
 
@@ -19,7 +19,7 @@ package final class MemberConsole: WebApplication {
     private let client: Configuration
 
     /// `others` gets the requests for all other paths.
-    package init(
+    init(
         before others: any WebApplication, _ configuration: ServerConfiguration, auth: AuthStore,
         loop: EventLoop
     ) {
@@ -34,13 +34,13 @@ package final class MemberConsole: WebApplication {
         pages = ConsolePages(.init(isReadOnly: configuration.web.consoleIsReadOnly, times: times), loop: loop)
     }
 
-    package func handle(_ request: WebRequest, _ responder: WebResponder) {
+    func handle(_ request: WebRequest, _ responder: WebResponder) {
         if let refusal = refusal(request) { return responder.respond(refusal) }
         guard ConsolePages.serves(request.path) else { return others.handle(request, responder) }
         pages.handle(request, responder) { access(for: request) }
     }
 
-    package func bodyReceiver(_ head: WebRequest, _ responder: WebResponder) -> (any WebBodyReceiver)? {
+    func bodyReceiver(_ head: WebRequest, _ responder: WebResponder) -> (any WebBodyReceiver)? {
         refusal(head) == nil ? others.bodyReceiver(head, responder) : nil
     }
 

@@ -1,5 +1,3 @@
-import HTTP
-
 extension WebResponse {
     /// As Go's `http.Error` answers: the text and a line feed.
     package static func error(_ status: Int, _ text: String, _ headers: [WebHeader] = []) -> WebResponse {
@@ -18,5 +16,5 @@ extension WebResponse {
 
     package static let notFound = error(404, "404 page not found")
 
-    static let onlyGet = error(405, "Method Not Allowed", [WebHeader("Allow", "GET")])
+    package static let onlyGet = error(405, "Method Not Allowed", [WebHeader("Allow", "GET")])
 }

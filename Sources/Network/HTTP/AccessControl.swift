@@ -1,5 +1,3 @@
-import HTTP
-
 /// Who may speak plain HTTP to the client port (gRPC is not asked).
 package struct AccessControl: Sendable {
     private let hosts: Set<String>
@@ -21,7 +19,7 @@ package struct AccessControl: Sendable {
     ///
     /// A browser tricked by DNS rebinding sends a foreign host name (CVE-2018-5702); a preflight request
     /// is answered here for every path.
-    func intercept(_ request: WebRequest) -> WebResponse? {
+    package func intercept(_ request: WebRequest) -> WebResponse? {
         if !allowsAllHosts, case let host = AccessControl.hostName(request.header("Host") ?? ""),
             !hosts.contains(host)
         {
@@ -35,7 +33,7 @@ package struct AccessControl: Sendable {
     }
 
     /// What is added to every answer.
-    func headers(for request: WebRequest) -> [WebHeader] {
+    package func headers(for request: WebRequest) -> [WebHeader] {
         let allowed: String
         if allowsAllOrigins {
             allowed = "*"
