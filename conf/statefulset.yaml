@@ -107,7 +107,7 @@ spec:
                     app.kubernetes.io/name: etcd
       containers:
         - name: etcd
-          image: "localhost/swift-etcd/etcd:1.1.0"
+          image: "localhost/swift-etcd/etcd:1.2.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

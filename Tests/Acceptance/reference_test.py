@@ -1,5 +1,6 @@
 """What the manual and the files in conf/ repeat from the code is current, and the page on authentication works."""
 
+import json
 import os
 import re
 import subprocess
@@ -10,6 +11,8 @@ from tools import PROGRAMS
 
 FLAGS = REPOSITORY / "docs/operating/flags.md"
 METRICS = REPOSITORY / "docs/operating/metrics.md"
+# The format that each release writes. Never change a number: a new format needs a new release.
+FORMATS = {"1.1.0": 3, "1.2.0": 3}
 
 
 def test_the_pages_on_flags_and_metrics_are_current(tmp_path):
@@ -27,6 +30,10 @@ def test_the_program_its_metric_and_the_manual_name_one_release():
     release = re.fullmatch(r"Release: swift-etcd (\d+\.\d+\.\d+)", lines[4])[1]
     with Server(OURS) as server:
         assert f'\netcd_server_release{{release="{release}"}} 1\n' in server.start().get("/metrics")[1]
+        first = json.loads(server.log_text().splitlines()[0])
+        assert (first["release"], f"Git SHA: {first['git-sha']}") == (f"swift-etcd {release}", lines[1])
+        assert (server.data / "d/member/format").read_text().split()[0] == str(FORMATS[release])
+    assert f"\n| {release} | {FORMATS[release]} |" in (REPOSITORY / "docs/operating/upgrade.md").read_text()
     files = [REPOSITORY / "README.md", *REPOSITORY.glob("docs/**/*.md"), *REPOSITORY.glob("conf/**/*.yaml")]
     named = r'(?:swift-etcd/etcd:|swift-etcd-v|swift-etcd |-swift\.|\nversion: |appVersion: |from: ")(\d+\.\d+\.\d+)'
     assert {found for each in files for found in re.findall(named, each.read_text())} == {release}

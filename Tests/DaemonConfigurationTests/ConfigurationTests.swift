@@ -185,6 +185,19 @@ extension StartCommand {
         #expect(configuration.cluster.strictReconfigCheck == false)
     }
 
+    @Test func `a mistyped flag gets a suggestion`() {
+        let lines = start(["--data-dri=x"]).failure?.message.split(separator: "\n").prefix(2)
+        #expect(lines == ["flag provided but not defined: -data-dri", "Did you mean --data-dir?"])
+        #expect(start(["--nosuch"]).failure?.message.contains("Did you mean") == false)
+    }
+
+    @Test func `on a terminal the short help has ten flags`() {
+        var inputs = StartInputs(arguments: ["etcd", "-h"])
+        inputs.printsToTerminal = true
+        #expect(StartCommand.parse(inputs) == .print(HelpText.short))
+        #expect(HelpText.short.split(separator: "\n").count { $0.hasPrefix("  --") } == 10)
+    }
+
     @Test func `help and version are printed even beside nonsense`() {
         #expect(start(["--name", "x", "-h", "--nosuch"]) == .print(HelpText.full))
         #expect(start(["--help"]) == .print(HelpText.full))

@@ -2,6 +2,6 @@ apiVersion: v2
 name: swift-etcd
 description: A cluster of swift-etcd that founds, heals, resizes and restores itself
 type: application
-version: 1.1.0
-appVersion: 1.1.0
+version: 1.2.0
+appVersion: 1.2.0
 keywords: [etcd, key-value, raft]

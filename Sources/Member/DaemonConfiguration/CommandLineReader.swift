@@ -15,7 +15,7 @@ struct CollectedSettings: Sendable, Equatable {
 /// Reads the daemon's flags into settings. The last value of a flag wins, and the first word that is no flag
 /// ends them, as in Go's package flag.
 struct CommandLineReader {
-    enum Request { case flags, help }
+    enum Request { case flags, help, shortHelp }
 
     var collected = CollectedSettings()
     /// The first word that is not a flag.
@@ -30,8 +30,11 @@ struct CommandLineReader {
         while true {
             let item: FlagReader<Flag>.Item?
             do throws(FlagError) { item = try reader.next() } catch {
-                if error.name == .long("help") || error.name == .long("h") { return .help }
-                throw CommandLineReader.refuse(error.description)
+                if error.name == .long("help") { return .help }
+                if error.name == .long("h") { return .shortHelp }
+                let near = nearName(to: error.name.description, among: FlagTable.byName.keys.sorted())
+                let hint = error.reason == .unknown ? near.map { "\nDid you mean --\($0)?" } : nil
+                throw CommandLineReader.refuse(error.description + (hint ?? ""))
             }
             switch item {
             case .flag(let flag, let name, let value):

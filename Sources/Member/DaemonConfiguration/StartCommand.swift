@@ -50,6 +50,13 @@ package struct ConfigurationNotice: Sendable, Equatable {
         package var value: String
     }
 
+    /// The first line of the server's log. Its fields are named as in etcd's, but for `release`.
+    package static func release(commit: String) -> ConfigurationNotice {
+        .info(
+            "starting an etcd server", ("release", "swift-etcd " + Version.release),
+            ("etcd-version", Version.etcd), ("git-sha", commit))
+    }
+
     static func info(_ message: String, _ fields: (String, String)...) -> ConfigurationNotice {
         ConfigurationNotice(level: .info, message, fields)
     }
@@ -89,6 +96,8 @@ extension StartCommand {
         var line = CommandLineReader()
         switch try line.read(Array(inputs.arguments.dropFirst())) {
         case .help: return .print(HelpText.full)
+        // Scripts search the output of `-h` for flags.
+        case .shortHelp: return .print(inputs.printsToTerminal ? HelpText.short : HelpText.full)
         case .flags: break
         }
         if let word = line.positional {

@@ -10,6 +10,7 @@ package struct StartInputs: Sendable {
     package var architecture = StartInputs.nativeArchitecture
     /// The commit that the program was built from.
     package var commit = ""
+    package var printsToTerminal = false
     /// The text of a file, or the reason why it cannot be read.
     package var readFile: @Sendable (String) throws(FileError) -> String
     /// The address of the interface with the default route; nil if there is none.
@@ -34,9 +35,11 @@ package struct StartInputs: Sendable {
 
     /// The inputs of this process.
     package static func process() -> StartInputs {
-        StartInputs(
+        var inputs = StartInputs(
             arguments: CommandLine.arguments, environment: processEnvironment(),
             defaultHost: systemDefaultHost)
+        inputs.printsToTerminal = isatty(STDOUT_FILENO) == 1
+        return inputs
     }
 
     #if arch(x86_64)

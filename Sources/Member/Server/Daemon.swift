@@ -29,7 +29,7 @@ package enum Daemon {
             let report = StartCheck.report(configuration, notices)
             write(report.text, to: STDOUT_FILENO)
             exit(report.isFine ? 0 : 1)
-        case .run(let configuration, let notices): run(configuration, notices)
+        case .run(let configuration, let notices): run(configuration, [.release(commit: commit)] + notices)
         }
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import GoFlags
 
 /// Why a tool ends with status 1, as it is printed.
 package struct Failure: Error, CustomStringConvertible {

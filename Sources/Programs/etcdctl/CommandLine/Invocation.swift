@@ -1,4 +1,5 @@
 import Glibc
+import GoFlags
 import Terminal
 import Wire
 
