@@ -64,11 +64,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not keep its archive up to date"
       - alert: EtcdArchiveCopy
-        expr: time() - (etcd_archive_copied_timestamp_seconds{job=~".*etcd.*"} > 0) > 600
+        expr: >
+          time() - (etcd_archive_copied_timestamp_seconds{job=~".*etcd.*"} > 0) > 600
+          or etcd_debugging_mvcc_current_revision offset 10m
+          - (etcd_archive_copied_revision{job=~".*etcd.*"} > 0) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "the copy of the archive of {{ $labels.instance }} is missing or over 20 minutes old"
+          summary: "the copy of the archive of {{ $labels.instance }} is missing or 20 minutes behind"
       - alert: EtcdSpace
         expr: >
           etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}

@@ -1,13 +1,12 @@
 """`etcdutl archive copy` and `fetch` with a real rclone: the copy restores, and no loss on a member empties it."""
 
-import os
 import shutil
 import time
 
 import pytest
 
-from archive_test import hash_of, metric, put, restored, wait_until_archived
-from rpc import Client
+from archive_test import metric, restored
+from copies import clear_settings, write
 from s3 import rclone_conf, serve_command
 from servers import OURS, Server, eventually, free_ports
 from shipped import running, succeeds
@@ -18,18 +17,7 @@ pytestmark = pytest.mark.skipif(not succeeds("rclone serve s3 --auth-key=a,b --h
 
 @pytest.fixture(autouse=True)
 def own_settings(tmp_path, monkeypatch):
-    for name in [each for each in os.environ if each.startswith(("AWS_", "RCLONE_"))]:
-        monkeypatch.delenv(name)
-    (tmp_path / "rclone.conf").touch()
-    monkeypatch.setenv("RCLONE_CONFIG", str(tmp_path / "rclone.conf"))
-
-
-def write(server, count, size=10):
-    """Puts keys, each into another file of the archive. Returns the last revision and its hash."""
-    client = Client(server.endpoint)
-    for _ in range(count):
-        wait_until_archived(server, revision := put(client, b"key", os.urandom(size)))
-    return revision, hash_of(client)
+    clear_settings(tmp_path, monkeypatch)
 
 
 def archive(*arguments):
@@ -38,7 +26,7 @@ def archive(*arguments):
 
 
 def names(folder):
-    return {each.relative_to(folder) for each in folder.glob("*/*/*")}
+    return {each.relative_to(folder) for each in folder.glob("*/*/*.*")}
 
 
 def test_an_encrypted_copy_in_s3_begins_after_a_failure_tells_its_age_and_restores(tmp_path):

@@ -11,7 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 
 # The files that take longest, by `--durations`. They begin first, so that no worker is left with one at the end.
 LONGEST = [
-    "migrate_page", "write_once", "thresholds", "flow_control", "differential",
+    "archive_bad_day", "migrate_page", "write_once", "thresholds", "flow_control", "differential",
     "etcdctl_commands", "membership", "operations_members",
     "divergence", "names", "etcd_snapshots", "revert", "versions",
     "last_copy", "own_files", "same_result", "other_history", "archive_history", "doctor_ways",

@@ -45,6 +45,26 @@ struct CatalogTests {
         #expect(archive.refusal(.newest)?.contains(path + " is missing") == true)
     }
 
+    @Test func `files of two histories in one folder are not joined`() throws {
+        try Member(archive).write(files: 3)
+        let path = archive.files.sorted()[3]
+        let reader = try FileReader(path, on: QuickDisk())
+        var header = reader.header
+        header.from.time.microseconds += 1
+        let writer = try FileWriter(path + ".part", on: QuickDisk())
+        try writer.append(Batch([Member.entry(3, of: "second")], end: header.to))
+        _ = try writer.publish(header, in: String(path.dropLast(header.name.text.count + 1)))
+        #expect(archive.refusal(.newest)?.contains(path + " does not follow the file before it") == true)
+    }
+
+    @Test func `a data directory that goes on from an earlier revision does not pass for the newest`() throws {
+        try Member(archive, start: Member.moment(10)).write(files: 5)
+        let rolledBack = Member(archive, start: Member.moment(12, at: 100))
+        rolledBack.history = "second"
+        try rolledBack.write(files: 1)
+        #expect(archive.refusal(.newest)?.contains("more than one cluster or history") == true)
+    }
+
     @Test func `a half-copied file gives the moments of its whole blocks`() throws {
         try Member(archive).write(files: 64, each: 2)
         let merged = try #require(archive.files.first { $0.hasSuffix("01-0000000000000080.entries") })

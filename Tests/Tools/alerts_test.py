@@ -50,6 +50,8 @@ TROUBLES = [
     ("Archive", {"etcd_archive_lag_seconds": "61x30"}),
     ("ArchiveCopy", {"etcd_archive_copied_timestamp_seconds": "1x30"}),
     ("ArchiveCopy", {"etcd_archive_copied_timestamp_seconds": "2+60x5 302x25"}),
+    ("", {"etcd_archive_copied_revision": "1+60x30", "etcd_debugging_mvcc_current_revision": "100+60x30"}),
+    ("ArchiveCopy", {"etcd_archive_copied_revision": "26x30", "etcd_debugging_mvcc_current_revision": "27x30"}),
     ("Space", {"etcd_mvcc_db_total_size_in_use_in_bytes": "81x30"}),
     ("SlowLog", durations("etcd_disk_wal_fsync_duration", 0.2)),
     ("SlowDatabase", durations("etcd_disk_backend_commit_duration", 1)),

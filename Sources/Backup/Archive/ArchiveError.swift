@@ -11,6 +11,8 @@ package struct Damage: Error, Equatable, Sendable, CustomStringConvertible {
         case content
         case version(UInt32)
         case otherRun
+        /// It does not follow the file before it.
+        case otherHistory
         case missing
         case unreadable(DiskError)
     }
@@ -36,6 +38,8 @@ package struct Damage: Error, Equatable, Sendable, CustomStringConvertible {
             "\(path) says at offset \(offset) that it has format \(version), and this program reads format "
                 + "\(FileHeader.version): use a newer release"
         case .otherRun: "\(path) was written for another folder"
+        case .otherHistory:
+            "\(path) does not follow the file before it: two histories were mixed in its folder"
         case .missing: "\(path) is missing"
         case .unreadable(let error): "cannot read at offset \(offset): \(error)"
         }

@@ -1,5 +1,6 @@
 import Backend
 import Glibc
+import Journal
 import MVCC
 
 /// Makes a database of this server from any state: the common middle of restore, hashes and repairs.
@@ -55,11 +56,11 @@ enum DatabaseLoad {
 }
 
 /// A directory for intermediate files, gone with the value.
-final class TemporaryDirectory {
-    let path: String
+package final class TemporaryDirectory {
+    package let path: String
 
     /// Made inside `parent`, where the space is.
-    init(in parent: String) throws(TransferError) {
+    package init(in parent: String) throws(TransferError) {
         var template = Array((parent + "/.transfer-XXXXXX").utf8CString)
         // mkdtemp writes into the zero-terminated array and returns it.
         let made = unsafe template.withUnsafeMutableBufferPointer { buffer in
@@ -71,8 +72,12 @@ final class TemporaryDirectory {
 
     var database: String { path + "/db" }
 
-    deinit {
-        for suffix in ["", "-lock", ".lock"] { unsafe unlink(database + suffix) }
+    deinit { Self.remove(path, on: SystemDisk()) }
+
+    private static func remove(_ path: String, on disk: SystemDisk) {
+        // Whatever is no directory goes at once, so no link is followed.
+        guard unsafe unlink(path) != 0 else { return }
+        for name in (try? disk.list(path)) ?? [] { remove(path + "/" + name, on: disk) }
         unsafe rmdir(path)
     }
 }

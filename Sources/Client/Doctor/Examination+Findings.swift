@@ -140,7 +140,7 @@ extension Examination {
         {
             findings.append(.warning(name, "has had a gap in its archive within the last day", next: next))
         }
-        return findings
+        return findings + archiveCopy()
     }
 
     private func elections() -> [Finding] {

@@ -6,9 +6,41 @@ package struct ChildProcess: Sendable {
 
     /// Starts the program. `variables` are added to ours, as `NAME=value`.
     package init(_ arguments: [[UInt8]], variables: [[UInt8]] = []) throws(Failure) {
+        try self.init(arguments, variables: variables, channel: nil)
+    }
+
+    /// Runs a program that reads all of `input` before it prints much, and returns what it has printed on
+    /// standard output. It needs no file, so it works in a container whose root cannot be written.
+    package static func run(_ words: [String], input: String) throws(Failure) -> (Int32, [UInt8]) {
+        var ends: [Int32] = [0, 0]
+        // The descriptors are written during the call.
+        guard unsafe socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0
+        else {
+            throw Failure("socketpair: errno \(errno)")
+        }
+        defer { close(ends[0]) }
+        let child: ChildProcess
+        do {
+            defer { close(ends[1]) }
+            child = try ChildProcess(words.map { Array($0.utf8) }, variables: [], channel: ends[1])
+        }
+        // If the program ends without reading, its status says why. The kernel copies during the calls.
+        _ = unsafe send(ends[0], input, input.utf8.count, Int32(MSG_NOSIGNAL))
+        shutdown(ends[0], Int32(SHUT_WR))
+        var (output, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 16))
+        while case let count = unsafe read(ends[0], &chunk, 1 << 16), count > 0 { output += chunk[..<count] }
+        return (child.wait(), output)
+    }
+
+    /// `channel` becomes the standard input and output.
+    private init(_ arguments: [[UInt8]], variables: [[UInt8]], channel: Int32?) throws(Failure) {
         var actions = unsafe posix_spawn_file_actions_t()
         unsafe posix_spawn_file_actions_init(&actions)
-        unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        if let channel {
+            for target: Int32 in 0...1 { unsafe posix_spawn_file_actions_adddup2(&actions, channel, target) }
+        } else {
+            unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        }
         // A child would inherit the signals that this program has blocked.
         var attributes = posix_spawnattr_t()
         var none = sigset_t()

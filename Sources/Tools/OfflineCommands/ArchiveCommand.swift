@@ -4,13 +4,14 @@ import Glibc
 import Journal
 import MemberCore
 import Terminal
+import Transfer
 import Wire
 
 /// Keeps a copy of an archive in another store, and gets it back (docs/operating/offsite.md).
 struct ArchiveCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "archive", abstract: "Copies an archive to another store and back, with rclone.",
-        subcommands: [Copy.self, Fetch.self, Install.self])
+        subcommands: [Copy.self, Fetch.self, Verify.self, Install.self])
 
     struct Copy: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -18,6 +19,9 @@ struct ArchiveCommand: ParsableCommand {
 
         @Option(help: "Copy again after this pause (30s, 5m), also after a failure, until a signal comes.")
         var every: String?
+        @Option(
+            help: "How long the copy keeps history; 0: for ever. Default: ETCD_ARCHIVE_RETENTION or 168h.")
+        var retention: String?
         @Argument(help: "The folder of --archive-dir.")
         var archive: String
         @Argument(help: "Where the copy is, as rclone names it: REMOTE:PATH.")
@@ -27,46 +31,33 @@ struct ArchiveCommand: ParsableCommand {
             every.flatMap { GoDuration.nanoseconds($0) }.map { Int32(clamping: $0 / 1_000_000) }
         }
 
+        private var retentionText: String { retention ?? variable("ETCD_ARCHIVE_RETENTION") ?? "168h" }
+        private var retentionNanoseconds: Int64 { GoDuration.nanoseconds(retentionText) ?? -1 }
+
         func validate() throws {
-            try Rclone.validate(archive, remote)
+            try refuseEmpty(archive, remote)
             if let every, !(1000...86_400_000).contains(pauseMilliseconds ?? 0) {
                 throw ValidationError("--every \(every): give a duration from 1s to 24h")
+            }
+            if retentionNanoseconds < 0 {
+                throw ValidationError("--retention \(retentionText): give a duration such as 168h, or 0")
             }
         }
 
         func run() throws {
-            guard let pauseMilliseconds else { return try copy() }
+            let round = CopyRound(
+                root: Rclone.local(archive), store: Rclone(remote: remote),
+                retention: retentionNanoseconds == 0 ? nil : .nanoseconds(retentionNanoseconds),
+                // One round may fail, and the next may be slow.
+                receiptSeconds: pauseMilliseconds.map { 3 * Int($0) / 1000 } ?? Receipt.unknownIntervalSeconds
+            )
+            guard let pauseMilliseconds else { return try round.run() }
             // The first process of a container gets no signal for which it has no handler.
             signal(SIGTERM) { _ in _exit(0) }
             while true {
-                do { try copy() } catch { report("Error: \(error)") }
+                do { try round.run() } catch { report("Error: \(error)") }
                 poll(nil, 0, pauseMilliseconds)
             }
-        }
-
-        private func copy() throws {
-            let (root, began) = (Rclone.local(archive), time(nil))
-            let stamp = CopyStamp(archive: root)
-            if stamp.seconds == nil { try stamp.set(seconds: CopyStamp.never) }
-            guard let runs = Catalog(root)?.copies, !runs.isEmpty else {
-                throw Failure("\(archive) has no archive with a base yet")
-            }
-            let prefix = remote.hasSuffix(":") || remote.hasSuffix("/") ? remote : remote + "/"
-            // A run that cannot be copied must not keep the later ones back.
-            let results = runs.map { run in
-                Result { try copy(run, to: prefix + run.folder.dropFirst(root.count + 1)) }
-            }
-            for result in results { try result.get() }
-            try stamp.set(seconds: began)
-        }
-
-        /// Files go one at a time in the order of the log, so that an interrupted copy has no hole. rclone
-        /// deletes last, and only if every file has arrived.
-        private func copy(_ run: RunCopy, to target: String) throws(Failure) {
-            let command = run.isWhole ? ["sync", "--delete-after", "--delete-excluded"] : ["copy"]
-            let flags = ["--ignore-existing", "--check-first", "--order-by=name", "--transfers=1"]
-            let filters = run.needless.map { "--exclude=/\($0)" }
-            try Rclone.run(command + flags + filters, from: run.folder, to: target)
         }
     }
 
@@ -81,21 +72,49 @@ struct ArchiveCommand: ParsableCommand {
         @Argument(help: "The folder to fetch it into.")
         var folder: String
 
-        func validate() throws { try Rclone.validate(folder, remote) }
+        func validate() throws { try refuseEmpty(folder, remote) }
 
         func run() throws {
             if let root = unlessDataIn, try DurableLog.exists(in: DataDirectory(root: root, wal: "").wal) {
                 return report("\(root) has data, so nothing is fetched")
             }
-            umask(0o077)
-            try Rclone.run(["copy", "--size-only"], from: remote, to: Rclone.local(folder))
-            guard Catalog(folder) != nil else {
-                throw Failure("the remote has no archive: check its path, and the password of an encryption")
+            let fetched = try FetchedCopy(from: Rclone(remote: remote), into: folder)
+            if let shortfall = fetched.shortfall { report("warning: \(shortfall)") }
+        }
+    }
+
+    struct Verify: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Proves that a copy restores: fetches it into TMPDIR, reads every file, and replays it."
+        )
+
+        @Argument(help: "Where the copy is, as rclone names it: REMOTE:PATH.")
+        var remote: String
+
+        func validate() throws { try refuseEmpty(remote) }
+
+        func run() throws {
+            let scratch = try TemporaryDirectory(in: variable("TMPDIR") ?? "/tmp")
+            defer { withExtendedLifetime(scratch) {} }
+            let store = Rclone(remote: remote)
+            do {
+                let fetched = try FetchedCopy(from: store, into: scratch.path)
+                fetched.catalog.verify()
+                let faults = fetched.catalog.damage.map { "\n  \($0)" }.joined()
+                if let shortfall = fetched.shortfall { throw Failure("\(shortfall)" + faults) }
+                let route = try fetched.catalog.route(to: .newest)
+                _ = try WorkingState.replay(route, to: .newest, scratch: scratch.path) { _ in }
+                let result = "\(remote) restores revision \(route.last.revision), as of \(route.last.time)"
+                guard faults.isEmpty else { throw Failure(result + ", but not every earlier one:" + faults) }
+                Output.standard().line(result)
+            } catch {
+                // The fetched files are gone with this command, so they are named as the store names them.
+                throw Failure("\(error)".replacing(scratch.path + "/", with: store.folderPrefix))
             }
         }
     }
 
-    /// The Helm chart runs the other two commands in rclone's image, and our own image has no `cp`.
+    /// The Helm chart runs `copy` and `fetch` in rclone's image, and our own image has no `cp`.
     struct Install: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Copies this program into a folder, for a container that has rclone.")
@@ -117,21 +136,13 @@ struct ArchiveCommand: ParsableCommand {
     }
 }
 
-/// The program that talks to the store. It takes its settings from its own file and variables.
-private enum Rclone {
-    /// Refuses what an unset variable leaves, which rclone would take for the working directory.
-    static func validate(_ folder: String, _ remote: String) throws {
-        if folder.isEmpty || remote.isEmpty { throw ValidationError("the folder or the remote is empty") }
-    }
+/// Refuses what an unset variable leaves, which rclone would take for the working directory.
+private func refuseEmpty(_ paths: String...) throws {
+    if paths.contains("") { throw ValidationError("the folder or the remote is empty") }
+}
 
-    /// A path without slashes at its end, which rclone does not take for a remote even if it has a colon.
-    static func local(_ path: String) -> String {
-        (path.hasPrefix("/") ? "/" : "./") + path.split(separator: "/").joined(separator: "/")
-    }
-
-    static func run(_ command: [String], from source: String, to target: String) throws(Failure) {
-        let words = ["rclone"] + command + ["--", source, target]
-        let status = try ChildProcess(words.map { Array($0.utf8) }).wait()
-        guard status == 0 else { throw Failure("rclone ended with status \(status)") }
-    }
+/// The value of a variable of the environment, unless it is empty.
+private func variable(_ name: String) -> String? {
+    // The value is copied at once.
+    unsafe getenv(name).map { unsafe String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
 }

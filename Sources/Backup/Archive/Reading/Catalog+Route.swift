@@ -131,12 +131,15 @@ extension Catalog {
                 throw .ambiguous(target, spans)
             }
         }
-        // A member that has lost its directory founds an empty cluster by itself. Unlike a restore, that is
-        // nobody's decision to give the earlier keys up.
+        // A member that has lost its directory bootstraps an empty cluster by itself, and one whose volume
+        // was rolled back goes on from there. Unlike a restore, that is nobody's decision to give writes up.
         guard time >= leading.to.time else { return history }
-        for empty in history where empty.from.revision <= 1 && empty.from.time <= time {
-            let earlier = begun.filter { $0.to.revision > 1 && $0.to.time <= empty.from.time }
-            if earlier.contains(where: { $0.kinship(with: empty) == .different }) {
+        for later in history where later.from.time <= time {
+            let lost = begun.filter { earlier in
+                earlier.to.revision > later.from.revision && earlier.to.time <= later.from.time
+                    && (later.from.revision <= 1 || earlier.run.isOfDataDirectory(of: later.run))
+            }
+            if lost.contains(where: { $0.kinship(with: later) == .different }) {
                 throw .ambiguous(target, spans)
             }
         }

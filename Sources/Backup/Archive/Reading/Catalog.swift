@@ -4,6 +4,7 @@ import Raft
 
 /// The runs in a folder and below it: an archive, the folder of one cluster in it, or one run.
 package struct Catalog {
+    private let root: String
     private(set) var runs: [Run] = []
     /// Folders that could not be listed.
     private var unreadable: [Damage] = []
@@ -12,7 +13,8 @@ package struct Catalog {
     package init?(_ path: String, on disk: any Disk = SystemDisk()) {
         var path = Substring(path)
         while path.count > 1, path.last == "/" { path.removeLast() }
-        search(String(path), on: disk, depth: 0)
+        root = String(path)
+        search(root, on: disk, depth: 0)
         if runs.isEmpty { return nil }
     }
 
@@ -32,6 +34,9 @@ package struct Catalog {
             if error.errno != ENOTDIR { unreadable.append(Damage(folder, .unreadable(error))) }
         }
     }
+
+    /// The path of a run below the folder that was searched.
+    func path(of run: Run) -> String { String(run.folder.dropFirst(root.count + 1)) }
 
     /// Without those at index 0, where a new member has nothing yet, whatever its cluster has.
     var stretches: [Stretch] { runs.flatMap(\.stretches).filter { $0.to.index > LogIndex(0) } }

@@ -43,11 +43,15 @@ package final class Run {
     }
 
     var bases: [ArchiveFile] { files.filter(\.isBase) }
+    /// The files in which no damage was met so far.
+    var wholeFiles: [ArchiveFile] { files.filter { damaged[$0.header.name] == nil } }
+    /// Those of all files, also of damaged ones.
+    var names: Set<FileName> { Set(known.keys).union(damaged.keys) }
     var size: UInt64 { known.values.reduce(0) { $0 + $1.header.size } }
     /// The damage that was met so far.
     var damage: [Damage] { damaged.values.sorted { $0.path < $1.path } }
     /// The last index of which any file tells, also a damaged one.
-    var lastIndex: LogIndex? { (Array(known.keys) + damaged.keys).map(\.last).max() }
+    var lastIndex: LogIndex? { names.map(\.last).max() }
 
     func path(_ name: FileName) -> String { folder + "/" + name.text }
 
@@ -142,21 +146,27 @@ package final class Run {
 
     /// Calls `body` with the consecutive batches behind `index`, until it returns false or there is no more.
     /// It also gets the moment before the batch as that was written; of the first batch, the entries up to
-    /// `index` are left out.
+    /// `index` are left out. A file that does not follow the moment that was reached is of another history,
+    /// which a rollback has written under the same name, and counts as damaged.
     func forEachBatch(after index: LogIndex, _ body: (_ before: Moment, Batch) -> Bool) {
-        var (index, goesOn) = (index, true)
+        var (index, goesOn, reached) = (index, true, nil as Moment?)
         while goesOn {
             let holding = known.values.lazy.filter { [index] in
                 $0.from.index <= index && index < $0.end.index
             }
             guard let file = holding.max(by: { $0.end.index < $1.end.index }) else { return }
-            var before = file.from
+            var (before, follows) = (file.from, true)
             read(file) { batch in
                 defer { before = batch.end }
                 if batch.end.index <= index { return true }
+                follows = before == reached ?? before
+                guard follows else { return false }
                 goesOn = body(before, batch.after(index))
-                index = batch.end.index
+                (index, reached) = (batch.end.index, batch.end)
                 return goesOn
+            }
+            if !follows {
+                note(Damage(path(file.header.name), .otherHistory), in: file, wholeUpTo: file.from)
             }
         }
     }

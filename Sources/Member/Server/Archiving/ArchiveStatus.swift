@@ -28,6 +28,7 @@ final class ArchiveStatus: Sendable {
     private let gaps: Counter
     private let lastGap: Gauge
     private let lastCopy: Gauge
+    private let copiedRevision: Gauge
     private let copyStamp: CopyStamp
 
     init(path: String, queue: ArchiveQueue, telemetry: MemberTelemetry) {
@@ -46,6 +47,8 @@ final class ArchiveStatus: Sendable {
         lastCopy = registry.gauge(
             "etcd_archive_copied_timestamp_seconds",
             "When the archive was last copied, in Unix time. 0 if nobody copies it, 1 before the first copy.")
+        copiedRevision = registry.gauge(
+            "etcd_archive_copied_revision", "The newest revision that the copy can restore; 0 if unknown.")
         copyStamp = CopyStamp(archive: path)
         registry.computed("etcd_archive_lag_seconds", "Age of the oldest entry that is not archived yet.")
             .compute { Self.lag(of: queue) / .seconds(1) }
@@ -96,7 +99,10 @@ final class ArchiveStatus: Sendable {
     }
 
     /// This reads from the archive's disk, which may hang, so only the archiver's thread may call it.
-    func checkCopy() { lastCopy.set(copyStamp.seconds ?? 0) }
+    func checkCopy() {
+        lastCopy.set(copyStamp.seconds ?? 0)
+        copiedRevision.set(Double(copyStamp.revision ?? 0))
+    }
 
     /// Tells the events of the archiver, and takes them from it. Only its own thread may.
     func update(from archiver: Archiver) {
