@@ -5,9 +5,8 @@ import pathlib
 import subprocess
 import tempfile
 
-import pytest
-
 from operations_page_test import MACHINES, PLACES, blocks
+from rights import needs_namespaces
 from servers import OURS, REPOSITORY
 
 # What happens before the first block under a heading.
@@ -56,7 +55,7 @@ def script():
     yield END
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="machines of their own need root")
+@needs_namespaces
 def test_a_deletion_is_found_and_undone_as_the_page_says():
     with tempfile.TemporaryDirectory(prefix="etcd-page-") as folder:
         os.chmod(folder, 0o755)

@@ -12,6 +12,7 @@ import pytest
 
 from etcdctl_terminal_test import TOOL, Terminal
 from frames import Connection, call
+from rights import needs_namespaces
 from rpc import Client, message
 from servers import OURS, REAL, Server, eventually
 from tools import run
@@ -185,6 +186,7 @@ def test_probes_fail_while_one_loop_hangs():
         eventually(lambda: server.get("/livez")[0] == 200)
 
 
+@needs_namespaces
 def test_loops_and_memory_follow_the_control_group(tmp_path):
     """The member sees files of the test in place of those that describe its groups."""
     files = {

@@ -11,8 +11,7 @@ import tempfile
 import time
 
 import grpc
-import pytest
-
+from rights import needs_namespaces
 from rpc import Client, message
 from servers import OURS, REPOSITORY, Server
 
@@ -195,7 +194,7 @@ def in_own_network(test, more=()):
             cwd=REPOSITORY, env={**os.environ, mark: "1"}, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
 
-    return pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")(run)
+    return needs_namespaces(run)
 
 
 class NamespaceCluster(Cluster):

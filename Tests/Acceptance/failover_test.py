@@ -16,6 +16,7 @@ import pytest
 
 from clusters import Cluster, NamespaceCluster, in_own_network
 from load import Watcher, Writers, assert_nothing_lost
+from rights import needs_namespaces
 from servers import eventually
 
 ROUNDS = int(os.environ.get("FAILOVER_ROUNDS", "30"))
@@ -79,9 +80,6 @@ def test_all_members_restart_at_once():
                 writers.wait_for_more(100)
 
 
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="mounts need root")
-
-
 @in_own_network
 @pytest.mark.parametrize("kind", ["isolated", "muted", "deafened"])
 def test_a_leader_cut_off_from_its_followers_is_replaced(kind):
@@ -103,7 +101,7 @@ def test_a_leader_cut_off_from_its_followers_is_replaced(kind):
             writers.wait_for_more(50)
 
 
-@needs_root
+@needs_namespaces
 def test_a_member_with_a_full_disk_stops_and_the_others_go_on():
     with tempfile.TemporaryDirectory(prefix="etcd-full-") as folder:
         cluster = Cluster(*FLAGS)

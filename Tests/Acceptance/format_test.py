@@ -7,10 +7,9 @@ import os
 import shutil
 import subprocess
 
-import pytest
-
 from damage import refused
 from full_disk_test import leave_free, on_small_disk, space_asked_for
+from rights import needs_namespaces
 from servers import OURS, Server, eventually
 from takeover_test import FORMATS, database, hash_of, seen
 from tools import run
@@ -67,7 +66,7 @@ def test_a_crash_or_a_full_disk_at_any_step_of_the_conversion_loses_nothing(tmp_
     assert states == {(1, 1), (3, 1), (3, 2)}
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="a small file system needs root")
+@needs_namespaces
 def test_without_space_for_the_conversion_the_directory_stays_as_it_is(tmp_path):
     with on_small_disk(tmp_path, 200) as server:
         expected = unpack(server.data)

@@ -9,10 +9,11 @@ import subprocess
 import pytest
 
 from damage import PUT, count_keys, flip, last_record_end, put_many, refused, segments
+from rights import needs_namespaces
 from rpc import Client, outcome
 from servers import OURS, REAL, Server, eventually
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="a small file system needs root")
+pytestmark = needs_namespaces
 MB = 1_000_000
 
 

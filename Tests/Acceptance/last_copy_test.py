@@ -12,6 +12,7 @@ from damage import count_keys, flush, put_many, segments
 from doctor_test import findings
 from healing_test import database, flip_all
 from peer_healing_test import HEALED, QUICK, assert_whole, crash, delete_state, fill
+from rights import needs_namespaces
 from servers import OURS, Server, eventually
 from tools import run
 
@@ -177,7 +178,7 @@ def test_a_sole_voter_with_a_hole_that_nothing_covers_changes_nothing_until_it_i
         assert (server.data / "d/member/wal.broken" / segment.name).read_bytes() == before[0]
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="a mount needs root")
+@needs_namespaces
 def test_a_log_on_a_mount_point_or_behind_a_link_heals_where_it_is():
     with Cluster(*QUICK) as cluster:
         fill(cluster)

@@ -10,6 +10,7 @@ import pytest
 from clusters import Cluster
 from damage import PUT
 from frames import Connection, call
+from rights import needs_namespaces
 from rpc import Client, message
 from servers import OURS, REAL, Server
 from tools import PROGRAMS, etcdctl, run
@@ -152,7 +153,7 @@ def test_a_member_may_start_while_its_database_is_listed(server):
     client.close()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="process namespaces need root")
+@needs_namespaces
 def test_a_tool_reads_with_the_process_number_that_the_member_has_in_another_container():
     alone = ["unshare", "--pid", "--fork", "--kill-child"]
     with Server(OURS) as server:

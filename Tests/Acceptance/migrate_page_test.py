@@ -14,10 +14,11 @@ import pytest
 from certificates import make
 from moving import minor_version
 from operations_page_test import PLACES, blocks
+from rights import needs_namespaces
 from servers import REAL, REPOSITORY
 from tools import PROGRAMS
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="machines of their own need root")
+pytestmark = needs_namespaces
 
 # Arguments: an empty folder, that of the packages, systemctl.py. All changes go to a tmpfs that ends with the script.
 MACHINES = r"""

@@ -20,6 +20,7 @@ from migrate_page_test import ENDPOINTS, THREE_MEMBERS, debian, on, section
 from migrate_page_test import run as run_on_machines
 from moving import ETCD_CATCH_UP, OWN_CONNECTION, MovingMember, insist, minor_version, revert
 from operations import restore, start_together
+from rights import needs_namespaces
 from rpc import Client, message, outcome
 from same_result_test import RANGE, add_alice, assert_refused_for, nested, put, txn
 from servers import OURS, REPOSITORY, eventually, free_ports, minor_of
@@ -374,7 +375,7 @@ def test_backups_are_restored_in_both_directions(old, tmp_path):
         assert member.start().old_etcdctl("get", "a", "z").split() == ["first", "v", "second", "v"]
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="machines of their own need root")
+@needs_namespaces
 def test_programs_that_were_copied_move_as_the_manual_says(old, tmp_path, tmp_path_factory):
     media, machines = tmp_path_factory.mktemp("media"), "etcd1 etcd2 etcd3"
     for each in (old, old + "ctl"):

@@ -6,8 +6,7 @@ import re
 import subprocess
 import tempfile
 
-import pytest
-
+from rights import needs_namespaces
 from servers import OURS, REPOSITORY
 
 PAGES = REPOSITORY / "docs/operating"
@@ -127,7 +126,7 @@ def script(pages):
     yield "echo '== the end'\n"
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="machines of their own need root")
+@needs_namespaces
 def test_every_command_of_the_pages_on_operations_works_in_its_order():
     pages = ["install", "monitoring", "backup", "upgrade", "space", "members"]
     with tempfile.TemporaryDirectory(prefix="etcd-page-") as folder:

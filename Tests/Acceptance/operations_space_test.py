@@ -1,15 +1,13 @@
 """No space: the quota is used up, or the disk is full; by etcd's etcdctl, while clients write."""
 
 import json
-import os
 import shutil
 import subprocess
 import time
 
-import pytest
-
 from clusters import Cluster
 from operations import both_ways, served, start_together
+from rights import needs_namespaces
 
 
 def write_until_refused(cluster, size=100_000):
@@ -38,7 +36,7 @@ def test_a_cluster_whose_quota_is_used_up_is_compacted_defragmented_and_goes_on(
             assert cluster.etcdctl("alarm", "list")[1] == ""
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="a small disk needs mount, which needs root")
+@needs_namespaces
 @both_ways
 def test_a_member_whose_disk_is_full_goes_on_from_a_larger_one(flags):
     cluster = Cluster(*flags, size=1)

@@ -1,6 +1,6 @@
 """From a real etcd to ours and back with passwords in force; and a cluster of three restored from one snapshot.
 
-ROUND_TRIP_KEYS=100000 makes the first as large as issue 4 wants it seen.
+ROUND_TRIP_KEYS=100000 makes the first as large as a real store.
 """
 
 import json

@@ -17,6 +17,7 @@ import pytest
 
 from clusters import Member, NamespaceCluster, in_own_network, ip
 from damage import count_keys, flush, put_many, refused
+from rights import needs_namespaces
 from servers import OURS, Server, eventually
 
 SHIM = r"""
@@ -187,10 +188,7 @@ def test_a_new_data_directory_is_durable_with_its_parents(faults):
         assert not {str(path.parent) for path in made} - synced
 
 
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="other users and network namespaces need root")
-
-
-@needs_root
+@needs_namespaces
 def test_variables_count_where_the_program_may_not_read_its_own_process():
     """As with capabilities, or for users who may run the program and not read it: /proc/self is the kernel's.
 
@@ -242,7 +240,7 @@ exec "$2" --config-file "$1/etcd.yml"
 """
 
 
-@needs_root
+@needs_namespaces
 @pytest.mark.parametrize("path", ["/dev/null/a\nb", "/dev/null/" + "x" * 300_000], ids=["line feed", "300 kB"])
 def test_the_journal_gets_a_message_whole(tmp_path, path):
     """journald's socket lies at one place only, so the program sees a /run of its own."""

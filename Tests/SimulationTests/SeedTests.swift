@@ -1,7 +1,7 @@
 import Simulation
 import Testing
 
-/// A handful of whole runs; `tools/test simulation` makes 300 with the release build.
+/// A handful of whole runs; `tools/test simulation` makes 200 with the release build.
 @Suite struct SeedTests {
     @Test(arguments: [3, 4, 6, 10, 11] as [UInt64])
     func `nothing goes wrong in a run`(seed: UInt64) throws {
