@@ -162,3 +162,20 @@ def test_etcds_own_snapshot_is_recognised():
     status, output, errors = run("etcd-dump-snap", FIXTURES / "etcd-3.4.23.snap")
     assert status == 0, errors
     golden("dump-snap-etcd.txt", output.replace(str(FIXTURES), "FIXTURES"))
+
+
+def test_a_backup_a_database_and_another_file_are_called_what_they_are(tmp_path):
+    backup, other = tmp_path / "backup.db", tmp_path / "notes.txt"
+    with Server(OURS) as server:
+        put_many(server.start(), 3)
+        assert server.etcdctl("snapshot", "save", str(backup))[0] == 0
+        server.stop()
+        for path, kind in ((backup, "backup (bbolt)"), (server.data / "d/member/snap/db", "database (LMDB)")):
+            status, output, errors = run("etcd-dump-snap", path)
+            assert status == 0 and f"kind: {kind}" in output and "\nkey\t3\t" in output, errors
+    flip(backup, backup.read_bytes().index(b"key000001"))
+    status, _, errors = run("etcd-dump-snap", backup)
+    assert status == 1 and "sha256" in errors
+    other.write_text("some notes\n" * 100)
+    status, _, errors = run("etcd-dump-snap", other)
+    assert status == 1 and "is no snapshot, backup or database" in errors

@@ -1,6 +1,8 @@
 """etcd-dump-logs: what it prints of logs of a real etcd and of ours, and how it names damage."""
 
 import json
+import os
+import pathlib
 import random
 import shutil
 import subprocess
@@ -129,6 +131,29 @@ def test_a_live_log_is_followed():
                 assert "while followed" in follower.stdout.readline()
             finally:
                 follower.kill()
+
+
+@pytest.mark.timed
+@pytest.mark.parametrize("mode", [[], ["--verify"], ["--summary"], ["--raw"]], ids=str)
+def test_a_record_that_is_being_written_is_no_damage(tmp_path, mode):
+    with Server(OURS, data=tmp_path) as server:
+        assert server.start().etcdctl("put", "last", "x" * 5000)[0] == 0
+        server.kill()
+        segment = tmp_path / "d/member/wal" / FIRST
+        with open(segment, "r+b", buffering=0) as file:
+            place = (file.read(100_000).index(b"x" * 5000) // 512 + 2) * 512
+            rest = os.pread(file.fileno(), 8192, place)
+            os.pwrite(file.fileno(), bytes(8192), place)
+            with subprocess.Popen(
+                    [PROGRAMS / "etcd-dump-logs", "--quiet", *mode, tmp_path / "d"],
+                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as dump:
+                # It sleeps only when it has met the half of the record.
+                state = pathlib.Path(f"/proc/{dump.pid}/stat")
+                while dump.poll() is None and ") S " not in state.read_text():
+                    os.sched_yield()
+                os.pwrite(file.fileno(), rest, place)
+                output = dump.communicate()[0]
+        assert dump.returncode == 0, output
 
 
 def test_each_flipped_bit_is_named_by_its_byte(log):

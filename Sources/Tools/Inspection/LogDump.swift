@@ -83,7 +83,7 @@ package struct LogDump {
             let bar = ProgressBar("reading", total: segmentBytes(reader), isQuiet: isQuiet)
             var path = ""
             var (segment, before, size) = (-1, 0 as UInt64, 0 as UInt64)
-            while let record = try reader.next() {
+            while let record = try reader.nextSettled() {
                 if record.segment != segment {
                     (segment, path) = (record.segment, reader.path)
                     before += size
@@ -187,7 +187,7 @@ package struct LogDump {
         _ reader: inout LogReader, _ audit: LogAudit, from start: LogIndex
     ) throws(JournalError) {
         guard let first = audit.firstIndex else { return }
-        while let record = try reader.next() {
+        while let record = try reader.nextSettled() {
             guard case .entry(let id, let kind, let data) = try reader.content(of: record),
                 id.index > start, id.index >= first, id.index <= audit.last.index
             else { continue }

@@ -29,7 +29,7 @@ package struct LogRawDump {
         var (isSound, isInBadRun) = (true, false)
         while true {
             do throws(JournalError) {
-                guard let record = try reader.next() else { break }
+                guard let record = try reader.nextSettled() else { break }
                 isInBadRun = false
                 reader.withData { bytes in show(record, bytes) }
             } catch {

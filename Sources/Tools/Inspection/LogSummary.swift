@@ -44,7 +44,7 @@ package struct LogSummary {
             var reader = try LogReader(in: wal)
             let bar = ProgressBar("reading", total: segmentBytes(reader), isQuiet: isQuiet)
             var before: UInt64 = 0
-            while let record = try reader.next() {
+            while let record = try reader.nextSettled() {
                 if record.segment == segments.count {
                     before += segments.last?.fileSize ?? 0
                     segments.append(Self.segment(reader.path, name: reader.segments[record.segment].text))

@@ -23,7 +23,7 @@ package struct LogVerification {
             let bar = ProgressBar("verifying", total: segmentBytes(reader), isQuiet: isQuiet)
             var path = ""
             var (segment, before) = (-1, 0 as UInt64)
-            while let record = try reader.next() {
+            while let record = try reader.nextSettled() {
                 if record.segment != segment {
                     if segment >= 0 {
                         try audit.end(path: path)

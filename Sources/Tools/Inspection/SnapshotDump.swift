@@ -36,6 +36,8 @@ package struct SnapshotDump {
 
     /// Header, raft metadata, counts by bucket; everything is read and the digest compared.
     package func describe() throws(Failure) {
+        let kind = try? StateSource.kind(of: path)
+        if kind == .bbolt || kind == .database { return try describeDatabase() }
         let summary: SnapshotSummary
         do throws(JournalError) {
             var reader = try SnapshotReader(path: path)
@@ -49,10 +51,31 @@ package struct SnapshotDump {
             output.line("kind: etcd's own (a v2 store: members and cluster version, no keys); checksum right")
             show(metadata)
             return
+        } catch .snapshotCorrupt where kind == nil {
+            throw Failure("\(path) is no snapshot, backup or database, or it is damaged at offset 0")
         } catch {
             throw Failure("\(error)")
         }
         output.line("digest: \(hexText(summary.digest)) (right)")
+        try showBuckets()
+    }
+
+    /// etcd calls a backup a snapshot too, so people bring these files here.
+    private func describeDatabase() throws(Failure) {
+        try transfer { () throws(TransferError) in
+            let source = try StateSource(path: path)
+            let isBackup = source.kind == .bbolt && SnapshotTrailer.isPresent(fileSize: source.size)
+            let format = source.kind == .bbolt ? "bbolt" : "LMDB"
+            output.line("path: \(path)")
+            output.line("kind: \(isBackup ? "backup" : "database") (\(format)); etcd-dump-db shows more")
+            output.flush()
+            try source.verify { _ in }
+            if isBackup { output.line("digest: right") }
+        }
+        try showBuckets()
+    }
+
+    private func showBuckets() throws(Failure) {
         let status = try read()
         output.line("revision: \(status.revision)")
         output.line("bucket\trecords\tbytes")
