@@ -10,8 +10,8 @@ import pytest
 from advice_test import KEYS, has_keys, shell
 from clusters import Cluster
 from damage import PUT, count_keys, put_many
-from rpc import message, outcome
-from servers import eventually
+from rpc import Client, message, outcome
+from servers import OURS, REAL, Server, eventually
 from tools import PROGRAMS
 
 
@@ -51,6 +51,45 @@ def test_members_that_are_down_are_to_be_started():
             each.kill()
         command = advice(cluster, "has no majority:", "--command-timeout=1s")
         assert all(each.name in command for each in cluster.members[1:]) and "restore" not in command
+
+
+def test_of_a_dead_and_a_frozen_member_the_dead_one_is_to_be_started():
+    with Cluster() as cluster:
+        first, frozen, dead = cluster.members
+        dead.kill()
+        os.kill(frozen.process.pid, signal.SIGSTOP)
+        try:
+            (found,) = eventually(lambda: [
+                each for each in findings(first.endpoint, "--command-timeout=1s") if "1 of 3" in each["text"]])
+        finally:
+            os.kill(frozen.process.pid, signal.SIGCONT)
+        assert "overloaded" not in found["text"] and f" of {dead.name};" in found["next"]
+
+
+@pytest.mark.parametrize(
+    ("binary", "size"), [(OURS, 50_000), (OURS, 20), (REAL, 50_000)], ids=["large", "small", "etcd"])
+def test_present_keys_that_fill_the_quota_are_named_and_no_compaction_is_advised(binary, size):
+    with Server(binary, "--quota-backend-bytes=1000000") as server:
+        client, revision = Client(server.start().endpoint), 1
+
+        def space():
+            return next(each for each in findings(server.endpoint) if "NOSPACE" in each["text"])
+
+        while outcome(client.kv, "Txn", message("TxnRequest")(success=[
+                {"request_put": {"key": b"/app/logs/%d-%d" % (revision, each), "value": os.urandom(size)}}
+                for each in range(1 if size > 100 else 128)]))[0] == "ok":
+            revision += 1
+        if binary == REAL:
+            # etcd does not tell the size of its keys, so only a compaction shows that history is not the cause.
+            assert "deletes all old revisions" in space()["next"]
+            client.compact(client.kv("Range", message("RangeRequest")(key=b"k")).header.revision, physical=True)
+        found = space()
+        assert "present keys fill the quota of 1" in found["text"] and "compact" not in found["next"]
+        assert binary == REAL or 'keys below "/app/logs/"' in found["text"]
+        assert "--quota-backend-bytes" in found["next"] and "/app/logs/" in shell(found["next"])
+        client.kv("DeleteRange", message("DeleteRangeRequest")(key=b"/app/", range_end=b"/app0"))
+        client.close()
+        eventually(lambda: "etcdctl compact" in space()["next"])
 
 
 def test_a_member_that_never_started_is_removed_and_a_learner_is_added_and_promoted():

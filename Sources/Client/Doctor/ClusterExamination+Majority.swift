@@ -31,14 +31,18 @@ extension ClusterExamination {
         guard available < needed else { return nil }
         let count = "\(available) of \(voters.count) members answer"
         let causes = silent.map { "; \($0.name): \($0.failure ?? "")" }.joined()
-        if available + silent.count(where: { $0.isVoter && $0.obstacle == .slow }) >= needed {
+        // A member that is slow may be frozen for good, so waiting is advised only if no start would help.
+        let absent = voters.filter { $0.status == nil }
+        let down = absent.filter { $0.isSilent ? $0.obstacle != .slow : !$0.hasStarted }
+        let startHelps = available + down.count >= needed
+        if !startHelps, available + silent.count(where: { $0.isVoter && $0.obstacle == .slow }) >= needed {
             return .problem(
                 nil, "has no majority that answers in time, and may be overloaded: \(count)\(causes)",
                 next: etcdctl("doctor --command-timeout=60s"))
         }
         return .problem(
             nil, "has no majority: \(count), \(needed) must\(causes)",
-            next: Supervisor.local.start(names(voters.filter { $0.status == nil })) + lastResort)
+            next: Supervisor.local.start(names(startHelps ? down : absent)) + lastResort)
     }
 
     /// Enough members may be running, and yet the cluster does not serve.

@@ -1,28 +1,79 @@
 import EtcdAPI
+import EtcdClient
+import FoundationEssentials
 import Wire
 
 /// How full the cluster is. All members hold the same keys, so a full store is one finding.
 extension ClusterExamination {
     private static let quotaShareMax = 0.8
+    /// If the present keys are this much of the quota, a compaction is not worth the history.
+    private static let liveShareMax = 0.75
+    /// What the database takes for a record beyond the size that a prefix counts (docs/formats.md).
+    private static let recordOverhead = 22.0
+    private static let namedPrefixesMax = 3
     /// Below this size free pages are no matter.
     private static let sizeMin: Int64 = 100_000_000
 
     private var crowded: [Examination] { answering.filter { $0.quotaShare ?? 0 > Self.quotaShareMax } }
     private var fullest: Examination? { answering.max { $0.quotaShare ?? 0 < $1.quotaShare ?? 0 } }
 
+    /// Asks a member that is short of space what its present keys take. etcd does not tell that, and this
+    /// server tells only root.
+    mutating func weighKeys(_ configuration: Configuration) async {
+        guard let fullest, !crowded.isEmpty, fullest.program != .etcd else { return }
+        var request = PrefixesRequest()
+        request.depth = 2
+        let response: PrefixesResponse? = try? await Client(configuration.at([fullest.endpoint]))
+            .ask(.prefixes, request)
+        prefixes = response?.prefixes ?? []
+    }
+
     func space() -> [Finding] {
         if isRaised(.nospace) { return [noSpace()] }
         guard let fullest, !crowded.isEmpty else { return answering.compactMap(freePages) }
         let isAlone = crowded.count == 1
         let defragment = isAlone ? etcdctl("defrag", at: fullest.endpoint) : etcdctl("defrag --cluster")
-        let hasFreePages =
-            Double(fullest.status?.dbSizeInUse ?? 0) < (fullest.quota ?? 0) * Self.quotaShareMax
+        let (cause, next) = remedy(endingWith: defragment)
         return [
-            .warning(
-                isAlone ? fullest.name : nil,
-                "has filled \(share(of: fullest))" + (hasFreePages ? ", much of it with free pages" : ""),
-                next: hasFreePages ? defragment : "\(compact); \(defragment)")
+            .warning(isAlone ? fullest.name : nil, "has filled \(share(of: fullest))\(cause)", next: next)
         ]
+    }
+
+    /// Returns what takes the space, and the commands that free it while they destroy least.
+    private func remedy(endingWith defragment: String) -> (cause: String, next: String) {
+        // The compaction fails if it was done before, and the rest is needed all the same.
+        let compaction = "\(compact); \(defragment)  # compact deletes all old revisions, which undo needs"
+        guard let fullest, !crowded.isEmpty, let status = fullest.status else { return ("", compaction) }
+        if Double(status.dbSizeInUse) < (fullest.quota ?? 0) * Self.quotaShareMax {
+            return (". Free pages take much of the space", defragment)
+        }
+        let compacted = fullest.metrics.value("etcd_debugging_mvcc_compact_revision") ?? 0
+        let liveSize = prefixes.first.map { Double($0.bytes) + Double($0.keys) * Self.recordOverhead }
+        let liveShare = (liveSize ?? 0) / (fullest.quota ?? .infinity)
+        guard liveShare >= Self.liveShareMax || whole(compacted) >= status.header.revision else {
+            return ("", compaction)
+        }
+        let look = etcdctl(prefixes.isEmpty ? "get '' --prefix --keys-only --limit=100" : "top --once")
+        return (
+            ". Its present keys fill the quota of \(quotaText(of: fullest)), not old revisions"
+                + largestPrefixes,
+            "\(look)  # raise --quota-backend-bytes on every member, or delete keys; then run doctor again"
+        )
+    }
+
+    /// Leaves out a prefix of which a longer one takes most.
+    private var largestPrefixes: String {
+        let rows = prefixes.dropFirst()
+        let named = rows.filter { row in
+            !rows.contains {
+                $0.prefix != row.prefix && $0.prefix.starts(with: row.prefix) && $0.bytes > row.bytes / 2
+            }
+        }
+        let texts = (named.isEmpty ? Array(prefixes.prefix(1)) : named).prefix(Self.namedPrefixesMax).map {
+            "\(sizeText(UInt64(clamping: $0.bytes))) in \(counted(Int($0.keys), "key"))"
+                + ($0.prefix.isEmpty ? "" : " below \(goQuoted($0.prefix))")
+        }
+        return texts.isEmpty ? "" : ": " + texts.joined(separator: ", ")
     }
 
     private func noSpace() -> Finding {
@@ -38,11 +89,12 @@ extension ClusterExamination {
                 next: disarm)
         }
         let name = raisers.count == 1 ? name(of: raisers[0]) : nil
-        // The compaction fails if it was done before, and the rest is needed all the same.
+        let (cause, next) = remedy(endingWith: "\(etcdctl("defrag --cluster")) && \(disarm)")
         return .problem(
             name,
-            "has no space left, and \(name == nil ? "" : "the cluster ")takes no writes (alarm NOSPACE)",
-            next: "\(compact); \(etcdctl("defrag --cluster")) && \(disarm)")
+            "has no space left, and \(name == nil ? "" : "the cluster ")takes no writes (alarm NOSPACE)"
+                + cause,
+            next: next)
     }
 
     private func freePages(of member: Examination) -> Finding? {
@@ -61,7 +113,10 @@ extension ClusterExamination {
     }
 
     private func share(of member: Examination) -> String {
-        "\(whole((member.quotaShare ?? 0) * 100)) % of its quota of "
-            + sizeText(UInt64(clamping: whole(member.quota ?? 0)))
+        "\(whole((member.quotaShare ?? 0) * 100)) % of its quota of \(quotaText(of: member))"
+    }
+
+    private func quotaText(of member: Examination) -> String {
+        sizeText(UInt64(clamping: whole(member.quota ?? 0)))
     }
 }

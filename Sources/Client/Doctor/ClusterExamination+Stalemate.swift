@@ -22,6 +22,7 @@ extension ClusterExamination {
                 + "\(furthest) is furthest: \(list.joined(separator: "; "))",
             next: Supervisor.local.start("each member that is down")
                 + ", with all disks mounted. If that does not help, "
-                + "stop all and start \(furthest) once with --force-new-cluster: docs/operating/members.md")
+                + "stop all and start \(furthest) once with --force-new-cluster, which drops the other "
+                + "members and the writes that only they have: docs/operating/members.md")
     }
 }

@@ -26,6 +26,8 @@ struct ClusterExamination: Sendable {
     /// The hash of the keys of each member at one revision, by the member's name.
     var hashes: [(name: String, hash: UInt32)] = []
     var hashRevision: Int64 = 0
+    /// The size of all present keys, then the largest prefixes. It is asked for only when space is short.
+    var prefixes: [PrefixRow] = []
     /// The questions about the whole cluster that got no answer.
     var failedQuestions: [(subject: String, error: EtcdError)] = []
 
@@ -52,6 +54,7 @@ struct ClusterExamination: Sendable {
         }
         await cluster.askMajority(configuration)
         cluster.excuseWorkingMembers()
+        await cluster.weighKeys(configuration)
         if comparesData { await cluster.compareHashes(configuration) }
         return cluster
     }
