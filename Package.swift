@@ -138,7 +138,10 @@ let package = Package(
             ]),
         module(
             "Undo",
-            ["EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", heap, protobuf]),
+            [
+                "EtcdClient", "EtcdAPI", "Archive", "Transfer", "Journal", "Wire", "KubernetesObjects", heap,
+                protobuf,
+            ]),
         module("Doctor", ["EtcdClient", "EtcdAPI", "Telemetry", "Wire"]),
         .target(
             name: "Console",
@@ -303,6 +306,11 @@ let package = Package(
             ["LoadGeneration", "EtcdClient", "HTTP", "Net", "EtcdAPI", "Raft", "Wire", protobuf]),
         tests("GRPCProxyTests", ["GRPCProxy", "EtcdClient", "EtcdAPI", "HTTP", "Net", "Wire", protobuf]),
         tests("InspectionTests", ["Inspection", "Raft", "Wire"]),
+        tests("UndoTests", ["Undo", "Archive", "EtcdAPI"]),
+        tests("DoctorTests", ["Doctor", "EtcdAPI"]),
+        tests("ConsoleTests", ["Console", "EtcdAPI"]),
+        tests("KubernetesObjectsTests", ["KubernetesObjects"]),
+        tests("EtcdctlTests", ["etcdctl", "Archive"]),
     ],
     swiftLanguageModes: [.v6]
 )

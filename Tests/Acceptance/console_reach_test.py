@@ -190,4 +190,6 @@ def test_a_read_only_console_offers_and_takes_no_change(page):
             assert not page.evaluate(WRITE, [console.url, body])
             for path in ("v3/kv/txn", "v3beta/kv/put", "v3/kv/pu%74", "v3/kv/compaction", "v3/auth/enable", "ui/undo"):
                 assert ask(f"{console.url}/{path}", body.encode(), **{"X-Etcd-Console": "1"})[0] == 403
+        for path in ("%763/kv/put", "v%33/kv/deleterange", "%763/auth/enable"):
+            assert ask(f"{local.url}/{path}", body.encode())[0] == 403
         assert store.get("/kept/key") == b"v"

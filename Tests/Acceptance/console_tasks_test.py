@@ -8,7 +8,7 @@ import urllib.error
 import pytest
 from playwright.sync_api import expect
 
-from browsing import Gateway
+from browsing import Gateway, encoded
 from consoles import (
     ask,
     browser,
@@ -75,14 +75,74 @@ def test_an_undo_shows_its_plan_spares_a_concurrent_change_and_is_undone(page, s
     page.get_by_label("Leave alone").uncheck()
     expect(region(page, "Plan")).to_contain_text("Create1Change2Delete1Delete/undo/<i>added")
     store.put("/undo/raced", "theirs")
-    confirm(page, "Undo")
-    expect(region(page, "Last undo")).to_contain_text(re.compile("Brought 3 keys back.*Skipped 1 key.*/undo/raced"))
+    page.get_by_label("Type the number").fill("1")
+    confirm(page, "Undo and delete 1 key")
+    expect(region(page, "Last undo")).to_contain_text(
+        re.compile("Deleted 1 key.*Brought 2 keys back.*Skipped 1 key.*/undo/raced"))
     assert values() == [None, b"old", b"old", b"theirs"]
     picture(page, "undone")
+    store.put("/undo/later", "theirs")
     click(page, "Undo the undo")
-    expect(region(page, "Plan")).to_contain_text("Create1Change1Delete1")
-    confirm(page, "Undo")
-    assert values() == [b"new", b"new", None, b"theirs"]
+    expect(region(page, "Plan")).to_contain_text("Create1Change1Delete1Leave alone1")
+    picture(page, "undo-the-undo")
+    page.get_by_label("Type the number").fill("1")
+    confirm(page, "Undo and delete 1 key")
+    assert values() == [b"new", b"new", None, b"theirs"] and store.get("/undo/later") == b"theirs"
+
+
+def test_a_plan_that_deletes_needs_its_count_typed_and_leaves_a_lock(page, store):
+    store.put_all(f"/slip/{number:04}" for number in range(1200))
+    lease = store.enqueue("/slip/lock")
+    visit(page, store, "prefix=/slip/")
+    click(page, "Undo")
+    page.get_by_label("Back to revision").fill("1,000,000")
+    expect(region(page, "Plan")).to_contain_text("no revision 1000000")
+    page.get_by_label("Back to revision").fill("1")
+    expect(region(page, "Plan")).to_contain_text('Delete1,200Leave: lease1Delete/slip/0000"v"')
+    expect(region(page, "Plan").get_by_role("listitem").last).to_contain_text("Leave: lease/slip/lock/")
+    for typed in ("", "1", "120"):
+        page.keyboard.type(typed)
+        page.keyboard.press("Enter")
+        expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text("This deletes 1,200 keys")
+        page.get_by_label("Type the number").fill("")
+    picture(page, "undo-deletes")
+    assert store.get("/slip/0000") == b"v"
+    page.get_by_label("Type the number").fill("1,200")
+    confirm(page, "Undo and delete 1,200 keys")
+    expect(region(page, "Last undo").get_by_role("status")).to_have_text(
+        "Deleted 1,200 keys that revision 1 did not have.")
+    picture(page, "undo-deleted")
+    assert store.pair("/slip/0000") is None and store.pair(f"/slip/lock/{lease:x}")
+
+
+def test_enter_alone_compacts_nothing(page, store):
+    before = store.put("/history", "1")
+    store.put("/history", "2")
+    visit(page, store, "cluster")
+    click(page, "Compact")
+    expect(page.get_by_role("dialog")).to_contain_text("delete the older revisions")
+    picture(page, "compact")
+    page.keyboard.press("Enter")
+    expect(page.locator("dialog")).to_have_count(0)
+    assert store.call("kv/range", key=encoded("/history"), revision=before)["kvs"]
+
+
+def test_an_import_refuses_a_file_without_values_and_shows_what_it_would_write(page, store):
+    def typed(value):
+        return json.dumps({"kvs": [{"key": encoded("/typed/port"), "value": value}]})
+
+    store.put("/typed/port", "80")
+    visit(page, store, "prefix=/typed/")
+    click(page, "Import")
+    for text, plan in (
+            (run(etcdctl(store.server, "get", "/typed/", "--prefix", "--keys-only", "-wjson")).stdout, "has no values"),
+            (typed("443"), "value of /typed/port is not in base64"), (typed(""), "This empties 1 value"),
+            (typed(8080), "value of /typed/port is not in base64"), (typed(encoded("81")), '/typed/port"80""81"'),
+            (typed("8080"), re.compile(r'must be in base64.*"80""\\xf3O4"'))):
+        page.get_by_label("File").set_input_files({"name": "a.json", "mimeType": "text/json", "buffer": text.encode()})
+        expect(region(page, "Plan")).to_contain_text(plan)
+    picture(page, "import-typed")
+    assert store.get("/typed/port") == b"80"
 
 
 def test_an_undo_needs_the_rights_of_its_user_and_the_cluster_of_its_page(guarded):

@@ -110,7 +110,9 @@ def test_a_plan_changes_nothing_and_is_written_in_one_txn_that_can_be_undone(sto
         last = store.put(key)
     new = store.pairs()
     assert store.undo("--to-revision", revision).splitlines() == [
-        r'create  "/app/\x00\xff\n"', "change  /app/changed", "create  /app/deleted", "delete  /app/new",
+        r'create  "/app/\x00\xff\n"', r'    + "\x00\xfe/app/\x00\xff\n"',
+        "change  /app/changed", '    - ""', r'    + "\x00\xfe/app/changed"',
+        "create  /app/deleted", r'    + "\x00\xfe/app/deleted"', "delete  /app/new", '    - ""',
         f"from revision {last} back to {revision}: 2 to create, 1 to change, 1 to delete",
         "nothing was changed; --yes writes the plan"]
     output = store.undo("--to-revision", revision, "--yes")
@@ -196,13 +198,14 @@ def test_what_changes_while_the_terminal_asks_is_reported_and_not_overwritten(st
 
 
 @pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
-def test_permissions_hold_and_an_undo_that_stopped_is_finished_by_its_command(binary):
+def test_keys_that_the_user_may_not_write_are_named_before_anything_is_written(binary):
     with started(binary, "--bcrypt-cost=4") as store:
         revision, old = store.fill(200), store.pairs()
         store.delete()
         for words in (
             "user add root:secret", "user grant-role root root", "user add ann:secret", "role add app",
             "role grant-permission app read /app/ --prefix", "role grant-permission app write /app/ /app/0000150",
+            "role grant-permission app write /app/0000151 /app0",
             "user grant-role ann app", "auth enable",
         ):
             store.run(*words.split())
@@ -211,9 +214,11 @@ def test_permissions_hold_and_an_undo_that_stopped_is_finished_by_its_command(bi
             assert store.run(*words, "/", "--prefix", ann, status=1) == ("", "Error: etcdserver: permission denied\n")
         assert len(store.history("/app/", "--prefix", ann)) == 400
         output = store.undo("--to-revision", revision, "--yes", ann, status=1)
-        assert "wrote 128 keys" in output and "permission denied" in output and "secret" not in output
+        assert 'may not write "/app/0000150". Nothing' in output and "to write the rest" not in output
+        assert store.run("get", "/app/", "--prefix", ann)[0] == ""
+        store.run("role", "grant-permission", "app", "write", "/app/0000150", "--user=root:secret")
+        assert "wrote 200 keys in 2 " in store.undo("--to-revision", revision, "--yes", ann)
         store.run("auth", "disable", "--user=root:secret")
-        assert "wrote 72 keys" in shell(command(output, "to write the rest") + " --password=secret")
         assert store.pairs() == old
 
 

@@ -47,7 +47,7 @@ package final class ArchiveReplay {
         return (environment, replay.time)
     }
 
-    private static func load(_ route: Route, to path: String, progress: (Int) -> Void) throws(TransferError) {
+    static func load(_ route: Route, to path: String, progress: (Int) -> Void) throws(TransferError) {
         var load = try backend { () throws(BackendError) in try BulkLoad(replacing: path) }
         var failure: TransferError?
         do throws(ArchiveError) {

@@ -1,4 +1,5 @@
 import EtcdAPI
+import Gateway
 import HTTP
 import Net
 import Services
@@ -39,11 +40,6 @@ final class ConsolePages {
         "html": "text/html", "css": "text/css", "js": "text/javascript", "svg": "image/svg+xml",
     ]
 
-    /// The calls that a read-only console may make. Renewing a lease keeps its keys, so it is not among them.
-    private static let readingPaths = Set(
-        Method.allCases.filter { $0 == .authenticate || !$0.isAudited && $0 != .leaseKeepAlive }
-            .flatMap(\.webPaths).map { "/v3/" + $0 })
-
     private let settings: Settings
     private let jobs: LoopTasks<WebResponse>
 
@@ -54,11 +50,16 @@ final class ConsolePages {
 
     static func serves(_ path: String) -> Bool { path == "/ui" || path.hasPrefix(root) }
 
+    /// Judges the call that the gateway makes of a path, which has many spellings. Renewing a lease keeps its
+    /// keys, so it counts as a change.
+    static func mayChange(at path: String) -> Bool {
+        guard let method = Gateway.method(at: path) else { return Job(rawValue: path) == .undo }
+        return method.isAudited && method != .authenticate || method == .leaseKeepAlive
+    }
+
     /// The answer of a read-only console to a request that could change something, or nil.
     func refusal(ofChange request: WebRequest) -> WebResponse? {
-        guard settings.isReadOnly, !Self.readingPaths.contains(request.path),
-            request.path.hasPrefix("/v3") || Job(rawValue: request.path) == .undo
-        else { return nil }
+        guard settings.isReadOnly, Self.mayChange(at: request.path) else { return nil }
         return .error(403, "This console is read-only.")
     }
 

@@ -25,7 +25,7 @@ enum Job: String {
     /// The known times of `?cluster=ID&revision=N&revision=…`.
     case times = "/ui/times"
     /// What would bring the prefix in the body back to `?cluster=ID&revision=N` or `&time=T`, perhaps with
-    /// `&keepNewer`.
+    /// `&keepNewer`, `&includeLeased` and `&onlyRevisions=N-M`.
     case plan = "/ui/plan"
     /// Carries out the plan that was made at the revision `&seen=N`.
     case undo = "/ui/undo"
@@ -37,7 +37,7 @@ enum Job: String {
     /// A silent member delays the report by this time.
     private static let examinationTimeout: Duration = .seconds(2)
     private static let longTimeout: Duration = .seconds(30)
-    /// Further keys of a plan or of its outcome are only counted.
+    /// Further keys of one action of a plan, or of its outcome, are only counted.
     private static let listedKeysMax = 200
 
     func answer(_ request: WebRequest, _ access: ClusterAccess, _ times: RevisionTimes) async -> WebResponse {
@@ -63,7 +63,7 @@ enum Job: String {
             case .plan:
                 try await plan(request.body, query, client, times)
                     .writeFields(&json, stepsMax: Self.listedKeysMax)
-            case .undo: await Self.apply(try await plan(request.body, query, client, times), &json)
+            case .undo: try await Self.apply(try await plan(request.body, query, client, times), &json)
             }
         } catch {
             return .error(error is EtcdError ? 503 : 400, "\(error)")
@@ -84,16 +84,21 @@ enum Job: String {
         }
         let revision: Int64 =
             if let time = query.first("time").flatMap({ Timestamp($0) }) {
-                try times.revision(at: time, newest: status.header.revision)
+                try times.revision(at: time, status.header)
             } else {
                 try Self.number("revision", in: query)
             }
         let keys = try LiveKeys(.prefix(Bytes(prefix)), client)
-        return try await UndoPlan(
-            keys, to: .history(revision), seen: seen, keepsNewer: query.has("keepNewer"))
+        var scope = UndoScope(keepsNewer: query.has("keepNewer"), includesLeased: query.has("includeLeased"))
+        if let text = query.first("onlyRevisions") {
+            scope.revisions = RevisionSet(parsing: text)
+            if scope.revisions == nil { throw Failure(description: "onlyRevisions must be like 5-7+9") }
+        }
+        return try await UndoPlan(keys, to: .history(revision), seen: seen, scope)
     }
 
-    private static func apply(_ plan: UndoPlan, _ json: inout JSONWriter) async {
+    private static func apply(_ plan: UndoPlan, _ json: inout JSONWriter) async throws {
+        try await plan.checkPermissions()
         var skipped: [(key: [UInt8], reason: String)] = []
         let outcome = await plan.apply(
             progress: { _ in },

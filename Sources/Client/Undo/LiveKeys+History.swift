@@ -15,8 +15,10 @@ extension LiveKeys {
     private static let progressInterval: Duration = .milliseconds(25)
 
     /// Calls `body` with each change in these revisions, the oldest first. Only a watch tells of deletions.
+    /// `recover` gets the revisions that are compacted, and returns true if it has told of their changes.
     package func forEachChange(
-        in revisions: ClosedRange<Int64>, _ body: (EtcdAPI.Event) throws -> Void
+        in revisions: ClosedRange<Int64>, recover: (ClosedRange<Int64>) throws -> Bool = { _ in false },
+        _ body: (EtcdAPI.Event) throws -> Void
     ) async throws -> HistoryGaps {
         var request = WatchCreateRequest()
         (request.key, request.rangeEnd) = (Data(range.key), Data(range.end))
@@ -25,10 +27,17 @@ extension LiveKeys {
         var (watcher, gaps, told) = (client.watcher(request), HistoryGaps(), revisions.lowerBound - 1)
         while let response = try await next(of: watcher, asksProgress: asksProgress) {
             if response.compactRevision > request.startRevision {
-                (gaps.compacted, request.startRevision) = (response.compactRevision, response.compactRevision)
-                if let kept = try await survivor(of: request.startRevision), kept.kv.modRevision > told {
-                    try body(kept)
-                    told = kept.kv.modRevision
+                request.startRevision = response.compactRevision
+                let last = min(response.compactRevision, revisions.upperBound)
+                if told < last, try recover((told + 1)...last) {
+                    if last == revisions.upperBound { return gaps }
+                    (told, request.startRevision) = (last, last + 1)
+                } else {
+                    gaps.compacted = response.compactRevision
+                    if let kept = try await survivor(of: request.startRevision), kept.kv.modRevision > told {
+                        try body(kept)
+                        told = kept.kv.modRevision
+                    }
                 }
                 watcher = client.watcher(request)
                 continue

@@ -18,11 +18,12 @@ package struct Past {
     package static func history(_ revision: Int64) -> Past { Past(revision: revision, stored: nil) }
 
     /// Replays an archive into a database in the new folder `scratch`, reads the range from that, and
-    /// removes the folder. `progress` gets the bytes so far.
+    /// removes the folder. `newest` is the revision of the cluster. `progress` gets the bytes so far.
     package static func archive(
-        _ path: String, at target: Target, _ range: KeyRange, scratch: String, progress: (UInt64) -> Void
+        _ path: String, at target: Target, _ range: KeyRange, newest: Int64, scratch: String,
+        progress: (UInt64) -> Void
     ) throws -> Past {
-        let route = try Catalog(opening: path).route(to: target)
+        let route = try Catalog(opening: path).route(to: target, newest: newest)
         try SystemDisk().createDirectory(scratch)
         defer { try? SystemDisk().removeDirectory(scratch) }
         let (state, time) = try WorkingState.replayKeys(
@@ -57,10 +58,46 @@ extension Catalog {
         guard let catalog = Catalog(path) else { throw .noArchive(path) }
         self = catalog
     }
+
+    /// For a time behind the end of an archive a restore takes that end, because nothing later is left. A
+    /// cluster that runs at the revision `newest` may have written more before that time.
+    func route(to target: Target, newest: Int64) throws -> Route {
+        let found = try route(to: target)
+        guard case .time(let time) = target, found.last.revision != newest,
+            spans.allSatisfy({ $0.last.time < time })
+        else { return found }
+        throw UndoError.afterArchive(time, end: found.last, newest: newest)
+    }
+}
+
+/// Passes on the pairs of a file, and throws if the cluster had others at that revision. A cluster that has
+/// compacted the revision, or has not reached it, proves nothing.
+final class CheckedCursor: PairCursor {
+    private let stored: any PairCursor
+    private let revision: Int64
+    private var live: PageCursor?
+
+    init(_ stored: any PairCursor, against keys: LiveKeys, at revision: Int64) {
+        (self.stored, self.revision) = (stored, revision)
+        live = PageCursor(keys, at: revision, whenCompacted: .compacted(revision))
+    }
+
+    func next() async throws -> Pair? {
+        let pair = try await stored.next()
+        guard let live else { return pair }
+        let own: Pair?
+        do { own = try await live.next() } catch UndoError.compacted {
+            self.live = nil
+            return pair
+        }
+        if pair?.key == own?.key, pair?.value == own?.value { return pair }
+        let first = [pair, own].compactMap(\.self).min { $0.precedes($1) }
+        throw UndoError.otherHistory(revision, key: Array(first?.key ?? Data()))
+    }
 }
 
 extension KeyRange {
-    fileprivate func contains(_ other: Data) -> Bool {
+    func contains(_ other: Data) -> Bool {
         if end.isEmpty { return other.elementsEqual(key) }
         return !other.lexicographicallyPrecedes(key) && (end == [0] || other.lexicographicallyPrecedes(end))
     }

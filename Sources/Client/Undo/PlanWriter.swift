@@ -17,11 +17,17 @@ package struct UndoOutcome: Sendable {
         }
     }
 
+    /// The keys that were created, changed or deleted.
     package var written = 0
+    package var deleted = 0
     package var skipped = 0
     package var transactions = 0
-    /// The revision before the first write. Going back to it undoes the undo.
+    /// A revision at which the written keys were as the plan has seen them.
     package var revisionBefore: Int64?
+    /// The revisions of its own writes. Taking these back to `revisionBefore` undoes the undo.
+    package var revisions = RevisionSet()
+    /// Whether a key was written with a lease.
+    package var hasLeases = false
     /// Why the rest of the plan was not written.
     package var error: String?
     /// Whether a Txn got no answer, and may have been written besides those that are counted.
@@ -29,9 +35,11 @@ package struct UndoOutcome: Sendable {
 
     package func writeFields(_ json: inout JSONWriter) {
         json.number("written", written)
+        json.number("deleted", deleted)
         json.number("skipped", skipped)
         json.number("transactions", transactions)
         json.number("revisionBefore", omitEmpty: revisionBefore ?? 0)
+        json.text("revisions", omitEmpty: revisions.description)
         json.text("error", omitEmpty: error ?? "")
         json.flag("uncertain", omitEmpty: isUncertain)
     }
@@ -42,13 +50,15 @@ package struct UndoOutcome: Sendable {
 struct PlanWriter {
     var outcome = UndoOutcome()
     private let client: Client
+    private let seenRevision: Int64
     private let nextStep: () throws -> Step?
     private var pending: [Step] = []
     private var countMax = 16_384
     private var sizeMax = 10 << 20
 
-    init(_ client: Client, _ nextStep: @escaping () throws -> Step?) {
+    init(_ client: Client, seenRevision: Int64, _ nextStep: @escaping () throws -> Step?) {
         self.client = client
+        self.seenRevision = seenRevision
         self.nextStep = nextStep
     }
 
@@ -77,7 +87,7 @@ struct PlanWriter {
         while count < countMax {
             while count == pending.count {
                 guard let step = try nextStep() else { return pending }
-                if step.action.writes { pending.append(step) }
+                if step.action.writes { pending.append(Step(action: step.action, pair: step.pair)) }
             }
             size += pending[count].size
             if count > 0, size > sizeMax { break }
@@ -96,7 +106,13 @@ struct PlanWriter {
             throw error
         }
         guard response.succeeded else { return false }
-        outcome.revisionBefore = outcome.revisionBefore ?? response.header.revision - 1
+        // The later revision is compacted later, but it holds for the first Txn only: somebody may create and
+        // delete a key before a later Txn, whose guard does not notice that.
+        let revision = response.header.revision
+        outcome.revisionBefore = outcome.transactions == 0 ? revision - 1 : seenRevision
+        outcome.revisions.append(revision...revision)
+        outcome.deleted += batch.count { $0.action == .delete }
+        if batch.contains(where: { $0.lease != 0 }) { outcome.hasLeases = true }
         outcome.written += batch.count
         outcome.transactions += 1
         pending.removeFirst(batch.count)
@@ -116,12 +132,10 @@ struct PlanWriter {
     /// if neither helps.
     private mutating func adapt(to refusal: EtcdError, _ batch: [Step]) async throws -> [UndoOutcome.Skip?] {
         var skips = [UndoOutcome.Skip?](repeating: nil, count: batch.count)
-        if refusal.message.hasSuffix("too many operations in txn request"), batch.count > 1 {
+        if refusal.isOfTooManyOperations, batch.count > 1 {
             // Powers of two meet the default of 128.
             while countMax >= batch.count { countMax /= 2 }
-        } else if refusal.message.hasSuffix("request is too large")
-            || refusal.message.contains("larger than max")
-        {
+        } else if refusal.isOfTooLargeRequest {
             if batch.count == 1 { return [.tooLarge] }
             sizeMax = batch.reduce(0) { $0 + $1.size } / 2
         } else if refusal.code == .notFound {
@@ -134,5 +148,13 @@ struct PlanWriter {
             throw refusal
         }
         return skips
+    }
+}
+
+extension EtcdError {
+    var isOfTooManyOperations: Bool { message.hasSuffix("too many operations in txn request") }
+
+    var isOfTooLargeRequest: Bool {
+        message.hasSuffix("request is too large") || message.contains("larger than max")
     }
 }

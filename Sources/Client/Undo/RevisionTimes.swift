@@ -1,4 +1,5 @@
 import Archive
+import EtcdAPI
 
 /// When revisions were written. The store keeps no times, so they come from an archive or from audit logs.
 /// Each question reads the files, and blocks meanwhile.
@@ -30,9 +31,14 @@ package struct RevisionTimes: Sendable {
     }
 
     /// Returns the revision that the store had at a time, and throws if the files leave that open.
-    /// `newest` is its present revision.
-    package func revision(at time: Timestamp, newest: Int64) throws -> Int64 {
-        if let archive { return try Catalog(opening: archive).route(to: .time(time)).last.revision }
+    /// `header` is that of a present response of the cluster.
+    package func revision(at time: Timestamp, _ header: ResponseHeader) throws -> Int64 {
+        let newest = header.revision
+        if let archive {
+            let route = try Catalog(opening: archive).route(to: .time(time), newest: newest)
+            guard route.cluster == header.clusterID else { throw UndoError.otherCluster }
+            return route.last.revision
+        }
         if auditLogs.isEmpty { throw UndoError.noTimes }
         let reached = try auditLogs.map { log in
             try log.reduce(into: Int64(0)) { if $1.time <= time { $0 = max($0, $1.revision) } }

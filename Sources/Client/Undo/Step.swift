@@ -9,17 +9,21 @@ package struct Step: Sendable {
         case keep
         /// The key had a lease that has ended. Without that it would never expire, so it is left out.
         case leaseGone
+        /// The key has a lease now, so it may be a lock or the registration of a running client.
+        case leased
 
-        var writes: Bool { self != .keep && self != .leaseGone }
+        var writes: Bool { self == .create || self == .change || self == .delete }
     }
 
     package let action: Action
     /// The key with the value and the lease to write. `modRevision` is that of the key when the plan was
     /// made, or 0 if it did not exist.
-    let pair: Pair
+    var pair: Pair
+    /// The value and the lease that the step removes.
+    var present = Pair()
 
     package var key: [UInt8] { Array(pair.key) }
-    package var lease: Int64 { pair.lease }
+    package var lease: Int64 { action == .leased ? present.lease : pair.lease }
 
     /// Holds while nobody else has written the key.
     var condition: Compare {

@@ -1,6 +1,7 @@
 import Archive
+import Wire
 
-/// Why a moment cannot be found or read.
+/// Why a plan cannot be made, or must not be written.
 package enum UndoError: Error, CustomStringConvertible {
     case compacted(Int64)
     case future(Int64, newest: Int64)
@@ -11,6 +12,16 @@ package enum UndoError: Error, CustomStringConvertible {
     case beforeAuditLog(Timestamp)
     /// The store had one of these revisions at that time.
     case gapInAuditLog(Timestamp, ClosedRange<Int64>)
+    /// The archive ends before the time, and the cluster has gone on to `newest`.
+    case afterArchive(Timestamp, end: Moment, newest: Int64)
+    case otherCluster
+    /// A file has another state at this revision than the cluster had.
+    case otherHistory(Int64, key: [UInt8])
+    case changesCompacted(Int64)
+    /// The user may not write these keys, and perhaps others.
+    case denied([[UInt8]], isAll: Bool)
+
+    private static let onlyCreating = "; with --keep-newer, undo takes only the missing keys from it"
 
     package var description: String {
         switch self {
@@ -26,6 +37,19 @@ package enum UndoError: Error, CustomStringConvertible {
         case .gapInAuditLog(let time, let revisions):
             "the audit log lacks writes around \(time): give the logs of all members, or --to-revision with "
                 + "one from \(revisions.lowerBound) to \(revisions.upperBound)"
+        case .afterArchive(let time, let end, let newest):
+            "the archive ends at revision \(end.revision) (\(end.time)), before \(time), and the cluster "
+                + "is at revision \(newest): give a newer archive, or --to-revision"
+        case .otherCluster: "the archive was written by a cluster with another id" + Self.onlyCreating
+        case .otherHistory(let revision, let key):
+            "the file is not from the past of this cluster: at revision \(revision) they differ in "
+                + goQuoted(key) + Self.onlyCreating
+        case .changesCompacted(let revision):
+            "revision \(revision) is compacted, so --only-revisions cannot tell which keys it has deleted"
+        case .denied(let keys, let isAll):
+            "permission denied: the user may not write \(keys.map { goQuoted($0) }.joined(separator: ", "))"
+                + (isAll ? "" : " and perhaps more")
+                + ". Nothing was changed; use another user, or a narrower prefix"
         }
     }
 }

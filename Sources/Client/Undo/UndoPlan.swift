@@ -7,41 +7,68 @@ package struct UndoPlan {
     package let toRevision: Int64
     /// The revision of the cluster with which the past was compared.
     package let seenRevision: Int64
-    private let keys: LiveKeys
+    let keys: LiveKeys
     private let spool = Spool()
     private var counts: [Step.Action: Int] = [:]
 
-    /// - Parameters:
-    ///   - seen: the `seenRevision` of an earlier plan, to make the same one again. Nil takes the present.
-    ///   - keepsNewer: leaves alone every key that exists, so that only deleted keys come back.
-    package init(_ keys: LiveKeys, to past: Past, seen: Int64? = nil, keepsNewer: Bool) async throws {
-        let newest = try await keys.header().revision
+    /// `seen` is the `seenRevision` of an earlier plan, to make the same one again. Nil takes the present.
+    ///
+    /// A file that is not of this cluster's past is refused, unless the plan can only create keys.
+    package init(_ keys: LiveKeys, to past: Past, seen: Int64? = nil, _ scope: UndoScope) async throws {
+        let header = try await keys.header()
+        let newest = header.revision
         (self.keys, toRevision, seenRevision) = (keys, past.revision, seen ?? newest)
-        for revision in past.stored == nil ? [toRevision, seenRevision] : [seenRevision] {
+        let own = [past.stored == nil ? toRevision : nil, seen, scope.revisions?.ranges.last?.upperBound]
+        for case let revision? in own {
             guard 1 <= revision, revision <= newest else { throw UndoError.future(revision, newest: newest) }
         }
-        let earlier = past.stored ?? PageCursor(keys, at: toRevision, whenCompacted: .compacted(toRevision))
+        var earlier = past.stored ?? PageCursor(keys, at: toRevision, whenCompacted: .compacted(toRevision))
+        if past.stored != nil, !scope.keepsNewer {
+            if let origin = past.archived, origin.cluster != header.clusterID { throw UndoError.otherCluster }
+            earlier = CheckedCursor(earlier, against: keys, at: toRevision)
+        }
+        try await compare(earlier, scope, isStored: past.stored != nil)
+    }
+
+    private mutating func compare(_ earlier: any PairCursor, _ scope: UndoScope, isStored: Bool) async throws
+    {
         let present = PageCursor(keys, at: seenRevision, whenCompacted: .outdated)
-        var leases = LeaseCache(keys.client)
+        var (leases, deletions) = (LeaseCache(keys.client), nil as Deletions?)
         var (nextOld, nextNew) = (try await earlier.next(), try await present.next())
         while true {
             var (old, new) = (nextOld, nextNew)
             if let nextOld, let nextNew, nextOld.key != nextNew.key {
                 if nextOld.precedes(nextNew) { new = nil } else { old = nil }
             }
-            guard var pair = old ?? new else { return }
+            guard let pair = old ?? new else { return }
             if old != nil { nextOld = try await earlier.next() }
             if new != nil { nextNew = try await present.next() }
             if old?.value == new?.value, old?.lease == new?.lease { continue }
 
-            var action: Step.Action =
-                new == nil ? .create : keepsNewer ? .keep : old == nil ? .delete : .change
+            var action = new.map { scope.action(for: $0, existed: old != nil) } ?? .create
+            // In one history a key that was not written since a revision is the same at that revision.
+            if isStored, action.writes, let new, new.modRevision <= toRevision {
+                throw UndoError.otherHistory(toRevision, key: Array(new.key))
+            }
+            if action == .create, let revisions = scope.revisions {
+                if deletions == nil {
+                    deletions = try await Deletions(keys, in: revisions, upTo: seenRevision)
+                }
+                if try await deletions?.contains(pair) == false { action = .keep }
+            }
             if action.writes, let old, try await leases.isGone(old.lease) { action = .leaseGone }
-            if action != .create, action != .change { pair.value = Data() }
-            pair.modRevision = new?.modRevision ?? 0
-            try spool.append(pair, tag: action.rawValue)
-            counts[action, default: 0] += 1
+            try add(action, key: pair.key, old: old ?? Pair(), new: new ?? Pair())
         }
+    }
+
+    /// A step takes two records of the spool: its `pair` and its `present`.
+    private mutating func add(_ action: Step.Action, key: Data, old: Pair, new: Pair) throws {
+        var (pair, present) = (old, new)
+        (pair.key, pair.modRevision, present.key) = (key, new.modRevision, Data())
+        if !action.writes { (pair.value, present.value) = (Data(), Data()) }
+        try spool.append(pair, tag: action.rawValue)
+        try spool.append(present)
+        counts[action, default: 0] += 1
     }
 
     package func count(of action: Step.Action) -> Int { counts[action] ?? 0 }
@@ -51,7 +78,10 @@ package struct UndoPlan {
     /// Returns a function that gives one step after the other, in the order of the keys.
     package func steps() -> () throws -> Step? {
         let reader = Spool.Reader(spool, 0..<spool.size)
-        return { try reader.next().map { Step(action: Step.Action.allCases[Int($0.tag)], pair: $0.pair) } }
+        return {
+            guard let first = try reader.next(), let second = try reader.next() else { return nil }
+            return Step(action: Step.Action.allCases[Int(first.tag)], pair: first.pair, present: second.pair)
+        }
     }
 
     /// Writes the plan. `progress` gets the number of steps that are done, and `skipped` each key that is not
@@ -60,7 +90,7 @@ package struct UndoPlan {
         progress: (Int) -> Void = { _ in }, skipped: ([UInt8], UndoOutcome.Skip) -> Void,
         isInterrupted: () -> Bool = { false }
     ) async -> UndoOutcome {
-        var writer = PlanWriter(keys.client, steps())
+        var writer = PlanWriter(keys.client, seenRevision: seenRevision, steps())
         do {
             while !isInterrupted(), try await writer.writeNext(skipped) {
                 progress(writer.outcome.written + writer.outcome.skipped)
@@ -71,21 +101,32 @@ package struct UndoPlan {
         return writer.outcome
     }
 
+    /// Lists up to `stepsMax` steps for each action.
     package func writeFields(_ json: inout JSONWriter, stepsMax: Int) throws {
         json.number("toRevision", toRevision)
         json.number("seenRevision", seenRevision)
         for action in Step.Action.allCases { json.number("\(action)", count(of: action)) }
         let next = steps()
-        var failure: (any Error)?
+        var (failure, listedCounts) = (nil as (any Error)?, [Step.Action: Int]())
         let listed = AnyIterator<Step> {
-            do { return try next() } catch { failure = error }
+            do {
+                while let step = try next() {
+                    listedCounts[step.action, default: 0] += 1
+                    if listedCounts[step.action, default: 0] <= stepsMax { return step }
+                }
+            } catch {
+                failure = error
+            }
             return nil
         }
-        json.array("steps", listed.prefix(stepsMax)) { json, step in
+        json.array("steps", listed) { json, step in
             json.object { json in
                 json.text("action", "\(step.action)")
                 json.base64("key", step.key)
-                if step.lease != 0 { json.text("lease", String(UInt64(bitPattern: step.lease), radix: 16)) }
+                if step.lease != 0 { json.text("lease", Step.hexLease(step.lease)) }
+                let previews = step.previews
+                json.text("oldPreview", omitEmpty: previews.old ?? "")
+                json.text("newPreview", omitEmpty: previews.new ?? "")
             }
         }
         if let failure { throw failure }

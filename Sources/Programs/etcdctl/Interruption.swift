@@ -5,7 +5,9 @@ import Synchronization
 enum Interruption {
     /// Those who want to be told; the first signal is theirs.
     private static let waiting = Mutex<[@Sendable () -> Void]>([])
-    private static let signals = [SIGINT, SIGTERM]
+    private static let takesHangup = Atomic(false)
+    /// A blocked signal arrives even if it is ignored, so SIGHUP is left alone under `nohup`.
+    private static let signals = [SIGINT, SIGTERM] + (isIgnored(SIGHUP) ? [] : [SIGHUP])
 
     /// Keeps the signals for `watch`; before any other thread is made, which would get them.
     static func begin() { mask(SIG_BLOCK) }
@@ -13,6 +15,12 @@ enum Interruption {
     /// Calls `action` at the first signal, once.
     static func whenItComes(_ action: @escaping @Sendable () -> Void) {
         waiting.withLock { $0.append(action) }
+    }
+
+    /// As `whenItComes`, and the loss of the terminal (SIGHUP) counts too.
+    static func whenItComesOrTerminalCloses(_ action: @escaping @Sendable () -> Void) {
+        whenItComes(action)
+        takesHangup.store(true, ordering: .releasing)
     }
 
     /// Runs `body`, and cancels it at the first signal.
@@ -57,6 +65,10 @@ enum Interruption {
             var signal: Int32 = 0
             // Both are read and written during the call only.
             guard unsafe sigwait(&set, &signal) == 0 else { continue }
+            if signal == SIGHUP, !takesHangup.load(ordering: .acquiring) {
+                mask(SIG_UNBLOCK)
+                raise(signal)
+            }
             let actions = waiting.withLock { waiting in
                 defer { waiting = [] }
                 return waiting
@@ -69,6 +81,13 @@ enum Interruption {
             }
             for action in actions { action() }
         }
+    }
+
+    private static func isIgnored(_ number: Int32) -> Bool {
+        // No handler is installed, so the only other action is the default, which is nil.
+        let previous = signal(number, SIG_IGN)
+        signal(number, previous)
+        return previous != nil
     }
 
     private static func signalSet() -> sigset_t {

@@ -44,7 +44,7 @@ struct GatewayRoutes {
     func find(_ path: String) -> Route? { routes[path] ?? routes[Self.current(path)] }
 
     /// The path below `/v3/`, and without percent signs.
-    private static func current(_ path: String) -> String {
+    fileprivate static func current(_ path: String) -> String {
         var path = path
         for prefix in olderPrefixes where path.hasPrefix(prefix) {
             path = "/v3/" + path.dropFirst(prefix.count)
@@ -67,4 +67,14 @@ struct GatewayRoutes {
         }
         return String(decoding: plain, as: UTF8.self)
     }
+}
+
+extension Gateway {
+    private static let methods = Dictionary(
+        uniqueKeysWithValues: Method.allCases.flatMap { method in
+            method.webPaths.map { ("/v3/" + $0, method) }
+        })
+
+    /// The call that a request for this path makes, however the path is spelled.
+    package static func method(at path: String) -> Method? { methods[GatewayRoutes.current(path)] }
 }

@@ -1,4 +1,6 @@
 import EtcdClient
+import FoundationEssentials
+import Terminal
 import Undo
 
 /// The flags that `history` and `undo` share.
@@ -7,6 +9,35 @@ enum PastFlags {
     static let archive = Flag("archive", [UInt8](), "folder that a member's --archive-dir has written")
     static let auditLog = Flag(
         "audit-log", TextList(texts: []), "files of the members' --audit-log, for the times of revisions")
+}
+
+/// A revision as Go reads a number, or as the console prints it: `3,669`.
+struct TypedRevision: FlagValue {
+    var number: Int64 = 0
+
+    static var typeName: String { Int64.typeName }
+
+    static func read(_ text: [UInt8], previous: TypedRevision?) throws(FlagProblem) -> TypedRevision {
+        if text.contains(UInt8(ascii: ",")),
+            let number = Int64(grouped: String(decoding: text, as: UTF8.self))
+        {
+            return TypedRevision(number: number)
+        }
+        return TypedRevision(number: try Int64.read(text, previous: nil))
+    }
+
+    var shownDefault: String? { number.shownDefault }
+}
+
+/// The folder in which an archive is replayed.
+enum Scratch {
+    static let path = temporaryPath()
+
+    /// Ends the program at a signal without leaving files behind.
+    static func abandon(_ text: String) -> Never {
+        try? FileManager.default.removeItem(atPath: path)
+        end(Exit(.interrupted, text))
+    }
 }
 
 extension RevisionTimes {
@@ -18,6 +49,13 @@ extension RevisionTimes {
 }
 
 extension Invocation {
+    /// Explains an empty result that may be due to a missing `--prefix`.
+    func hintAtPrefix(_ printer: Printer) {
+        if self[PastFlags.prefix] { return }
+        report(
+            "only the key \(printer.word(arguments[0])) was read; --prefix takes all keys that begin with it")
+    }
+
     /// Returns the key or the prefix that the one argument names, and a printer of text or JSON.
     mutating func liveKeys() async throws -> (keys: LiveKeys, printer: Printer) {
         try expect(1, "\(path.command.name) needs one key, or one prefix with --prefix")

@@ -1,7 +1,9 @@
 import EtcdAPI
 import EtcdClient
 import FoundationEssentials
+import Glibc
 import Terminal
+import Wire
 
 enum PutFlags {
     static let lease = Flag("lease", Array("0".utf8), "lease ID (in hexadecimal) to attach to the key")
@@ -130,6 +132,15 @@ extension DeleteRangeRequest {
         if arguments.count > 1, isPrefix || isFromKey {
             throw .badArguments(
                 "too many arguments, only accept one argument when `--prefix` or `--from-key` is set")
+        }
+        // The second key may be the rest of one that lacks its quotes. Source: `getDelOp` in etcd 3.7's
+        // etcdctl/ctlv3/command/del_command.go, which `txn` uses too.
+        if arguments.count > 1, !invocation[DeleteFlags.range] {
+            report(
+                "Warning: Keys between \(goQuoted(arguments[0])) and \(goQuoted(arguments[1])) will be "
+                    + "deleted. Please interrupt the command within next 2 seconds to cancel. "
+                    + "You can provide `--range` flag to avoid the delay.")
+            _ = poll(nil, 0, 2000)
         }
         let range = KeyRange(arguments, isPrefix: isPrefix, isFromKey: isFromKey)
         key = Data(range.key)

@@ -13,7 +13,7 @@ extension Etcdctl {
         use: "save <filename>", short: "Stores an etcd node backend snapshot to a given file"
     ) { invocation in
         var invocation = invocation
-        try invocation.expect(1, "snapshot save expects one argument")
+        try invocation.expect(1, "snapshot save expects one argument <filename>")
         let (configuration, _) = try await invocation.prepare()
         if configuration.endpoints.count != 1 {
             throw Exit.badArguments(

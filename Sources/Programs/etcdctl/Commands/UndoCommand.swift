@@ -9,12 +9,17 @@ import Undo
 import Wire
 
 private enum UndoFlags {
-    static let revision = Flag("to-revision", Int64(0), "revision to go back to")
+    static let revision = Flag("to-revision", TypedRevision(), "revision to go back to")
     static let time = Flag(
-        "to-time", [UInt8](), "time to go back to: 2026-11-22T09:05:54Z, or 10m for ten minutes ago")
+        "to-time", [UInt8](),
+        "time to go back to: 2026-11-22T09:05:54Z, '2026-11-22 10:05' (local), yesterday, or an age: 10m, 1d")
     static let backup = Flag("backup", [UInt8](), "file that snapshot save has written")
     static let keepNewer = Flag(
         "keep-newer", false, "leave alone what was written since, and bring back deleted keys only")
+    static let includeLeased = Flag(
+        "include-leased", false, "also change and delete keys that have a lease now, such as locks")
+    static let onlyRevisions = Flag(
+        "only-revisions", [UInt8](), "take only keys whose last change has one of these revisions: 58-60+63")
     static let limit = Flag("limit", Int64(1000), "most keys to list for each action (0: all)")
     static let yes = Flag("yes", short: "y", false, "write the plan without asking")
 }
@@ -25,46 +30,60 @@ extension Etcdctl {
         long: """
             Prints which keys have to be created, changed and deleted to be as they were at --to-revision or
             --to-time. It writes that plan with --yes, or after a question on a terminal. A key that somebody
-            changes meanwhile is reported, and not overwritten.
+            changes meanwhile is reported, and not overwritten. Keys that have a lease now are left alone.
 
             The moment is read from the cluster's history, or from --archive or --backup if one is given.
             --to-time needs --archive or --audit-log.
             """,
         group: .kv, isAddition: true,
         flags: [
-            PastFlags.archive, PastFlags.auditLog, UndoFlags.backup, UndoFlags.keepNewer, UndoFlags.limit,
-            PastFlags.prefix, UndoFlags.revision, UndoFlags.time, UndoFlags.yes,
+            PastFlags.archive, PastFlags.auditLog, UndoFlags.backup, UndoFlags.includeLeased,
+            UndoFlags.keepNewer, UndoFlags.limit, UndoFlags.onlyRevisions, PastFlags.prefix,
+            UndoFlags.revision, UndoFlags.time, UndoFlags.yes,
         ]
     ) { invocation in
         var invocation = invocation
         if invocation[UndoFlags.limit] < 0 { throw Exit.badArguments("--limit must not be negative") }
-        let (target, etcdctl) = (try Target(invocation), SuggestedCommand(invocation))
+        let (target, scope) = (try Target(invocation), try UndoScope(invocation))
+        let etcdctl = SuggestedCommand(invocation)
         let (keys, printer) = try await invocation.liveKeys()
-        Interruption.whenItComes(UndoRun.interrupt)
-        let run = UndoRun(invocation: invocation, etcdctl: etcdctl, printer: printer)
+        Interruption.whenItComesOrTerminalCloses(UndoRun.interrupt)
+        let run = UndoRun(invocation: invocation, etcdctl: etcdctl, printer: printer, scope: scope)
         let past = try await run.past(of: keys, at: target)
-        let plan = try await UndoPlan(keys, to: past, keepsNewer: invocation[UndoFlags.keepNewer])
+        let plan = try await UndoPlan(keys, to: past, scope)
         try printer.print(plan, at: past.archived?.time, limit: Int(invocation[UndoFlags.limit]))
-        if plan.writeCount == 0 { return report("there is nothing to write") }
-        if run.isConfirmed(plan) { try await run.write(plan) }
+        if case let count = plan.count(of: .leased), count > 0 {
+            report("--include-leased would also change or delete \(counted(count, "key")) with a lease")
+        }
+        if plan.writeCount == 0 {
+            report("there is nothing to write")
+            if try plan.steps()() == nil { invocation.hintAtPrefix(printer) }
+        } else if try await run.isConfirmed(plan) {
+            try await run.write(plan)
+        }
     }
+}
+
+/// The question before a plan is written. It names deletions first.
+func undoQuestion(writes: Int, deletions: Int) -> String {
+    if deletions == 0 { return "Write \(counted(writes, "key"))?" }
+    return "Delete \(counted(deletions, "key"))" + (writes > 0 ? " and write \(writes)?" : "?")
 }
 
 /// The stages of one `undo`.
 private struct UndoRun {
-    /// True from the first write until Ctrl-C.
+    /// True from the first write until a signal.
     private static let isWriting = Atomic(false)
-    private static let scratch = temporaryPath()
 
     let invocation: Invocation
     let etcdctl: SuggestedCommand
     let printer: Printer
+    let scope: UndoScope
 
     /// Ends the program without leaving files behind. While it writes, the Txn under way is finished first.
     static func interrupt() {
         if isWriting.exchange(false, ordering: .relaxed) { return }
-        try? FileManager.default.removeItem(atPath: scratch)
-        end(Exit(.interrupted, "interrupted; nothing was changed"))
+        Scratch.abandon("interrupted; nothing was changed")
     }
 
     func past(of keys: LiveKeys, at target: Target) async throws -> Past {
@@ -74,9 +93,9 @@ private struct UndoRun {
         if invocation.isGiven(PastFlags.archive) {
             defer { bar.finish() }
             let past = try Past.archive(
-                invocation.text(PastFlags.archive), at: target, keys.range, scratch: Self.scratch,
-                progress: bar.update)
-            if past.archived?.cluster != header.clusterID {
+                invocation.text(PastFlags.archive), at: target, keys.range, newest: header.revision,
+                scratch: Scratch.path, progress: bar.update)
+            if scope.keepsNewer, past.archived?.cluster != header.clusterID {
                 report("warning: the archive was written by a cluster with another id")
             }
             return past
@@ -85,17 +104,22 @@ private struct UndoRun {
             switch target {
             case .newest: nil
             case .revision(let revision): revision
-            case .time(let time): try RevisionTimes(invocation).revision(at: time, newest: header.revision)
+            case .time(let time): try RevisionTimes(invocation).revision(at: time, header)
             }
         if let revision, !invocation.isGiven(UndoFlags.backup) { return .history(revision) }
         defer { bar.finish() }
         return try .backup(invocation.text(UndoFlags.backup), at: revision, keys.range, progress: bar.update)
     }
 
-    func isConfirmed(_ plan: UndoPlan) -> Bool {
+    func isConfirmed(_ plan: UndoPlan) async throws -> Bool {
+        let canAsk = isatty(0) == 1 && printer.output.isTerminal
+        if canAsk || invocation[UndoFlags.yes] { try await plan.checkPermissions() }
         if invocation[UndoFlags.yes] { return true }
-        if isatty(0) == 1, printer.output.isTerminal {
-            prompt("Write \(counted(plan.writeCount, "key"))? [y/N] ")
+        if canAsk {
+            let deletions = plan.count(of: .delete)
+            // What was typed or pasted before the plan was shown is no answer to it.
+            tcflush(0, TCIFLUSH)
+            prompt(undoQuestion(writes: plan.writeCount - deletions, deletions: deletions) + " [y/N] ")
             if ["y", "yes"].contains(String(decoding: Input.line() ?? [], as: UTF8.self).lowercased()) {
                 return true
             }
@@ -112,14 +136,16 @@ private struct UndoRun {
             skipped: { key, reason in report("\(printer.word(key)) is not written: \(reason.text)") },
             isInterrupted: { !Self.isWriting.load(ordering: .relaxed) })
         bar.finish()
-        let before = outcome.revisionBefore ?? (outcome.isUncertain ? plan.seenRevision : nil)
-        printer.print(outcome, wayBack: before.map { command(to: $0, etcdctl) })
+        let own = UndoScope(includesLeased: outcome.hasLeases, revisions: outcome.revisions)
+        printer.print(outcome, wayBack: outcome.revisionBefore.map { command(to: $0, own, etcdctl) })
         if outcome.written + outcome.skipped < plan.writeCount {
-            // The revision is named, because `--to-time 10m` means another moment by then.
+            // The revision is named, because `--to-time 10m` means another moment by then. What others write
+            // from now on was in no plan, and is left out.
             let files = [PastFlags.archive, UndoFlags.backup].filter { invocation.isGiven($0) }
-            var same: [SuggestedCommand.Setting] = files.map { ($0.name, invocation.text($0)) }
-            if invocation[UndoFlags.keepNewer] { same.append((UndoFlags.keepNewer.name, "true")) }
-            report("to write the rest: " + command(to: plan.toRevision, etcdctl.with(same)))
+            var rest = scope
+            rest.revisions = scope.revisions ?? RevisionSet([1...plan.seenRevision])
+            let withFiles = etcdctl.with(files.map { ($0.name, invocation.text($0)) })
+            report("to write the rest: " + command(to: plan.toRevision, rest, withFiles))
             throw Exit(outcome.error == nil ? .interrupted : .error, outcome.error ?? "interrupted")
         }
         if outcome.skipped > 0 {
@@ -128,13 +154,29 @@ private struct UndoRun {
     }
 
     /// Returns the command that takes the same keys to a revision.
-    private func command(to revision: Int64, _ etcdctl: SuggestedCommand) -> String {
+    private func command(to revision: Int64, _ scope: UndoScope, _ etcdctl: SuggestedCommand) -> String {
         let key = invocation.arguments[0]
         let text = String(validating: key, as: UTF8.self).flatMap { $0.oneLine == $0 ? $0.shellWord : nil }
         let word = text ?? "$'\(key.map { "\\x" + hexByte($0) }.joined())'"
-        let flags = (invocation[PastFlags.prefix] ? "--prefix " : "") + "--to-revision \(revision)"
+        let flags = [
+            invocation[PastFlags.prefix] ? "--prefix" : nil, "--to-revision \(revision)",
+            scope.revisions.map { "--only-revisions \($0)" }, scope.keepsNewer ? "--keep-newer" : nil,
+            scope.includesLeased ? "--include-leased" : nil,
+        ].compactMap(\.self).joined(separator: " ")
         return key.first == UInt8(ascii: "-")
             ? "\(etcdctl("undo \(flags)")) -- \(word)" : etcdctl("undo \(word) \(flags)")
+    }
+}
+
+extension UndoScope {
+    fileprivate init(_ invocation: Invocation) throws(Exit) {
+        let revisions = RevisionSet(parsing: invocation.text(UndoFlags.onlyRevisions))
+        if revisions == nil, invocation.isGiven(UndoFlags.onlyRevisions) {
+            throw .badArguments("--only-revisions takes revisions and ranges of them, such as 58-60+63")
+        }
+        self.init(
+            keepsNewer: invocation[UndoFlags.keepNewer], includesLeased: invocation[UndoFlags.includeLeased],
+            revisions: revisions)
     }
 }
 
@@ -147,8 +189,9 @@ extension Target {
         }
         switch (invocation.isGiven(UndoFlags.revision), invocation.isGiven(UndoFlags.time)) {
         case (true, false):
-            if invocation[UndoFlags.revision] < 1 { throw .badArguments("--to-revision must be at least 1") }
-            self = .revision(invocation[UndoFlags.revision])
+            let revision = invocation[UndoFlags.revision].number
+            if revision < 1 { throw .badArguments("--to-revision must be at least 1") }
+            self = .revision(revision)
         case (false, true): self = .time(try Self.timestamp(invocation.text(UndoFlags.time)))
         case (false, false) where hasBackup: self = .newest
         default:
@@ -158,13 +201,9 @@ extension Target {
 
     private static func timestamp(_ text: String) throws(Exit) -> Timestamp {
         let now = Timestamp(microseconds: Int64(Date().timeIntervalSince1970 * 1e6))
-        let ago = GoDuration.nanoseconds(text).map {
-            Timestamp(microseconds: now.microseconds - Int64($0 / 1000))
-        }
-        guard let time = Timestamp(text) ?? ago else {
-            throw .badArguments("--to-time takes a time with its zone, such as 2026-11-22T09:05:54Z, or 10m")
-        }
+        let time = try TypedTime.read(text, now: now)
         if time > now { throw .badArguments("--to-time \(time) is in the future") }
+        if Timestamp(text) == nil { report("--to-time is \(TypedTime.localText(time)) (\(time))") }
         return time
     }
 }

@@ -12,7 +12,7 @@ struct HistoryPrinter {
 
     private let printer: Printer
     private let times: RevisionTimes
-    private let cluster: UInt64
+    let cluster: UInt64
     private let showsDifferences: Bool
     private var batch: [Event] = []
     private var pendingSize = 0
@@ -27,6 +27,8 @@ struct HistoryPrinter {
         times = RevisionTimes(invocation)
         showsDifferences = !invocation[PastFlags.prefix]
     }
+
+    var isEmpty: Bool { count == 0 && batch.isEmpty }
 
     mutating func add(_ change: Event) throws {
         batch.append(change)

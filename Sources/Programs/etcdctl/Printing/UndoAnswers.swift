@@ -22,13 +22,17 @@ extension Printer {
             counts[step.action, default: 0] += 1
             if limit == 0 || counts[step.action, default: 0] <= limit {
                 line(text(of: step))
+                let previews = step.previews
+                if let old = previews.old { line("    - " + old) }
+                if let new = previews.new { line("    + " + new) }
             } else {
                 unlisted += 1
             }
         }
         if unlisted > 0 { line("and \(unlisted) more; --limit=0 lists all") }
         var parts = [Step.Action.create, .change, .delete].map { "\(plan.count(of: $0)) to \($0)" }
-        if let count = counts[.keep] { parts.append("\(count) to keep") }
+        let keptCount = plan.count(of: .keep) + plan.count(of: .leased)
+        if keptCount > 0 { parts.append("\(keptCount) to keep") }
         if let count = counts[.leaseGone] { parts.append("\(count) to skip") }
         let moment = "\(plan.toRevision)" + (time.map { " (\($0))" } ?? "")
         line("from revision \(plan.seenRevision) back to \(moment): \(parts.joined(separator: ", "))")
@@ -43,7 +47,9 @@ extension Printer {
                 json.text("undo", omitEmpty: wayBack ?? "")
             }
         }
-        line("wrote \(counted(outcome.written, "key")) in \(counted(outcome.transactions, "transaction"))")
+        line(
+            "wrote \(counted(outcome.written, "key")) in \(counted(outcome.transactions, "transaction"))"
+                + (outcome.deleted > 0 ? " (\(outcome.deleted) deleted)" : ""))
         if outcome.isUncertain { line("a further transaction got no answer, and may have been written") }
         if let wayBack { line("to undo this: \(wayBack)") }
     }
@@ -52,6 +58,7 @@ extension Printer {
         switch step.action {
         case .create, .change, .delete: "\(step.action)  \(word(step.key))"
         case .keep: "keep    \(word(step.key))  (written since)"
+        case .leased: "keep    \(word(step.key))  (its lease \(leaseText(step.lease)) is alive)"
         case .leaseGone: "skip    \(word(step.key))  (its lease \(leaseText(step.lease)) is gone)"
         }
     }

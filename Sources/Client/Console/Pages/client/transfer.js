@@ -1,5 +1,6 @@
 // The keys of a prefix as a file. It has the form of `etcdctl get --prefix --write-out=json`, and the prefix.
 
+import { escaped } from "./bytes.js";
 import { call } from "./gateway.js";
 import { prefixRange } from "./ranges.js";
 import { scan, toPair } from "./reads.js";
@@ -42,11 +43,14 @@ export async function exportKeys(prefix) {
  */
 export async function planImport(file, prefix) {
   if (file.size > fileBytesMax) throw new Error(tooLarge);
-  const { pairs, origin } = parsed(await file.text());
+  const { pairs, origin, hasValues } = parsed(await file.text());
   const from = [prefix, origin].find(
     (each) => each !== undefined && pairs.every(({ key }) => key.startsWith(each)),
   );
   if (from === undefined) throw new Error("this file has keys outside this prefix. Import it at All keys");
+  // etcdctl leaves out an empty value, so only a file that has none at all can be told to lack them.
+  if (pairs.length > 0 && !hasValues)
+    throw new Error('this file has no values, as with --keys-only. For empty values, write "value": ""');
   const moved = pairs.map((pair) => ({ ...pair, key: prefix + pair.key.slice(from.length) }));
   if (new Set(moved.map(({ key }) => key)).size < moved.length) throw new Error("this file has a key twice");
   const leased = moved.filter(({ lease }) => lease);
@@ -78,13 +82,31 @@ export async function* importKeys(writes) {
 
 /** @param {string} text */
 function parsed(text) {
+  const foreign = new Error("this is no file of Export, or of etcdctl get --write-out=json");
+  /** @type {{kvs?: any[], prefix?: string}} */
+  let file;
   try {
-    /** @type {{kvs: any[], prefix?: string}} */
-    const { kvs, prefix } = JSON.parse(text);
-    return { pairs: kvs.map(toPair), origin: prefix && atob(prefix) };
+    file = JSON.parse(text);
   } catch {
-    throw new Error("this is no file of Export, or of etcdctl get --write-out=json");
+    throw foreign;
   }
+  const kvs = file?.kvs;
+  if (!Array.isArray(kvs) || !isBase64(file.prefix ?? "")) throw foreign;
+  for (const kv of kvs) {
+    if (!isBase64(kv?.key) || !kv.key) throw new Error(`the key ${JSON.stringify(kv?.key)} is not in base64`);
+    if (kv.value !== undefined && !isBase64(kv.value))
+      throw new Error(`the value of ${escaped(atob(kv.key))} is not in base64`);
+  }
+  const hasValues = kvs.some(({ value }) => value !== undefined);
+  return { pairs: kvs.map(toPair), origin: file.prefix && atob(file.prefix), hasValues };
+}
+
+/**
+ * `atob` alone also takes numbers, blanks and words that lack their padding.
+ * @param {unknown} text
+ */
+function isBase64(text) {
+  return typeof text === "string" && text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text);
 }
 
 /** @param {Write[]} writes */

@@ -7,8 +7,8 @@ import { changing, mayAdminister } from "../client/writes.js";
 import { ask } from "../widgets/dialog.js";
 import { h, update } from "../widgets/dom.js";
 import { download } from "../widgets/download.js";
-import { count, size } from "../widgets/format.js";
-import { button, field, meter, muted } from "../widgets/parts.js";
+import { count, readCount, size } from "../widgets/format.js";
+import { button, countInput, field, meter, muted } from "../widgets/parts.js";
 
 /** @typedef {import("../client/member.js").Alarm} Alarm */
 
@@ -58,17 +58,25 @@ function askForBackup() {
 
 async function askToCompact() {
   await member.look();
-  const revision = h("input", { type: "number", min: 1, required: true, value: member.revision });
+  const revision = countInput(member.revision);
   return ask({
     title: "Compact the history",
     content: [
-      h("p", {}, "All members drop what is older. It can then no longer be read, watched or undone."),
+      h(
+        "p",
+        {},
+        "All members delete the older revisions. These can then no longer be read, watched or undone.",
+      ),
       field("Oldest revision to keep", revision),
       muted(`The store is at revision ${count(member.revision)}.`),
     ],
     action: "Compact",
     isDangerous: true,
-    act: () => changing(call("kv/compaction", { revision: revision.value, physical: true }, patiently)),
+    async act() {
+      const oldest = readCount(revision.value);
+      if (!oldest) throw new Error("a revision is a number above 0");
+      await changing(call("kv/compaction", { revision: oldest, physical: true }, patiently));
+    },
     done: "Compacted.",
   });
 }

@@ -57,7 +57,7 @@ export async function askToDeletePrefix(prefix) {
     examples.push(h("li", {}, muted(`and ${count(seen.count - examples.length)} more`)));
   const content = [h("p", {}, "All keys that begin with ", code(prefix), ":"), h("ul", {}, ...examples)];
   if (!(await ask({ title: `Delete ${keys}`, content, action: "Continue", isDangerous: true }))) return;
-  const typed = h("input", { spellcheck: "false", autocomplete: "off" });
+  const typed = h("input", { spellcheck: "false", autocomplete: "off", autofocus: true });
   await ask({
     title: `Really delete ${keys}?`,
     content: [h("p", {}, code(prefix)), field("Type the prefix to confirm", typed)],

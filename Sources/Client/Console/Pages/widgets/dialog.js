@@ -9,7 +9,7 @@ import { button } from "./parts.js";
  * @property {string} title
  * @property {import("./dom.js").Child[]} content
  * @property {string} action The label of the button that submits.
- * @property {boolean} [isDangerous]
+ * @property {boolean} [isDangerous] Cancel then has the focus, unless an input has `autofocus`.
  * @property {(submit: HTMLButtonElement, closed: AbortSignal) => Promise<unknown>} [act] If it throws, the
  *   form stays and says why.
  * @property {string} [done] What is said after the action.
@@ -33,6 +33,7 @@ export function ask({ title, content, action, isDangerous, act, done }) {
   };
   byID("dialogs").append(dialog);
   dialog.showModal();
+  if (isDangerous && !form.querySelector("[autofocus]")) cancel.focus();
   return new Promise((resolve) => {
     dialog.onclose = () => {
       life.abort();

@@ -12,6 +12,14 @@ export function count(value) {
 }
 
 /**
+ * The reverse of `count`, which also takes plain digits. Undefined for any other text.
+ * @param {string} text
+ */
+export function readCount(text) {
+  return /^\s*(\d+|\d{1,3}(,\d{3})+)\s*$/.test(text) ? Number(text.replaceAll(",", "")) : undefined;
+}
+
+/**
  * `0.25`, `7.5`, `1,234`
  * @param {number} value
  */

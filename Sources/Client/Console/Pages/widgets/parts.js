@@ -40,6 +40,14 @@ export function field(label, input) {
   return h("label", { class: "field" }, h("span", {}, label), input);
 }
 
+/**
+ * An input for `readCount`. One of the type `number` would not take a pasted `3,669`.
+ * @param {number} [value]
+ */
+export function countInput(value) {
+  return h("input", { inputmode: "numeric", autocomplete: "off", value });
+}
+
 /** @param {string} label @param {HTMLInputElement} checkbox */
 export function option(label, checkbox) {
   return h("label", { class: "option" }, checkbox, label);
