@@ -78,7 +78,9 @@ final class CorruptionMonitor {
             guard let self, case .hash(let own) = answer else { return }
             let poll = CompactionPoll(own, of: store.membership.localID, awaiting: others.count)
             for other in others {
-                Self.ask(client, other, revision: revision, cluster: store.membership.clusterID) {
+                Self.ask(
+                    client, other, revision: revision, cluster: store.membership.clusterID, logger: logger
+                ) {
                     [weak self] answer in
                     guard let verdict = poll.heard(answer, from: other.id) else { return }
                     self?.judge(verdict, at: revision)
@@ -105,7 +107,9 @@ final class CorruptionMonitor {
     }
 
     private func compare(_ own: HashAnswer.Hash, with other: ClusterMember) {
-        Self.ask(client, other, revision: own.hashRevision, cluster: store.membership.clusterID) {
+        Self.ask(
+            client, other, revision: own.hashRevision, cluster: store.membership.clusterID, logger: logger
+        ) {
             [weak self] answer in
             guard let self, case .hash(let theirs)? = answer, own.contradicts(theirs) else { return }
             logger.error(
@@ -119,9 +123,9 @@ final class CorruptionMonitor {
         }
     }
 
-    /// Asks a member for its hash. The answer is nil if there is none.
+    /// Asks a member for its hash, at one of its URLs after the other. The answer is nil if there is none.
     static func ask(
-        _ client: PeerClient, _ other: ClusterMember, revision: Int64, cluster: UInt64,
+        _ client: PeerClient, _ other: ClusterMember, revision: Int64, cluster: UInt64, logger: Logger,
         _ answer: @escaping (HashAnswer?) -> Void
     ) {
         guard let url = other.peerURLs.first else { return answer(nil) }
@@ -130,7 +134,19 @@ final class CorruptionMonitor {
             "GET", url: url, path: "/members/hashkv", headers: headers,
             body: HashAnswer.request(revision: revision), timeout: timeout
         ) { result in
-            answer((try? result.get()).flatMap { HashAnswer($0, asked: revision) })
+            switch result {
+            case .success(let response): answer(HashAnswer(response, asked: revision))
+            case .failure(let error):
+                logger.warning(
+                    "failed hash kv request",
+                    metadata: [
+                        "remote-peer-id": "\(other.id.hex)", "remote-peer-endpoint": "\(url)",
+                        "error": "\(error)",
+                    ])
+                var rest = other
+                rest.peerURLs.removeFirst()
+                ask(client, rest, revision: revision, cluster: cluster, logger: logger, answer)
+            }
         }
     }
 

@@ -47,7 +47,9 @@ final class InitialCorruptionCheck {
     }
 
     private func compare(_ own: HashAnswer.Hash, with other: ClusterMember) {
-        CorruptionMonitor.ask(client, other, revision: own.hashRevision, cluster: membership.clusterID) {
+        CorruptionMonitor.ask(
+            client, other, revision: own.hashRevision, cluster: membership.clusterID, logger: logger
+        ) {
             [self] answer in
             if case .hash(let theirs)? = answer, own.contradicts(theirs) {
                 fatal(
