@@ -149,8 +149,8 @@ def restore(server, text, backup=None):
         server.name, f"http://127.0.0.1:{server.peer_port}"]
 
 
-@pytest.mark.parametrize("binary, harm", [(OURS, cut_log), (OURS, delete_log), (OURS, damage_log), (REAL, delete_log)],
-                         ids=["cut", "deleted", "damaged", "deleted beside etcd's database"])
+@pytest.mark.parametrize("binary, harm", [(OURS, cut_log), (OURS, delete_log), (REAL, delete_log)],
+                         ids=["cut", "deleted", "deleted beside etcd's database"])
 def test_a_member_that_is_alone_is_restored_from_what_is_left(tmp_path, binary, harm):
     with Server(binary, data=tmp_path / "it's $(a) folder") as server:
         put_many(server.start(), KEYS)

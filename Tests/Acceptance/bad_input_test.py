@@ -35,6 +35,8 @@ def test_a_flipped_bit_in_the_log_is_named_with_file_and_offset():
         server.start()
         put_many(server, 50)
         server.kill()
+        # A database that covers the record would let the member start.
+        (server.data / "d/member/snap/db").unlink()
         path = segments(server)[0]
         flip(path, last_record_end(path) // 2)
         refused(server, path.name, "offset")

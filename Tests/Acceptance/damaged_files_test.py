@@ -194,7 +194,7 @@ def test_what_was_half_written_is_removed_at_the_next_start(server):
 
 
 def test_a_missing_segment_of_the_log_is_named(tmp_path):
-    with Server(OURS) as server:
+    with Server(OURS, "--self-healing=false") as server:
         server.start()
         client = Client(server.endpoint)
         for number in range(70):

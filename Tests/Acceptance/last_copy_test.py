@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from advice_test import KEYS, cut_log, damage_log, delete_log, has_keys, refusal
+from advice_test import KEYS, NO_HEALING, cut_log, damage_log, delete_log, has_keys, refusal
 from clusters import Cluster
 from damage import count_keys, flush, put_many, segments
 from doctor_test import findings
@@ -48,7 +48,7 @@ def test_a_forced_voter_keeps_the_put_that_it_has_acknowledged_last():
 
 @pytest.mark.parametrize("harm", [cut_log, damage_log, delete_log])
 def test_a_member_is_forced_whatever_has_become_of_its_log(harm):
-    with Server(OURS, *QUICK) as server:
+    with Server(OURS, *QUICK, *[NO_HEALING] * (harm is damage_log)) as server:
         put_many(server.start(), KEYS)
         crash(server)
         harm(server)

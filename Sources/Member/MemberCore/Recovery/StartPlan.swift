@@ -76,8 +76,11 @@ package struct StartPlan {
         let found = Self.mark(for: survey)
         if let granted { return replaceLog(survey, of: granted, found) }
         let voters = survey.newestState?.configuration?.voters.count ?? 0
-        // The other of two voters need not do without a member that has lost nothing.
-        if voters == 2, let identity = survey.identity, survey.hasLog, let promises = found.promises,
+        // A member that has lost nothing needs no other one to heal from. A sole voter that has a sign of
+        // more, such as a later snapshot, has nobody to give that back.
+        let isHoleInWAL = if case .logDamaged = loss { true } else { false }
+        if voters == 2 || (voters == 1 && isHoleInWAL), let identity = survey.identity, survey.hasLog,
+            let promises = found.promises,
             promises.last == survey.salvage?.kept
         {
             return replaceLog(survey, of: identity, found)

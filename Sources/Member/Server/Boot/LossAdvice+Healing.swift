@@ -12,7 +12,8 @@ extension LossAdvice {
     /// A member that has no log gets the id that a cluster of its members would be founded with.
     func consentToForce(_ survey: DirectorySurvey) -> DirectoryRecovery.Consent {
         if let identity = survey.identity { return .granted(identity) }
-        guard let own = identity(among: survey.members) else { return .denied }
+        let sole = survey.members.count == 1 ? survey.members[0].id : nil
+        guard let own = identity(among: survey.members) ?? sole else { return .denied }
         return .granted(LogMetadata(memberID: own, clusterID: clusterID(of: survey.members.map(\.id))))
     }
 

@@ -46,13 +46,21 @@ struct LossAdvice {
 
     /// It reads the database, which therefore must be closed.
     func text(holding: Holding?) -> String {
-        guard let holding else { return remedy }
+        let remnant = newestRemnant()
+        let (remedy, isRestore) = remedy(remnant)
+        guard let last = holding?.last.index.rawValue else { return remedy }
+        // A restore reads only the remnant, and a forced start the WAL behind it too.
+        if isRestore, last > remnant?.index ?? 0 {
+            return "If the missing or damaged file cannot be put back, start this member, the only voter of "
+                + "its cluster, once with `--force-new-cluster`. That keeps all up to index \(last), and the "
+                + "old WAL. If a backup is newer, restore that instead: \(restore("FILE"))"
+        }
         return remedy + ". If no other member and no backup has more, one start with --force-new-cluster "
-            + "goes on alone with all up to index \(holding.last.index.rawValue)"
+            + "goes on alone with all up to index \(last)"
     }
 
-    private var remedy: String {
-        let remnant = newestRemnant()
+    /// `isRestore` is true if the advice is to restore the remnant.
+    private func remedy(_ remnant: Remnant?) -> (text: String, isRestore: Bool) {
         let members = askOthers(besides: remnant?.members ?? []) ?? remnant?.members ?? []
         let own = identity(among: members)
         let replacement = Replacement(of: own, among: members, configuration).text
@@ -60,16 +68,20 @@ struct LossAdvice {
         let begin = "If the missing or damaged file cannot be put back, "
         let isSoleVoter = voters.count == 1 && (members.count == 1 || voters[0].id == own)
         if isSoleVoter, let remnant, !mayHaveGrown(remnant) {
-            return begin + "restore what is left of this member, the only voter of its cluster: "
+            let text =
+                begin + "restore what is left of this member, the only voter of its cluster: "
                 + restore(remnant.path.shellWord + " --skip-hash-check")
                 + ". That keeps the state up to index \(remnant.index). If a backup is newer, restore that"
+            return (text, true)
         }
         if members.isEmpty ? !namedPeers.isEmpty : !isSoleVoter {
-            return begin + "do not restore this member alone, which would found a second cluster; "
-                + replacement
+            let warning = "do not restore this member alone, which would found a second cluster; "
+            return (begin + warning + replacement, false)
         }
-        return begin + "and the cluster has other voters, \(replacement). Only if this was its only voter, "
+        let text =
+            begin + "and the cluster has other voters, \(replacement). Only if this was its only voter, "
             + "restore a backup: \(restore("FILE"))"
+        return (text, false)
     }
 
     /// The restored member goes into a folder of the data directory, because that may be a mount point, and
