@@ -127,7 +127,7 @@ def test_two_of_three_found_nothing_and_say_whom_they_wait_for():
         assert values(third) == [b"founded"]
 
 
-def test_each_member_returns_from_the_loss_of_its_volume_under_its_id():
+def test_each_member_returns_from_the_loss_of_its_volume_under_a_new_id():
     with AutomaticCluster(*QUICK, "--snapshot-count=50", "--snapshot-catchup-entries=10") as cluster:
         ids = voters(cluster.members[0])
         with Writers(cluster.members, count=2, pause=0.01, timeout=3) as writers:
@@ -135,7 +135,8 @@ def test_each_member_returns_from_the_loss_of_its_volume_under_its_id():
                 writers.wait_for_more(30)
                 each.wipe()
                 each.start().logged(HEALED)
-        assert voters(cluster.members[0]) == ids
+        eventually(lambda: voters(cluster.members[0]).keys() == ids.keys())
+        assert not set(voters(cluster.members[0]).values()) & set(ids.values())
         assert_kept(writers, cluster.members[0], cluster)
 
 

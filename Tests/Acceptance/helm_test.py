@@ -104,7 +104,9 @@ def lose_a_volume(service, _):
     service.node("kubectl delete persistentvolumeclaim/data-etcd-0 pod/etcd-0")
     service.wait_until_available()
     patiently(lambda: service.metric("etcd_server_is_healing") == [0, 0, 0])
-    assert service.node(volume) != lost and service.voters() == before
+    assert service.node(volume) != lost
+    patiently(lambda: service.voters().keys() == before.keys())
+    assert {name for name, number in service.voters().items() if number != before[name]} == {"etcd-0"}
 
 
 def grow_and_shrink(service, _):

@@ -76,7 +76,7 @@ def test_a_whole_directory_of_an_earlier_cluster_is_kept_out(count):
         shutil.rmtree(victim.data / "d")
         victim.state = "auto"
         victim.start()
-        assert_whole(cluster, ids)
+        assert_whole(cluster, {**ids, victim.name: f"{victim.status().header.member_id:x}"})
 
 
 def test_the_snapshot_of_an_earlier_restore_is_not_sent_under_the_name_of_the_newest(tmp_path):
@@ -101,7 +101,7 @@ def test_the_snapshot_of_an_earlier_restore_is_not_sent_under_the_name_of_the_ne
         victim.state = "auto"
         assert count_keys(victim.start()) == KEYS
         assert any("does not show that it is of this cluster" in each.log_text() for each in cluster.members)
-        assert_whole(cluster, ids)
+        assert_whole(cluster, {**ids, victim.name: f"{victim.status().header.member_id:x}"})
 
 
 def test_the_database_and_the_snapshots_of_an_earlier_cluster_do_not_pass_for_those_of_a_log():

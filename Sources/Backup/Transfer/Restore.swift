@@ -75,6 +75,9 @@ package struct Restore {
     private let plan: RestorePlan
     private let progress: (UInt64) -> Void
 
+    /// More elections than a cluster holds between a backup and its end.
+    private static let termBump: UInt64 = 1_000_000
+
     package init(_ plan: RestorePlan, progress: @escaping (UInt64) -> Void = { _ in }) {
         invariant(
             plan.members.contains { $0.id == plan.localID },
@@ -103,12 +106,20 @@ package struct Restore {
     }
 
     private func finish(_ environment: Environment, _ report: inout RestoreReport) throws(TransferError) {
+        let term = try firstTerm(after: environment)
         let position = try writeIdentity(environment)
         let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
         (report.revision, report.compactedRevision) = (keyspace.currentRevision, keyspace.compactedRevision)
         try writeSnapshot(environment, position)
         report.clusterID = clusterID(of: plan.members.map(\.id))
-        try writeLog(position, clusterID: report.clusterID)
+        try writeLog(position, in: term, clusterID: report.clusterID)
+    }
+
+    /// Clients that must not meet a revision again must not meet a term again either: Patroni takes a lower
+    /// one for a stale member. The entries keep term 1, so that they are those of etcd's restore.
+    private func firstTerm(after environment: Environment) throws(TransferError) -> Term {
+        guard plan.bumpRevision != nil else { return Term(1) }
+        return Term(try storedState(environment).consistentTerm.rawValue + Self.termBump)
     }
 
     /// Nothing is made before the source is verified.
@@ -245,9 +256,11 @@ package struct Restore {
         }
     }
 
-    private func writeLog(_ position: SnapshotMetadata, clusterID: UInt64) throws(TransferError) {
+    private func writeLog(
+        _ position: SnapshotMetadata, in term: Term, clusterID: UInt64
+    ) throws(TransferError) {
         let metadata = LogMetadata(memberID: plan.localID, clusterID: clusterID)
-        let state = HardState(term: Term(1), vote: plan.members[0].id, commit: position.id.index)
+        let state = HardState(term: term, vote: plan.members[0].id, commit: position.id.index)
         do throws(JournalError) {
             var log = try DurableLog.create(in: plan.wal, metadata: metadata, options: plan.logOptions)
             try log.save(plan.entries, hardState: state, mustSync: true)

@@ -13,7 +13,7 @@ extension ClusterExamination {
         // Hashes that differ say less than an alarm, or than what the members have found.
         let parted = corrupt() + diverged()
         let data = (parted.isEmpty ? differing() : parted) + space()
-        let all = availability() + data + own + (move.isEmpty ? versions() : move) + clocks()
+        let all = waits() + availability() + data + own + (move.isEmpty ? versions() : move) + clocks()
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
     }
 

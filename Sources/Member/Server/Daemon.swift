@@ -106,7 +106,7 @@ package enum Daemon {
         try StartCheck.beforeTakeover(configuration, security, logger)
         let isAutomatic = configuration.cluster.initialState == .auto
         let booted = try booter.boot(
-            lobby: isAutomatic ? Lobby(sockets, configuration, security, log: log) : nil)
+            listener: isAutomatic ? StartListener(sockets, configuration, security, log: log) : nil)
         signals.started()
         let healing = try Healing(
             directory: directory, identity: booted.metadata, mayRestart: configuration.mayHeal,
@@ -116,7 +116,7 @@ package enum Daemon {
         let member = try Member(
             configuration: configuration, directory: directory, booted: booted,
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
-            security: security, charter: booter.recovery.charter, rootPassword: rootPassword)
+            security: security, proof: booter.recovery.proof, rootPassword: rootPassword)
         try member.startLoops(sockets: sockets, budget: budget)
         try member.progress.watch()
         try member.directoryWatch.start(for: member)

@@ -13,7 +13,7 @@ extension Cluster {
     }
 
     func deliver(_ message: Message) -> Bool {
-        guard let place = place(of: message.to), let running = members[place].running else {
+        guard let place = place(of: message.to), let running = members[place].running, admits(message) else {
             return false
         }
         trace.event(now, 10, place, message.from.rawValue ^ message.term.rawValue << 32)
@@ -31,7 +31,9 @@ extension Cluster {
             // A newer snapshot, and the entries after that, may overtake it.
             stream.isGivenUp = true
             queue.add(.snapshotArrives(stream), at: now + chance.between(500_000, 4_000_000))
-        } else if network.reaches(from: stream.sender.member, to: to), let running = members[to].running {
+        } else if network.reaches(from: stream.sender.member, to: to), admits(stream.message),
+            let running = members[to].running
+        {
             hasArrived = members[to].receive(stream, running)
         }
         guard isAwaited else { return true }
@@ -39,6 +41,12 @@ extension Cluster {
             .snapshotSent(stream.sender, to: stream.message.to, hasArrived: hasArrived),
             at: now + chance.between(100, 50_000))
         return true
+    }
+
+    /// The transport refuses a message for an earlier member of the same machine, or of another history.
+    private func admits(_ message: Message) -> Bool {
+        guard let receiver = member(message.to), receiver.id == message.to else { return false }
+        return member(message.from).map(receiver.refuses) != true
     }
 
     func connectionsBreak(to member: Member) { member.running?.loop.breakConnections() }

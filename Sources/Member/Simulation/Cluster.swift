@@ -85,7 +85,7 @@ final class Cluster {
         id = clusterID(of: members.map(\.id))
         founders = members.map { member in
             let (change, request) = (MembershipChange.add(member.record()), UInt64(member.place + 1))
-            member.isFounder = true
+            (member.isFounder, member.bootstrapID) = (true, member.id)
             referee.proposals[request] = Referee.Proposal(operation: .change(change))
             return Node.BootstrapMember(id: member.id, data: change.proposal(id: request).data)
         }

@@ -168,7 +168,8 @@ struct Operator {
 extension Member {
     /// The attributes of a member for the cluster.
     func record(isLearner: Bool = false) -> ClusterMember {
-        ClusterMember(id: id, peerURLs: ["http://10.0.0.\(address + 1):2380"], isLearner: isLearner)
+        ClusterMember(
+            id: id, peerURLs: [url], isLearner: isLearner, name: cluster.administrator == nil ? "" : name)
     }
 
     /// Proposes a change for an operator, and returns the id of the request.

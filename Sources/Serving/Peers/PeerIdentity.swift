@@ -1,5 +1,6 @@
 import Invariants
 import Raft
+import Store
 
 /// What every request tells the peers about this member.
 package struct PeerIdentity: Sendable {
@@ -9,8 +10,8 @@ package struct PeerIdentity: Sendable {
     package var version: String
     /// The version that the member stands for at present (`Membership.toldVersion`).
     package var toldVersion: @Sendable () -> String
-    /// The `Lineage` of its state as text; nil while there is none to be compared.
-    package var lineage: @Sendable () -> String?
+    /// That of its state; nil while there is none to be compared.
+    package var history: @Sendable () -> History?
     /// The lowest cluster version this member can be part of, `3.0.0`.
     package var minimumVersion: String
     /// The URLs at which others reach this member (--initial-advertise-peer-urls).
@@ -18,7 +19,7 @@ package struct PeerIdentity: Sendable {
 
     package init(
         member: MemberID, cluster: UInt64, version: String, minimumVersion: String, peerURLs: [String],
-        toldVersion: (@Sendable () -> String)? = nil, lineage: @escaping @Sendable () -> String? = { nil }
+        toldVersion: (@Sendable () -> String)? = nil, history: @escaping @Sendable () -> History? = { nil }
     ) {
         invariant(
             member.rawValue != 0, "The id of this member is 0, which other members take for no member.")
@@ -26,7 +27,7 @@ package struct PeerIdentity: Sendable {
         self.cluster = cluster
         self.version = version
         self.toldVersion = toldVersion ?? { version }
-        self.lineage = lineage
+        self.history = history
         self.minimumVersion = minimumVersion
         self.peerURLs = peerURLs
     }

@@ -176,3 +176,15 @@ extension Keyspace {
         return value
     }
 }
+
+/// The CRC-32C of records, one after the other.
+package struct ContentChecksum {
+    package private(set) var value: UInt32 = 0
+
+    package init() {}
+
+    package mutating func add(_ record: borrowing RawSpan) {
+        // The buffer does not leave the closure.
+        value = unsafe record.withUnsafeBytes { unsafe crc32c(value, $0) }
+    }
+}

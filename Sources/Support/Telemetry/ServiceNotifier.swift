@@ -16,6 +16,11 @@ package enum ServiceNotifier {
     /// Sends `STOPPING=1`.
     package static func stopping(socket name: String?) -> Outcome { send("STOPPING=1", to: name) }
 
+    /// Sets the line that `systemctl status` shows. An empty one removes it.
+    package static func status(_ line: String, socket name: String?) -> Outcome {
+        send("STATUS=" + line.filter { !$0.isNewline }, to: name)
+    }
+
     /// Says that the start is still under way, and extends the time limit for it by `seconds` from now.
     package static func starting(socket name: String?, for seconds: Int) -> Outcome {
         send("EXTEND_TIMEOUT_USEC=\(seconds * 1_000_000)", to: name)

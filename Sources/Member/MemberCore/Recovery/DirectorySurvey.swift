@@ -1,4 +1,5 @@
 import Journal
+import MVCC
 import Raft
 import Store
 import Transfer
@@ -88,6 +89,12 @@ package struct DirectorySurvey {
     }
 
     package var localID: MemberID? { identity?.memberID }
+
+    /// That of the newest sound state. Nil if there is none, or if only its keys or the log could tell.
+    package var history: History? {
+        newestState.flatMap { $0.stamp == nil && $0.consistentTerm.rawValue <= 1 ? nil : $0.history }
+            .flatMap { $0.isSettled || $0 == History(lineage: .unknown, origin: 0) ? $0 : nil }
+    }
 
     /// The members as the newest sound state knows them.
     package var members: [ClusterMember] { membersOfEtcd?.members ?? newestState?.members ?? [] }

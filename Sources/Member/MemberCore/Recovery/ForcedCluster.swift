@@ -45,12 +45,19 @@ struct ForcedCluster {
         state.commit = last.index + UInt64(changes.count)
         for (offset, change) in changes.enumerated() {
             let id = EntryID(term: state.term, index: last.index + UInt64(offset + 1))
-            entries.append(Entry(id: id, kind: .configurationChange, data: change.proposal(id: 0).data))
+            entries.append(Entry(id: id, kind: .configurationChange, data: Self.data(change, after: last)))
         }
         kept = entries[..<keptCount].last?.id ?? base
         added = Array(entries[keptCount...])
         removedCount = others.count
         self.hardState = state
+    }
+
+    private static func data(_ change: MembershipChange, after last: EntryID) -> [UInt8] {
+        guard case .remove(let id) = change else { return change.proposal(id: 0).data }
+        let context = ForcedRemoval(kept: last).bytes
+        return ConfigurationEntry(id: 0, change: ConfigurationChange(.removeNode, id), context: context)
+            .data(kind: .configurationChange)
     }
 
     /// A change that was refused when it was applied is refused here as well.

@@ -4,6 +4,7 @@ import Logging
 import MVCC
 import Raft
 import Replication
+import Store
 
 /// Decides when a `.snap` file is written, which member gets which file, and which files are removed.
 ///
@@ -32,7 +33,7 @@ package struct SnapshotWorker {
     /// only be rebuilt from a file. That of an etcd, which a takeover finds, holds no keys.
     package var isFileNeeded = false
     /// That of the member's state.
-    package var lineage: () -> Lineage = { .unknown }
+    package var history: () -> History? = { nil }
 
     /// `newest` is the newest file the log has recorded. `snapshotsMax` files are kept; 0 keeps all.
     package init(directory: SnapshotDirectory, newest: SnapshotMetadata?, snapshotsMax: Int, logger: Logger) {
@@ -186,10 +187,14 @@ package struct SnapshotWorker {
 
     /// The name proves nothing, because an earlier cluster may have made a snapshot at the same position.
     private func isOwn(_ file: EntryID) throws(JournalError) -> Bool {
-        guard lineage().isKnown else { return true }
+        guard let own = history(), own.isNamed else { return true }
         let contents = try SnapshotContents(path: directory.path(of: file), disk: directory.disk)
         let record = try contents.value(of: MetaKey.stamp, in: Bucket.meta.name)
-        return record.flatMap { HistoryStamp(record: $0, at: file.index.rawValue) }?.lineage == lineage()
+        guard let stamp = record.flatMap({ HistoryStamp(record: $0, at: file.index.rawValue) }) else {
+            return false
+        }
+        if own.lineage.isKnown { return stamp.lineage == own.lineage }
+        return History(lineage: stamp.lineage, origin: stamp.origin).name == own.name
     }
 
     private func purge() {

@@ -1,28 +1,26 @@
 import DaemonConfiguration
-import HTTP
 import Journal
 import Logging
 import MemberCore
 import Net
-import Peers
 import Raft
 import Store
 import Synchronization
 
-/// Asks the other members for an `Arrival` until it has decided (--initial-cluster-state=auto).
+/// Probes the other members for an `EmptyStart` until it has decided (--initial-cluster-state=auto).
 struct AutomaticStart {
     /// Its initial cluster follows --members-file.
     private var booter: Booter
-    private let lobby: Lobby
+    private let listener: StartListener
     private var restore: FoundingRestore?
-    private var lastReport: (text: String, time: MonotonicTime)?
+    private var reminder = Reminder(every: .seconds(10))
+    private let began = MonotonicTime.now()
 
     private static let roundPause = Duration.milliseconds(200)
-    private static let reportInterval = Duration.seconds(10)
 
-    init(_ booter: Booter, lobby: Lobby) throws(BootError) {
+    init(_ booter: Booter, listener: StartListener) throws(BootError) {
         self.booter = booter
-        self.lobby = lobby
+        self.listener = listener
         restore = try FoundingRestore(booter.configuration.archive)
     }
 
@@ -31,58 +29,60 @@ struct AutomaticStart {
     /// Returns the recovery that has to be run next. For a member with data that is the usual one.
     mutating func run() throws(BootError) -> DirectoryRecovery {
         let ticket = UInt64.random(in: .min ... .max)
-        guard var arrival = try booter.recovery.beginArrival(newTicket: ticket) ?? afterRemoval(ticket) else {
-            return booter.recovery
-        }
+        var found = try booter.recovery.beginEmptyStart(newTicket: ticket)
+        if found == nil, isRemoved { found = try booter.recovery.beginStartAfterRemoval(newTicket: ticket) }
+        guard var start = found else { return booter.recovery }
+        defer { WaitReporter.tellSystemd("") }
         while true {
-            try booter.recovery.requireUnchanged(since: arrival)
-            if let founding = try listedFounding(arrival) {
-                let decision = round(&arrival, founding)
+            try booter.recovery.requireUnchanged(since: start)
+            if let founding = try listedFounding(start) {
+                let decision = round(&start, founding)
                 guard case .wait(let awaited) = decision else {
-                    return try carryOut(decision, of: arrival, founding)
+                    return try carryOut(decision, of: start, founding)
                 }
-                report(awaited, arrival)
+                report(awaited, start)
             }
             Thread.pause(for: Self.roundPause)
         }
     }
 
     /// A member that was removed while it was down does not find that in its own data.
-    private func afterRemoval(_ ticket: UInt64) -> Arrival? {
+    private var isRemoved: Bool {
         guard !configuration.cluster.forceNewCluster, let identity = booter.recovery.loggedIdentity else {
-            return nil
+            return false
         }
         let reports = ask(booter.advice.namedPeers, .removal(of: identity), within: .milliseconds(500))
-        return reports.values.contains(where: \.hasRemovedAsker)
-            ? Arrival(ticket: ticket, former: identity) : nil
+        return reports.values.contains { $0.running?.hasRemovedAsker == true }
     }
 
     /// Returns nil while --members-file cannot be used, or does not have this member yet.
-    private mutating func listedFounding(_ arrival: Arrival) throws(BootError) -> Founding? {
+    private mutating func listedFounding(_ start: EmptyStart) throws(BootError) -> Founding? {
         let path = configuration.cluster.membersFile
         if path.isEmpty { return try booter.founding(configuration) }
         do {
             booter.configuration.cluster.initialCluster = try InitialCluster(file: path).text
             return try booter.founding(configuration)
         } catch {
-            lobby.vacancy.withLock { $0 = nil }
-            report("its place in --members-file: \(error)", arrival)
+            listener.report.withLock { $0 = nil }
+            report("its place in --members-file: \(error)", start)
             return nil
         }
     }
 
-    private mutating func round(_ arrival: inout Arrival, _ founding: Founding) -> Arrival.Decision {
-        let origin = arrival.former == nil ? origin(of: founding) : nil
-        let vacancy = Arrival.Vacancy(name: founding.local.name, ticket: arrival.ticket, origin: origin)
-        lobby.vacancy.withLock { $0 = vacancy }
-        let others = founding.founders.filter { $0.id != founding.localID }
-        let reports = ask(others.flatMap(\.peerURLs), .confirmation, within: .seconds(2))
-        let answers = others.map { ($0.name, PeerReport.best(of: $0.peerURLs, in: reports).answer) }
-        let decision = arrival.decide(
-            as: founding.local, origin: origin, .init(answers) { first, _ in first })
+    private mutating func round(_ start: inout EmptyStart, _ founding: Founding) -> EmptyStart.Decision {
+        let list = MemberList(configuration)
+        start.reports.byURL = ask(
+            start.urls(as: founding.local, in: list), .confirmation, within: PeerReport.timeout)
+        // Those that have called during the round are probed in the next one, and hold a bootstrap up now.
+        for caller in listener.calls.withLock({ $0.callers }) {
+            start.reports.noteCall(ofCluster: caller.clusterID, from: caller.peer.urls, at: .now())
+        }
+        let decision = start.decide(
+            as: founding.local, in: list, origin: origin(of: founding), after: .now() - began)
+        listener.report.withLock { [report = start.report] in $0 = report }
         // The archive is not read by a member that finds a cluster.
-        if case .wait = decision, arrival.former == nil,
-            !reports.values.contains(where: { $0.view?.isConfirmed == true })
+        if case .wait = decision, start.former == nil,
+            !start.reports.byURL.values.contains(where: { $0.running?.isConfirmed == true })
         {
             restore?.search()
         }
@@ -99,18 +99,16 @@ struct AutomaticStart {
     private func ask(
         _ urls: [String], _ question: PeerReport.Question, within time: Duration
     ) -> [String: PeerReport] {
-        ClusterInquiry.ask(
-            "GET", PeerReport.path, of: urls, headers: [question.header], security: booter.security,
-            timeout: time + configuration.latencyAllowance * 2
-        ).mapValues { PeerReport($0) }
+        PeerReport.ask(
+            urls, question, security: booter.security, within: time + configuration.latencyAllowance * 2)
     }
 
     private func carryOut(
-        _ decision: Arrival.Decision, of arrival: Arrival, _ founding: Founding
+        _ decision: EmptyStart.Decision, of start: EmptyStart, _ founding: Founding
     ) throws(BootError) -> DirectoryRecovery {
         var recovery = booter.recovery
-        try recovery.endArrival(arrival, by: decision)
-        if case .heal(let identity, _) = decision {
+        try recovery.endEmptyStart(start, by: decision)
+        if case .join(let identity, _) = decision {
             booter.logger.info(
                 "the cluster knows this member, which gets its data from the others",
                 metadata: ["local-member-id": "\(identity.memberID.hex)"])
@@ -123,16 +121,13 @@ struct AutomaticStart {
         return recovery
     }
 
-    private mutating func report(_ awaited: String, _ arrival: Arrival) {
-        let now = MonotonicTime.now()
-        if let (text, time) = lastReport, now - time < (text == awaited ? Self.reportInterval : .seconds(1)) {
-            return
-        }
-        lastReport = (awaited, now)
+    private mutating func report(_ awaited: String, _ start: EmptyStart) {
+        guard reminder.isDue(awaited) else { return }
         var fields: Logger.Metadata = ["waiting-for": "\(awaited)", "see": "docs/operating/automatic.md"]
-        if let origin = lobby.vacancy.withLock({ $0?.origin }) { fields["would-found"] = "\(origin)" }
+        if let origin = start.report?.origin { fields["would-found"] = "\(origin)" }
         if let failure = restore?.failure { fields["error"] = "\(failure)" }
-        let state = arrival.former == nil ? "has no data" : "was removed"
-        booter.logger.warning("the member \(state), and waits", metadata: fields)
+        let headline = "the member \(start.former == nil ? "has no data" : "was removed"), and waits"
+        booter.logger.warning("\(headline)", metadata: fields)
+        WaitReporter.tellSystemd("\(headline) for \(awaited)")
     }
 }

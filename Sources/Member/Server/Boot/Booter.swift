@@ -24,16 +24,16 @@ struct Booter {
     /// How long a first start waits for a name that is not known. With zero it waits for no member either.
     var namePatience = NameWait.usualPatience
 
-    /// --initial-cluster-state=auto needs a `lobby`, which is closed when this returns.
-    func boot(lobby: Lobby? = nil) throws(BootError) -> Boot {
-        defer { lobby?.close() }
+    /// --initial-cluster-state=auto needs a `listener`, which is closed when this returns.
+    func boot(listener: StartListener? = nil) throws(BootError) -> Boot {
+        defer { listener?.close() }
         try refuseFoundingBesideEtcd()
         try directory.prepare()
         var recovery = recovery
-        if let lobby {
-            var start = try AutomaticStart(self, lobby: lobby)
+        if let listener {
+            var start = try AutomaticStart(self, listener: listener)
             recovery = try start.run()
-            recovery.isFounder = recovery.charter != nil
+            recovery.isFounder = recovery.proof != nil
         }
         do throws(BootError) { return try recovery.run() } catch {
             guard case .lost(let loss, _) = error else { throw error }

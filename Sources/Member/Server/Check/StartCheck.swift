@@ -87,6 +87,7 @@ struct StartCheck {
             releases.add(.problem, "they are not known until the peers can be asked")
         } else {
             isAccepted = checkPeers(cluster, survey, identity)
+            if let survey { checkReports(survey, identity) }
         }
         if let security { _ = checkCertificates(security, cluster, areAccepted: isAccepted) }
     }

@@ -98,11 +98,18 @@ final class HealingProgress: Sendable {
 
     private var awaited: String {
         switch links.status.standing.healing {
-        case .answer(let voter): "an answer of member \(voter.hex): start it, or remove it if it is lost"
+        case .answer(let voter):
+            "an answer of member \(voter.hex)\(place(of: voter)): start it, or remove it if it is lost"
         case .leader: "a leader, which the other members have to elect"
         case .entries: "the leader's data"
+        case nil where membership.localRole == .comingVoter:
+            "its promotion by the leader. A sole voter promotes nobody until two new members keep up"
         case nil: "a leader, and a majority whose state is compared with this one"
         }
+    }
+
+    private func place(of id: MemberID) -> String {
+        membership.member(id).map { " (\($0.name), \($0.peerURLs.joined(separator: ",")))" } ?? ""
     }
 
     /// Has to be called when the cluster knows this member, which it is told only by a member that is whole.

@@ -45,7 +45,7 @@ final class Member: Sendable {
     init(
         configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, loopCount: Int,
         log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics,
-        security: MemberSecurity = MemberSecurity(), charter: Charter? = nil,
+        security: MemberSecurity = MemberSecurity(), proof: BootstrapProof? = nil,
         rootPassword: RootPassword? = nil
     ) throws {
         self.configuration = configuration
@@ -73,7 +73,7 @@ final class Member: Sendable {
                 interval: configuration.storage.batchInterval, limit: configuration.storage.batchLimit),
             requestTimeout: configuration.requestTimeout)
         upkeep = Upkeep(
-            configuration, folder: directory.snapshots, charter: charter, sizes: links.sizes,
+            configuration, folder: directory.snapshots, proof: proof, sizes: links.sizes,
             logger: log.logger)
         progress = HealingProgress(
             isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
@@ -145,7 +145,7 @@ final class Member: Sendable {
                 directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
             )
             worker.isFileNeeded = needsFile
-            worker.lineage = { store.membership.lineage }
+            worker.history = { store.membership.history }
             var thread = SnapshotThread(
                 worker, keyspace: store.keyspace, switchboard: links.switchboard,
                 metrics: telemetry.metrics.snapshots)
@@ -215,7 +215,7 @@ final class Member: Sendable {
                     configuration: configuration, telemetry: telemetry, security: security,
                     findings: findings, snapshots: directory.snapshots, store: store, links: links,
                     ending: ending, sockets: sockets, founders: founders, budget: budget)
-                thread.attach(upkeep, configuration, telemetry.logger)
+                thread.attach(upkeep, configuration, telemetry)
                 thread.run()
             } catch {
                 telemetry.fatal("the peer port cannot be served: \(error)")
@@ -289,7 +289,8 @@ final class Member: Sendable {
         let identity = HousekeeperThread.Identity(
             id: localID, name: configuration.member.name,
             clientURLs: configuration.cluster.advertiseClientURLs.map(\.description),
-            requestTimeout: configuration.requestTimeout, quotaBytes: configuration.storage.quotaBytes)
+            requestTimeout: configuration.requestTimeout, quotaBytes: configuration.storage.quotaBytes,
+            waitsForPromotion: progress.isUnderWay && configuration.cluster.initialState == .auto)
         let mode: AutoCompactor.Mode =
             switch configuration.compaction.automatic {
             case .off: .off

@@ -2,6 +2,7 @@ import EtcdAPI
 import HTTP
 import Journal
 import MVCC
+import MemberCore
 import Net
 import Peers
 import Raft
@@ -14,7 +15,7 @@ import Store
 final class ActionPages: WebApplication {
     /// These two have to be set before the first request.
     var vouchers: PromotionVouchers?
-    var upkeep: Upkeep?
+    var report: ((PeerReport.Question) -> PeerReport.Running)?
     private let membership: Membership
     private let keyspace: Keyspace
     private let auth: AuthStore
@@ -43,7 +44,7 @@ final class ActionPages: WebApplication {
         switch request.path {
         case LeaderWire.keepAlivePath, LeaderWire.timeToLivePath, LeaderWire.changePath:
             ask(request, responder, allow: [])
-        case PeerReport.path: report(request, responder)
+        case PeerReport.path: tellReport(request, responder)
         case "/members/hashkv": hash(request, responder)
         case "/downgrade/enabled": tellDowngrade(request, responder)
         case let path where path.hasPrefix(LeaderWire.promotePath):
@@ -52,13 +53,14 @@ final class ActionPages: WebApplication {
         }
     }
 
-    private func report(_ request: WebRequest, _ responder: WebResponder) {
-        guard let upkeep, let question = PeerReport.Question.of(request) else {
+    private func tellReport(_ request: WebRequest, _ responder: WebResponder) {
+        guard let report, let question = PeerReport.Question.of(request) else {
             return known.handle(request, responder)
         }
-        let respond = { [known, membership] (isConfirmed: Bool) in
-            var page = known.answer(method: request.method, path: request.path)
-            page.headers += upkeep.report(for: question, membership, isConfirmed: isConfirmed).headers
+        let respond = { [known] (isConfirmed: Bool) in
+            var (page, own) = (known.answer(method: request.method, path: request.path), report(question))
+            own.isConfirmed = isConfirmed
+            page.headers += PeerReport.running(own).headers
             responder.respond(page)
         }
         guard question == .confirmation, engine.status.leader != nil else { return respond(false) }

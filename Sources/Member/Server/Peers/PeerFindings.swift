@@ -1,4 +1,3 @@
-import MVCC
 import Store
 import Synchronization
 
@@ -10,11 +9,11 @@ final class PeerFindings: Sendable {
     let uncompared = Mutex<Healing?>(nil)
     /// The last result of `ClusterVersionPoll`.
     let versions = Mutex(VersionSteering.Poll.unasked)
+    /// Set by the `Supervisor` for a history that has no name, until the housekeeper has proposed it.
+    let originToAnnounce = Mutex<UInt64?>(nil)
 
     /// A member that heals tells none, so that it gets a leader and can be compared with a majority.
-    func toldLineage(of membership: Membership) -> String? {
-        let lineage = membership.lineage
-        guard lineage.isKnown, uncompared.withLock({ $0 == nil }) else { return nil }
-        return String(lineage.rawValue, radix: 16)
+    func toldHistory(of membership: Membership) -> History? {
+        uncompared.withLock { $0 == nil } ? membership.history : nil
     }
 }

@@ -8,6 +8,7 @@ import Store
 /// Collects the messages of other members during a pass of the peers thread, and gives them to the replica as
 /// one batch. It also has the timer of the `ReplicaAlarm`.
 final class PeerMail: PeerHost {
+    weak var supervisor: SupervisorDriver?
     private let switchboard: Switchboard
     private let guests: GuestTurns
     private let ending: Ending
@@ -44,6 +45,10 @@ final class PeerMail: PeerHost {
     }
 
     func removed(by id: MemberID) { ending.removed(saidBy: id, after: loop) }
+
+    func called(byCluster id: UInt64, from urls: [String]) {
+        supervisor?.handle(.called(byCluster: id, from: PeerReport.printable(urls: urls)))
+    }
 
     /// Sends the messages of this pass. If the replica is too far behind they are dropped, which Raft allows.
     func endOfPass() {

@@ -29,8 +29,8 @@ final class PeersThread {
     private let divergence: DivergenceMonitor
     private let healed: HealingComparison
     private let initialCheck: InitialCorruptionCheck
-    private let promotion: AutomaticPromotion
-    private var resizer: Resizer?
+    private let findings: PeerFindings
+    private var supervisor: SupervisorDriver?
     private var reclaimer: Reclaimer?
     private var earlyElection: EarlyElection
     /// The other members as they are known before the log names them: those of a new cluster, or of one that
@@ -51,6 +51,7 @@ final class PeersThread {
         self.store = store
         self.links = links
         self.ending = ending
+        self.findings = findings
         self.founders = founders
         loop = try EventLoop(doorbell: links.switchboard.peersBell)
         queries = LeaderQueryHandler(
@@ -64,7 +65,7 @@ final class PeersThread {
                 minimumVersion: Version.minimumCluster,
                 peerURLs: configuration.cluster.advertisePeerURLs.map(\.description),
                 toldVersion: { store.membership.toldVersion.text },
-                lineage: { findings.toldLineage(of: store.membership) }),
+                history: { findings.toldHistory(of: store.membership) }),
             settings: PeerSettings(configuration),
             snapshots: SnapshotDirectory(
                 snapshots,
@@ -92,10 +93,6 @@ final class PeersThread {
         queries.membership.transport = transport
         pages.vouchers = PromotionVouchers(
             membership: store.membership, client: transport.client, requests: requests)
-        promotion = AutomaticPromotion(
-            membership: store.membership, links: links,
-            electionTimeout: configuration.consensus.electionTimeout, logger: telemetry.logger,
-            queries: queries, transport: transport, now: loop.now)
         earlyElection = EarlyElection(
             configuration.consensus, status: links.status, switchboard: links.switchboard,
             links: transport.links, now: loop.now)
@@ -113,13 +110,26 @@ final class PeersThread {
     }
 
     /// Has to be called before `run`.
-    func attach(_ upkeep: Upkeep, _ configuration: ServerConfiguration, _ logger: Logger) {
+    func attach(_ upkeep: Upkeep, _ configuration: ServerConfiguration, _ telemetry: MemberTelemetry) {
         let tools = UpkeepTools(
             upkeep: upkeep, store: store, links: links, client: transport.client, queries: queries,
-            logger: logger)
-        pages.upkeep = upkeep
-        if !configuration.cluster.membersFile.isEmpty { resizer = Resizer(tools) }
+            logger: telemetry.logger)
+        supervisor = SupervisorDriver(
+            tools, configuration, transport: transport, findings: findings,
+            waits: WaitReporter(telemetry, followsFile: !configuration.cluster.membersFile.isEmpty))
+        pages.report = { [unowned self] in report(for: $0, upkeep) }
+        mail.supervisor = supervisor
         if configuration.storage.reclaimsSpace { reclaimer = Reclaimer(tools) }
+    }
+
+    private func report(for question: PeerReport.Question, _ upkeep: Upkeep) -> PeerReport.Running {
+        if question == .confirmation { supervisor?.handle(.asked) }
+        var report = upkeep.report(for: question, store.membership)
+        report.history = findings.toldHistory(of: store.membership)
+        // A learner that is to become a voter is not added beside etcd, nor at a version before 3.4.
+        let peers = Compatibility(store.membership, programs: links.engine.peerPrograms)
+        report.replacesMembers = !peers.meetsEtcd && peers.obstacle(to: .init(.learner)) == nil
+        return report
     }
 
     /// Runs until `stop` arrives.
@@ -145,8 +155,7 @@ final class PeersThread {
         corruption.tick(now: loop.now)
         divergence.tick(now: loop.now)
         healed.tick(now: loop.now)
-        promotion.tick(now: loop.now)
-        resizer?.tick(now: loop.now)
+        supervisor?.handle(.tick)
         reclaimer?.tick(now: loop.now)
         loop.schedule(after: Self.tickInterval) { [unowned self] in tick() }
     }

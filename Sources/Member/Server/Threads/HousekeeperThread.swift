@@ -20,6 +20,7 @@ import Wire
 struct HousekeeperThread {
     private enum Work: Equatable {
         case publish
+        case origin
         case clusterVersion
         case alarm
         case authentication
@@ -39,6 +40,7 @@ struct HousekeeperThread {
     private var steering = VersionSteering()
     private var underWay: (id: UInt64, work: Work, deadline: MonotonicTime)?
     private var isPublished = false
+    private var awaitsPromotion: Bool
     private var isStopping = false
 
     /// What the member tells the cluster about itself.
@@ -50,6 +52,9 @@ struct HousekeeperThread {
         var requestTimeout: Duration
         /// Nil: no limit.
         var quotaBytes: Int?
+        /// Whoever replaces members one by one takes the next one away when this one is ready. So a member
+        /// that returns as a learner is ready only once it votes.
+        var waitsForPromotion = false
     }
 
     private static let lookInterval: Duration = .milliseconds(500)
@@ -62,6 +67,7 @@ struct HousekeeperThread {
         findings: PeerFindings, upkeep: Upkeep, rootPassword: RootPassword?
     ) {
         self.member = member
+        awaitsPromotion = member.waitsForPromotion
         self.store = store
         self.links = links
         self.findings = findings
@@ -72,7 +78,7 @@ struct HousekeeperThread {
     }
 
     /// Whether clients may be served: the cluster knows this member, and asks for passwords if it has to.
-    private var isReady: Bool { isPublished && rootPassword == nil }
+    private var isReady: Bool { isPublished && rootPassword == nil && !awaitsPromotion }
 
     /// Runs until told to stop; calls `published` once, when the member is ready.
     mutating func run(published: () -> Void) {
@@ -89,6 +95,7 @@ struct HousekeeperThread {
             for input in batch { take(input) }
             batch.removeAll(keepingCapacity: true)
             if isPublished, store.auth.isEnabled { rootPassword = nil }
+            if isPublished, store.membership.localRole != .comingVoter { awaitsPromotion = false }
             if isReady, !wasReady { published() }
         }
     }
@@ -128,6 +135,11 @@ struct HousekeeperThread {
             let peers = Compatibility(store.membership, programs: links.engine.peerPrograms)
             let (kind, request) = rootPassword.request(beside: peers)
             return propose(.authentication, kind, request, at: now)
+        }
+        if let origin = findings.originToAnnounce.withLock({ $0.take() }) {
+            let attributes = Announcement.attributes(
+                member.id, name: member.name, clientURLs: member.clientURLs, origin: origin)
+            return announce(.origin, attributes, at: now)
         }
         if isAlarmDue {
             return propose(.alarm, .alarm, AlarmRecord(member: member.id, kind: .noSpace).activation, at: now)
@@ -201,7 +213,7 @@ struct HousekeeperThread {
         underWay = nil
         switch work {
         case .publish: isPublished = succeeded
-        case .clusterVersion, .alarm: break
+        case .origin, .clusterVersion, .alarm: break
         case .authentication:
             rootPassword?.finished(succeeded: succeeded)
             if !succeeded { authenticationDue = .now() + Self.lookInterval }

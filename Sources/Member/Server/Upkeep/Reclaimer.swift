@@ -40,11 +40,13 @@ final class Reclaimer {
         let membership = tools.store.membership
         let others = membership.members.filter { $0.id != membership.localID && $0.isStarted }
         tools.client.reports(of: others.flatMap(\.peerURLs)) { [self] byURL in
-            let reports = others.map { (id: $0.id, report: PeerReport.best(of: $0.peerURLs, in: byURL)) }
+            let reports = others.map { (id: $0.id, report: PeerReports(byURL)[$0.peerURLs]) }
             // An etcd never says that it has room, so its alarm stays.
-            if reports.allSatisfy(\.report.hasRoom) { alarms.forEach(disarm) }
+            if reports.allSatisfy({ $0.report.running?.hasRoom == true }) { alarms.forEach(disarm) }
             let active = tools.links.engine.activePeers
-            let isTaken = reports.contains { $1.isReclaiming || ($1.isSilent && active[$0] != nil) }
+            let isTaken = reports.contains {
+                $1.running?.isReclaiming == true || ($1.isSilent && active[$0] != nil)
+            }
             guard claims, !isTaken else { return rest() }
             let id = tools.queries.drawID()
             request = id
@@ -74,7 +76,7 @@ final class Reclaimer {
     }
 }
 
-/// What the `Reclaimer` and the `Resizer` use of their member and of the peers thread.
+/// What the `Reclaimer` and the `SupervisorDriver` use of their member and of the peers thread.
 struct UpkeepTools {
     let upkeep: Upkeep
     let store: MemberStore

@@ -14,7 +14,7 @@ final class Upkeep: Sendable {
     private struct State {
         var lastLook: (time: MonotonicTime, inUse: Int64)?
         var lastRead: Result<InitialCluster, InitialCluster.Problem>?
-        var listed: InitialCluster?
+        var list: MemberList?
         var verdict = ReclaimPolicy.Verdict.keep
     }
 
@@ -22,7 +22,7 @@ final class Upkeep: Sendable {
     let isReclaiming = Atomic(false)
     private let configuration: ServerConfiguration
     private let folder: String
-    private let charter: Charter?
+    private let proof: BootstrapProof?
     private let sizes: BackendSizes
     private let logger: Logger
     private let state = Mutex(State())
@@ -32,15 +32,19 @@ final class Upkeep: Sendable {
 
     /// `folder` is that of the database.
     init(
-        _ configuration: ServerConfiguration, folder: String, charter: Charter?, sizes: BackendSizes,
+        _ configuration: ServerConfiguration, folder: String, proof: BootstrapProof?, sizes: BackendSizes,
         logger: Logger
     ) {
-        (self.configuration, self.folder, self.charter) = (configuration, folder, charter)
+        (self.configuration, self.folder, self.proof) = (configuration, folder, proof)
         (self.sizes, self.logger) = (sizes, logger)
+        if configuration.cluster.membersFile.isEmpty {
+            state.withLock { $0.list = MemberList(configuration) }
+        }
     }
 
-    /// Nil unless the last two looks have found the same list, which a file that is being written has not.
-    var listed: InitialCluster? { state.withLock { $0.listed } }
+    /// With --members-file it is nil unless the last two looks have found the same list, which a file that is
+    /// being written has not.
+    var list: MemberList? { state.withLock { $0.list } }
     var isReclaimDue: Bool { state.withLock { $0.verdict == .reclaim } }
     var policy: ReclaimPolicy { ReclaimPolicy(sizes.current, quota: configuration.storage.quotaBytes) }
 
@@ -72,30 +76,38 @@ final class Upkeep: Sendable {
         if read != state.lastRead, case .failure(let problem) = read {
             logger.warning("the members stay as they are", metadata: ["error": "\(problem)"])
         }
-        state.listed = read == state.lastRead ? try? read.get() : nil
+        state.list = read == state.lastRead ? (try? read.get()).map(MemberList.init(file:)) : nil
         state.lastRead = read
     }
 
-    /// This member's answer.
-    func report(for question: PeerReport.Question, _ membership: Membership, isConfirmed: Bool) -> PeerReport
-    {
+    /// What this member tells of itself.
+    func report(for question: PeerReport.Question, _ membership: Membership) -> PeerReport.Running {
         let cluster = membership.clusterID
-        let view = Arrival.View(
-            clusterID: cluster, members: membership.members, isConfirmed: isConfirmed, charter: charter)
-        let isRemoved = membership.removedIDs.contains {
+        var report = PeerReport.Running(clusterID: cluster, members: membership.members)
+        report.hasRemovedAsker = membership.removedIDs.contains {
             question == .removal(of: LogMetadata(memberID: $0, clusterID: cluster))
         }
-        return PeerReport(
-            answer: .running(view), hasRemovedAsker: isRemoved, hasRoom: policy.hasRoom,
-            isReclaiming: isReclaiming.load(ordering: .relaxed), listChecksum: listed?.checksum)
+        (report.proof, report.forcedRemovals) = (proof, membership.forcedRemovals)
+        (report.hasRoom, report.listChecksum) = (policy.hasRoom, list?.checksum)
+        report.isReclaiming = isReclaiming.load(ordering: .relaxed)
+        return report
     }
 }
 
-extension InitialCluster {
-    /// Members compare their lists by it.
-    var checksum: String {
-        let bytes = Array(text.utf8)
+extension MemberList {
+    /// The initial cluster, into which --members-file has been read if there is one.
+    init(_ configuration: ServerConfiguration) {
+        let listed = try? InitialCluster.parse(configuration.cluster.initialCluster)
+        self = listed.map(MemberList.init(file:)) ?? MemberList(peers: [], checksum: nil)
+        if configuration.cluster.membersFile.isEmpty { checksum = nil }
+    }
+
+    fileprivate init(file: InitialCluster) {
+        let bytes = Array(file.text.utf8)
         // The span does not outlive the bytes.
-        return String(unsafe crc32c(0, bytes.span.bytes), radix: 16)
+        let checksum = unsafe crc32c(0, bytes.span.bytes)
+        self.init(
+            peers: file.members.map { NamedPeer(name: $0.name, urls: $0.peerURLs.map(\.description)) },
+            checksum: String(checksum, radix: 16))
     }
 }

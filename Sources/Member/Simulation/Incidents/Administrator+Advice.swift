@@ -98,7 +98,7 @@ extension Administrator {
     }
 
     /// Restores one of the revisions that the archive lists last, with the code of `etcdutl`.
-    func restore() {
+    func restore(except leftOut: Member? = nil) {
         stop(members)
         then { [self] in
             guard let span = Catalog(cluster.archiveFolder)?.spans.last else {
@@ -109,7 +109,7 @@ extension Administrator {
             let restored = try ArchiveChecker(cluster: cluster).replay(.revision(revision), from: span.folder)
             suspect(members)
             referee.beginHistory(from: restored.digest, voters: members.map(\.id))
-            for member in members {
+            for member in members where member !== leftOut {
                 let scratch = try ScratchDirectory()
                 var plan = RestorePlan(
                     source: span.folder, dataDirectory: scratch.path, members: members.map { $0.record() },
@@ -121,6 +121,6 @@ extension Administrator {
             }
         }
         start(members)
-        recover(.byItself)
+        recover(.byItself, members.filter { $0 !== leftOut })
     }
 }

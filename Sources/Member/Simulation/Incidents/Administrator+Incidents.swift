@@ -17,6 +17,10 @@ extension Administrator {
         case .loseVolumes: loseVolumes()
         case .loseMostVolumes: loseMostVolumes()
         case .loseAllVolumes: loseAllVolumes()
+        case .leaveProcessRunning: leaveProcessRunning()
+        case .swapList: swapList()
+        case .forgetForceFlag: forgetForceFlag()
+        case .restoreMost: restoreMost()
         case .force:
             let survivor = chance.pick(members)
             stop(members, by: [.killed, .powerless])

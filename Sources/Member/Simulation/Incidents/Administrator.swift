@@ -21,7 +21,7 @@ final class Administrator {
 
     var referee: Referee { cluster.referee }
     /// The members that are in service.
-    var members: [Member] { cluster.members.filter { !$0.isRetired } }
+    var members: [Member] { cluster.members.filter { !$0.isRetired && !$0.isReplaced } }
     var leader: Member? { members.last { $0.running?.leads == true } }
 
     func begin() {

@@ -29,7 +29,16 @@ enum Incident: CaseIterable {
     case loseMostVolumes
     /// All lose them. While they found a cluster, members crash and a minority loses them again.
     case loseAllVolumes
+    /// A machine is taken for lost and its member is started on another, while the old process still runs.
+    case leaveProcessRunning
+    /// The list names new machines in place of all the old ones.
+    case swapList
+    /// A member that lags restarts with a --force-new-cluster that was left in its settings.
+    case forgetForceFlag
+    /// All members but one are restored, and that one is started with its old data.
+    case restoreMost
 
+    static let mistakes: [Incident] = [.leaveProcessRunning, .swapList, .forgetForceFlag, .restoreMost]
     static let ofVolumes: [Incident] = [.loseVolumes, .loseMostVolumes, .loseAllVolumes]
 
     /// Whether it can happen to a member that is alone.
@@ -41,13 +50,16 @@ extension Scenario {
     mutating func drawIncidents(_ chance: inout Chance) {
         voters = chance.pick([1, 1, 1, 3, 3, 3, 3, 3, 3, 5])
         let suitable = Incident.allCases.filter { voters > 1 || $0.suitsOneMember }
-            .filter { !Incident.ofVolumes.contains($0) }
+            .filter { !(Incident.ofVolumes + Incident.mistakes).contains($0) }
         incidents = (0..<3).map { _ in chance.pick(suitable) }
         // Files are most foreign when there has been another history.
         if incidents[2] == .bringForeignFiles { incidents[1] = chance.pick([.foundAnew, .restore]) }
         if seed % 16 == 15 {
             voters = max(voters, 3)
             incidents = Incident.ofVolumes.shuffled(using: &chance)
+        } else if seed % 32 == 23 {
+            voters = max(voters, 3)
+            incidents = Incident.mistakes.shuffled(using: &chance)
         }
         membersMax = voters * (incidents.count + 1)
         (changeInterval, hangsLeader, calmTime) = (0, false, 5_000_000)

@@ -13,7 +13,7 @@ extension Member {
 
     /// Nothing may have been applied yet.
     func beginArchive(_ running: Running) throws {
-        guard cluster.administrator != nil else { return }
+        guard cluster.administrator != nil, !isLeftOut else { return }
         var settings = ArchiveSettings(
             directory: cluster.archiveFolder, identity: LogMetadata(memberID: id, clusterID: cluster.id),
             tag: try ArchiveSettings.tag(at: directory.member + "/archive", on: disk),

@@ -17,7 +17,7 @@ extension Member {
         invariant(running == nil && !isRetired, "A member was started that is running or was removed.")
         boots += 1
         do {
-            guard let recovery = try arrive() else { return true }
+            guard let recovery = try startOrWait() else { return true }
             if !wasDamaged { try verifySnapshotFiles() }
             let booted = try recoverOrHeal(recovery)
             isHealing = booted.isHealing

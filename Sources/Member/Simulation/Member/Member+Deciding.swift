@@ -27,6 +27,7 @@ extension Member {
         running.loop.tick()
         if isHealing { endHealingIfWhole(running) }
         guard self.running != nil else { return }
+        supervise(running)
         running.tickDue = running.tickDue ?? now
         decide(running)
     }

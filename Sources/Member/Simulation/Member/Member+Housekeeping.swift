@@ -13,7 +13,7 @@ extension Member {
 
     private func publish(_ running: Running) {
         let id = running.ids.draw()
-        let operation = Operation.attributes(self.id, name: "m\(place)")
+        let operation = Operation.attributes(self.id, name: name)
         cluster.referee.proposed(id, operation, call: nil)
         running.publishing = id
         tell(.propose([ProposedEntry(tag: id, data: operation.entry(id: id))]), in: running)

@@ -1,6 +1,7 @@
 import Journal
 import MemberCore
 import Raft
+import Store
 
 /// Takes a member down, and leaves its log as such an end would.
 extension Member {
@@ -16,10 +17,10 @@ extension Member {
 
     /// Takes the member down. A write under way is done, torn or not begun.
     func die(_ death: Death) {
-        if lobby.take() != nil, death == .powerless { disk = disk.afterCrash(seed: chance.next()) }
+        if waiting.take() != nil, death == .powerless { disk = disk.afterCrash(seed: chance.next()) }
         guard let running else { return }
         if death == .stopped { settle(running) }
-        self.running = nil
+        (self.running, lastHistory) = (nil, running.membership.history)
         cluster.note("member \(place) goes down: \(death)")
         if running.replicaWorker.isWriteDue || !running.journaling.isEmpty, chance.happens(700) {
             // The write stops at one of its steps, or is finished.

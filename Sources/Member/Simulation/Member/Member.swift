@@ -9,7 +9,10 @@ import Store
 /// runs.
 final class Member {
     let place: Int
-    let id: MemberID
+    /// It changes when the member is replaced after the loss of its volume.
+    var id: MemberID
+    /// The id with which it bootstraps the present cluster; nil if it was added later.
+    var bootstrapID: MemberID?
     unowned let cluster: Cluster
     var chance: Chance
     /// The log and the snapshot files.
@@ -41,7 +44,13 @@ final class Member {
     /// True while it is started with --initial-cluster-state=auto.
     var isAutomatic = false
     /// Set while it has no data, and asks the others.
-    var lobby: Lobby?
+    var waiting: Waiting?
+    /// True while it has acknowledged writes that the cluster has lost.
+    var holdsLastCopy = false
+    /// True while it has its data from before a restore of the others.
+    var isLeftOut = false
+    /// What it told its peers when it last ran.
+    var lastHistory: History?
     /// True if it has followed a leader of the present cluster with a volume that is lost now.
     var hasForgottenLeader = false
     /// Why it has refused to start. It stays down until the administrator acts.
@@ -49,7 +58,9 @@ final class Member {
     var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost && refusal == nil }
     var isSuspect: Bool { cluster.referee.suspects.contains(id) }
     /// Whether it is whole, and has applied a request that it has made since its start.
-    var isServing: Bool { running?.isPublished == true && !isHealing }
+    var isServing: Bool {
+        running?.isPublished == true && !isHealing && running?.membership.localRole != .comingVoter
+    }
 
     /// The time until which the disk is slow.
     var slowUntil = Moment.start
@@ -91,9 +102,9 @@ final class Member {
         try makeFolders()
     }
 
-    /// Ids differ in their low 16 bits, which request ids carry.
+    /// Ids differ in their low 16 bits, which request ids carry. The upper half comes of a ticket.
     static func id(of place: Int) -> MemberID { MemberID(UInt64(0x1001 * (place + 1))) }
-    static func place(of id: MemberID) -> Int { Int(id.rawValue / 0x1001) - 1 }
+    static func place(of id: MemberID) -> Int { Int((id.rawValue & 0xffff_ffff) / 0x1001) - 1 }
 
     /// Microseconds on the member's clock.
     func clock(at moment: Moment) -> UInt64 {

@@ -58,6 +58,7 @@ final class Running {
     var ids: RequestIDs
     var isPublished = false
     var publishing: UInt64?
+    var supervision: Member.Supervision
 
     /// Puts the workers of `member` together from what its start has found.
     init(_ member: Member, _ booted: consuming Boot, _ settings: MemberSettings) throws {
@@ -66,6 +67,10 @@ final class Running {
         store = try MemberStore(
             booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
             minimumTTL: scenario.minimumTTL, tokens: .none)
+        supervision = Member.Supervision(
+            supervisor: Supervisor(
+                electionTimeout: .microseconds(scenario.electionTimeout), keepUpTime: .seconds(1),
+                freshOrigin: member.id.rawValue))
         boot = BootID(member: member.place, number: member.boots)
         let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
         ids = source.ids(loop: RequestIDs.loopsMax - 1)
@@ -82,7 +87,7 @@ final class Running {
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
             logger: Member.logger)
-        snapshotWorker.lineage = { [membership = store.membership] in membership.lineage }
+        snapshotWorker.history = { [membership = store.membership] in membership.history }
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
         journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
             try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)

@@ -39,8 +39,8 @@ final class IncomingStream: HTTPExchange {
     private var url = ""
     /// The beginning of the text with which the other member refused the stream.
     private var refusal: (status: Int, text: [UInt8])?
-    /// The lineage of the other member, until this one has its own to compare it with.
-    private var toldLineage: String?
+    /// The history of the other member, until that of this one is settled.
+    private var toldHistory: History?
 
     /// The connections in a row that were taken and not answered.
     private(set) var unansweredCount = 0
@@ -153,7 +153,7 @@ final class IncomingStream: HTTPExchange {
             return
         }
         state = .streaming(connection)
-        toldLineage = head.headers.first { $0.isNamed(PeerHeaders.lineage) }?.value
+        toldHistory = History { name in head.headers.first { $0.isNamed(name) }?.value }
         context.host?.met(peer.id, etcd: PeerHeaders.etcdVersion(head.headers))
         peer.incomingChanged(kind, nil)
     }
@@ -166,9 +166,12 @@ final class IncomingStream: HTTPExchange {
             }
             return
         }
-        if toldLineage != nil, let own = context.identity.lineage(), toldLineage.take() != own {
-            peer.closeOutgoing()
-            return lose(PeerHeaders.lineageMismatch)
+        if let told = toldHistory, let own = context.identity.history() {
+            if own.contradicts(told) {
+                peer.closeOutgoing()
+                return lose(PeerHeaders.lineageMismatch)
+            }
+            if own.isSettled { toldHistory = nil }
         }
         peer.metrics.receivedBytes.add(bytes.byteCount)
         do throws(StreamError) {

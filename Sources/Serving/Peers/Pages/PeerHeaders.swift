@@ -14,8 +14,6 @@ enum PeerHeaders {
     static let programVersion = "X-Program-Version"
     static let minimumVersion = "X-Min-Cluster-Version"
     static let cluster = "X-Etcd-Cluster-Id"
-    /// Tells apart clusters with the same id. etcd does not have this header.
-    static let lineage = "X-Cluster-Lineage"
     static let lineageMismatch = "cluster history mismatch"
     static let urls = "X-Peerurls"
     static let to = "X-Raft-To"
@@ -59,7 +57,7 @@ enum PeerHeaders {
     }
 
     static func ofLineage(_ identity: PeerIdentity) -> [WebHeader] {
-        identity.lineage().map { [WebHeader(lineage, $0)] } ?? []
+        identity.history()?.headers.map { WebHeader($0.name, $0.value) } ?? []
     }
 
     /// The member that sent a request, when it says so.
@@ -93,7 +91,7 @@ enum PeerHeaders {
         guard request.header(cluster) == String(identity.cluster, radix: 16) else {
             return text(412, "cluster ID mismatch", identity)
         }
-        if let told = request.header(lineage), let own = identity.lineage(), told != own {
+        if let told = History(header: { request.header($0) }), identity.history()?.contradicts(told) == true {
             return text(412, lineageMismatch, identity)
         }
         return nil

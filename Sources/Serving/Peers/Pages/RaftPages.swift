@@ -78,6 +78,10 @@ final class RaftPages: WebApplication {
     /// GET /raft/stream/msgapp/<id> or /raft/stream/message/<id>, in the order of etcd's checks.
     private func openStream(_ request: WebRequest, _ responder: WebResponder) {
         if let refusal = PeerHeaders.refusal(request, method: "GET", context.identity) {
+            let cluster = request.header(PeerHeaders.cluster).flatMap { UInt64($0, radix: 16) }
+            if let cluster, cluster != context.identity.cluster {
+                context.host?.called(byCluster: cluster, from: PeerHeaders.senderURLs(request))
+            }
             return respond(responder, refusal)
         }
         let slash = request.path.lastIndex(of: "/") ?? request.path.startIndex

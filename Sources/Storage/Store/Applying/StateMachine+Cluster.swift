@@ -25,6 +25,8 @@ extension StateMachine {
         let before = membership.member(wanted.member)
         do {
             changes += try membership.apply(wanted)
+            // Only --force-new-cluster removes a member without a request.
+            if case .remove(let id) = wanted, decoded.request == 0 { noteForcedRemoval(of: id, by: entry) }
             events.append(.membership(wanted, before: before))
             // etcd may have refused it for the sake of a learner that this member lacks.
             if membership.hasRefusedLearners { doubtfulEntries.add() }
@@ -41,6 +43,13 @@ extension StateMachine {
             results.replies.append(Reply(id: decoded.request, outcome: outcome))
         }
         return nil
+    }
+
+    private func noteForcedRemoval(of id: MemberID, by entry: Entry) {
+        let context = (try? Fields(decoding: entry.data))?.bytes(MembershipChange.contextNumber) ?? []
+        let removal = ForcedRemoval(context) ?? ForcedRemoval(kept: .zero)
+        membership.forcedRemovals[id] = removal
+        changes.append(BucketChange(.membersRemoved, key: Array(id.hex.utf8), value: removal.bytes))
     }
 
     func applyAlarm(in bytes: borrowing RawSpan, _ at: Range<Int>) -> Outcome? {
@@ -86,7 +95,7 @@ extension StateMachine {
         guard let version = ClusterVersion(text) else { return nil }
         events.append(.clusterVersion(version, before: membership.clusterVersion))
         // A downgrade prepares for members of etcd. No earlier release has a cluster of 3.7 to lower.
-        if membership.decidedVersion == .v3_7, version < .v3_7 { changes += membership.setHasEtcd(true) }
+        if membership.decidedVersion == .v3_7, version < .v3_7 { noteEtcd() }
         // 3.4 could not apply the entry that ends a downgrade.
         if version == .v3_4, membership.downgrade.enabled {
             changes += membership.setDowngrade(DowngradeTarget(enabled: false, version: ""))
@@ -102,13 +111,26 @@ extension StateMachine {
             let attributes = try? Fields(decoding: request.bytes(Field.memberAttributes))
         else { return nil }
         if request.number(Announcement.markNumber) == 0 {
-            changes += membership.setHasEtcd(RequestIDs.loop(of: entry.id) != Announcement.loop)
+            let isEtcd = RequestIDs.loop(of: entry.id) != Announcement.loop
+            if isEtcd { noteEtcd() } else { changes += membership.setHasEtcd(false) }
         }
+        adopt(origin: UInt64(bitPattern: request.number(Announcement.originNumber)))
         setAttributes(
             of: MemberID(UInt64(bitPattern: request.number(Field.memberID))),
             name: text(attributes.bytes(MembershipAttributes.Field.name)),
             clientURLs: attributes.all(MembershipAttributes.Field.clientURLs).map(text))
         return .memberAttributes
+    }
+
+    /// etcd keeps no origin, so from now on a member without one may be of this history.
+    private func noteEtcd() {
+        changes += membership.setHasEtcd(true)
+        membership.origin &= ~History.restoredBit
+    }
+
+    /// The first origin that is announced stays.
+    private func adopt(origin: UInt64) {
+        if membership.origin == 0 { membership.origin = origin & ~History.restoredBit }
     }
 
     private func setAttributes(of id: MemberID, name: String, clientURLs: [String]) {
@@ -157,7 +179,8 @@ extension StateMachine {
 
     private func applyV2Attributes(_ request: BareRequest, of id: MemberID?) -> Outcome? {
         guard let id, let value = JSONValue(parsing: Array(request.value.utf8)) else { return nil }
-        if RequestIDs.loop(of: request.id) != Announcement.loop { changes += membership.setHasEtcd(true) }
+        if RequestIDs.loop(of: request.id) != Announcement.loop { noteEtcd() }
+        adopt(origin: value["origin"]?.unsigned ?? 0)
         setAttributes(of: id, name: value["name"]?.text ?? "", clientURLs: value["clientURLs"]?.texts ?? [])
         return .memberAttributes
     }

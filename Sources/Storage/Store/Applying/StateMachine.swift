@@ -234,7 +234,7 @@ package final class StateMachine {
         if let last = entries.last(where: { !$0.data.isEmpty }) {
             stamp = HistoryStamp(
                 index: last.index.rawValue, term: last.term.rawValue, data: last.data,
-                lineage: membership.lineage)
+                lineage: membership.lineage, origin: membership.origin)
         }
         // A change of a role also changes the auth revision.
         if !changes.isEmpty { changes += auth.takeUnstoredRoles() }

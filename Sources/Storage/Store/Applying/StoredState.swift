@@ -19,6 +19,7 @@ package struct StoredState: Sendable, Equatable {
     package var alarms: [AlarmRecord] = []
     package var members: [ClusterMember] = []
     package var removed: [MemberID] = []
+    var forcedRemovals: [MemberID: ForcedRemoval] = [:]
     package var clusterVersion: ClusterVersion?
     package var downgrade = DowngradeTarget(enabled: false, version: "")
     package var hasEtcd = false
@@ -82,6 +83,7 @@ package struct StoredState: Sendable, Equatable {
         case .membersRemoved:
             guard let id = MemberID(hex: String(decoding: key, as: UTF8.self)) else { return false }
             removed.append(id)
+            forcedRemovals[id] = ForcedRemoval(value)
         case .cluster:
             if key == Array("clusterVersion".utf8) {
                 clusterVersion = ClusterVersion(String(decoding: value, as: UTF8.self))
@@ -145,11 +147,14 @@ package struct StoredState: Sendable, Equatable {
     func restore(
         lessor: Lessor, membership: Membership, alarms: Alarms, auth: AuthStore, keyspace: Keyspace
     ) throws(LoadError) {
+        let history: History
+        do { history = try self.history(beside: keyspace) } catch { throw .keys(error) }
+        (membership.lineage, membership.origin) = (history.lineage, history.origin ?? 0)
+        membership.forcedRemovals = forcedRemovals
         membership.restore(
             members: members, removed: removed, clusterVersion: clusterVersion, downgrade: downgrade,
             refusedLearners: refusedLearners)
         _ = membership.setHasEtcd(hasEtcd)
-        membership.lineage = stamp?.lineage ?? .unknown
         alarms.restore(self.alarms)
         auth.restore(self.auth)
         var attached: [(key: [UInt8], lease: Int64)] = []

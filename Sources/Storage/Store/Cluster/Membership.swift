@@ -22,6 +22,7 @@ package final class Membership: Sendable {
         var clusterID: UInt64
         var members: [MemberID: ClusterMember] = [:]
         var removed: Set<MemberID> = []
+        var forcedRemovals: [MemberID: ForcedRemoval] = [:]
         var clusterVersion: ClusterVersion?
         var downgrade = DowngradeTarget(enabled: false, version: "")
         var hasEtcd = false
@@ -43,6 +44,7 @@ package final class Membership: Sendable {
     /// The value of `expectsEtcd`, which every write reads.
     private let isEtcdExpected = Atomic(false)
     private let rawLineage = Atomic(Lineage.unknown.rawValue)
+    private let rawOrigin = Atomic<UInt64>(0)
 
     package init(localID: MemberID, clusterID: UInt64) {
         self.localID = localID
@@ -54,6 +56,22 @@ package final class Membership: Sendable {
     package internal(set) var lineage: Lineage {
         get { Lineage(rawValue: rawLineage.load(ordering: .relaxed)) }
         set { rawLineage.store(newValue.rawValue, ordering: .relaxed) }
+    }
+
+    var origin: UInt64 {
+        get { rawOrigin.load(ordering: .relaxed) }
+        set { rawOrigin.store(newValue, ordering: .relaxed) }
+    }
+
+    /// Nil before the first entry is applied: an empty member belongs to no history yet.
+    package var history: History? {
+        state.withLock { $0.members.isEmpty } ? nil : History(lineage: lineage, origin: origin)
+    }
+
+    /// Those of `removedIDs` that --force-new-cluster has removed.
+    package internal(set) var forcedRemovals: [MemberID: ForcedRemoval] {
+        get { state.withLock { $0.forcedRemovals } }
+        set { state.withLock { $0.forcedRemovals = newValue } }
     }
 
     /// All members by ascending id.

@@ -12,6 +12,8 @@ package enum MembershipChange: Sendable, Equatable {
     /// New peer URLs.
     case update(MemberID, peerURLs: [String])
 
+    static let contextNumber = 4
+
     /// Raw value of raftpb.ConfChangeType: 0 add, 1 remove, 2 update, 3 add learner.
     package var type: UInt64 {
         switch self {
@@ -58,7 +60,7 @@ package enum MembershipChange: Sendable, Equatable {
             while let field = try cursor.next(in: bytes) {
                 switch field.value {
                 case .varint(let number): numbers[field.number] = number
-                case .bytes(let at) where field.number == 4: context = bytes.copied(at)
+                case .bytes(let at) where field.number == contextNumber: context = bytes.copied(at)
                 default: break
                 }
             }

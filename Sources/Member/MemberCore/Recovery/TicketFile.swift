@@ -1,23 +1,23 @@
 import Glibc
 import Journal
 
-/// The file `member/ticket`, by which a founding survives the crash of any member (`Arrival`). It is one
+/// The file `member/ticket`, by which a bootstrap survives the crash of any member (`EmptyStart`). It is one
 /// line:
 ///
-///     <ticket in hexadecimal, or "spent">[ <charter>]
+///     <ticket in hexadecimal, or "spent">[ <proof>]
 ///
-/// It needs no checksum: a damaged ticket is in no charter, so the member heals.
+/// It needs no checksum: a damaged ticket is in no proof, so the member heals.
 struct TicketFile {
     /// Nil once the member has run, and so may have promised something.
     var ticket: UInt64?
-    /// Set from the moment at which the member has decided to found a cluster.
-    var charter: Charter?
+    /// Set from the moment at which the member has decided to bootstrap a cluster.
+    var proof: BootstrapProof?
     private let path: String
     private let disk: any Disk
 
     private static let sizeMax = 1 << 16
 
-    /// A missing file has neither ticket nor charter.
+    /// A missing file has neither ticket nor proof.
     init(in directory: DataDirectory, on disk: any Disk) throws(BootError) {
         path = directory.member + "/ticket"
         self.disk = disk
@@ -25,11 +25,11 @@ struct TicketFile {
         let words = String(decoding: bytes.prefix { $0 >= 0x20 && $0 < 0x7f }, as: UTF8.self)
             .split(separator: " ", maxSplits: 1)
         ticket = words.first.flatMap { UInt64($0, radix: 16) }
-        charter = words.dropFirst().first.flatMap { Charter($0) }
+        proof = words.dropFirst().first.flatMap { BootstrapProof($0) }
     }
 
     func write() throws(BootError) {
-        let words = [ticket.map { String($0, radix: 16) } ?? "spent", charter?.text].compactMap(\.self)
+        let words = [ticket.map { String($0, radix: 16) } ?? "spent", proof?.text].compactMap(\.self)
         do throws(DiskError) {
             try disk.replace(path, by: Array((words.joined(separator: " ") + "\n").utf8))
         } catch {

@@ -7,9 +7,11 @@ import Synchronization
 
 /// Serves the peer and metrics ports during a start with --initial-cluster-state=auto, on a thread of its
 /// own. It tells the other members that this one waits, and a supervisor that the process is alive.
-final class Lobby: WebApplication, Sendable {
+final class StartListener: WebApplication, Sendable {
     /// Nil unless the member waits for a cluster.
-    let vacancy = Mutex<Arrival.Vacancy?>(nil)
+    let report = Mutex<PeerReport.Waiting?>(nil)
+    /// Has the running members that have sent a request.
+    let calls = Mutex(PeerReports())
     private let threads = MemberThreads()
     private let bell: Doorbell
     private let isClosed = Atomic(false)
@@ -18,7 +20,7 @@ final class Lobby: WebApplication, Sendable {
         _ sockets: Sockets, _ configuration: ServerConfiguration, _ security: MemberSecurity, log: DaemonLog
     ) throws {
         bell = try Doorbell()
-        try threads.start("lobby") { [self] in
+        try threads.start("start-listener") { [self] in
             do { try serve(sockets, configuration, security, log.logger) } catch {
                 FatalError(log: log)("the peer port cannot be served: \(error)")
             }
@@ -29,12 +31,15 @@ final class Lobby: WebApplication, Sendable {
     func close() {
         isClosed.store(true, ordering: .releasing)
         bell.ring()
-        threads.join("lobby")
+        threads.join("start-listener")
     }
 
     func handle(_ request: WebRequest, _ responder: WebResponder) {
         if request.path == "/livez" { return responder.respond(.text(200, "ok")) }
-        let headers = vacancy.withLock { $0 }.map { PeerReport.headers(of: $0) } ?? []
+        if let (cluster, urls) = PeerReport.caller(of: request) {
+            calls.withLock { $0.noteCall(ofCluster: cluster, from: urls, at: .now()) }
+        }
+        let headers = report.withLock { $0 }.map { PeerReport.waiting($0).headers } ?? []
         responder.respond(.text(503, "the member is starting", headers: headers))
     }
 

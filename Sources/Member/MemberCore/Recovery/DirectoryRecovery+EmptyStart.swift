@@ -5,8 +5,8 @@ import Store
 
 /// What --initial-cluster-state=auto does with a data directory before `run`.
 extension DirectoryRecovery {
-    /// The charter by which this member has founded its cluster, if it has.
-    package var charter: Charter? { (try? TicketFile(in: directory, on: disk))?.charter }
+    /// The proof by which this member has bootstrapped its cluster, if it has.
+    package var proof: BootstrapProof? { (try? TicketFile(in: directory, on: disk))?.proof }
 
     /// The ids at the head of the log, if that can be read.
     package var loggedIdentity: LogMetadata? {
@@ -20,7 +20,7 @@ extension DirectoryRecovery {
 
     /// Returns nil if the directory has data, or a trace of some. Otherwise it gets `newTicket`, unless it
     /// still has one.
-    package func beginArrival(newTicket: UInt64) throws(BootError) -> Arrival? {
+    package func beginEmptyStart(newTicket: UInt64) throws(BootError) -> EmptyStart? {
         guard try !hasLog() else { return nil }
         let survey = try survey()
         let lock = try lock()
@@ -28,38 +28,51 @@ extension DirectoryRecovery {
         var file = try TicketFile(in: directory, on: disk)
         guard survey.mismatch == nil, survey.healing == nil else { return nil }
         if survey.loss != nil {
-            // Only a restore that was interrupted leaves a state beside a ticket and a charter.
-            guard file.ticket != nil, file.charter != nil else { return nil }
+            // Only a restore that was interrupted leaves a state beside a ticket and a proof.
+            guard file.ticket != nil, file.proof != nil else { return nil }
             try discardState()
         }
         let ticket = file.ticket ?? newTicket
-        (file.ticket, file.charter) = (ticket, nil)
+        (file.ticket, file.proof) = (ticket, nil)
         try file.write()
-        return Arrival(ticket: ticket)
+        return EmptyStart(ticket: ticket)
+    }
+
+    /// For a member that was removed. Returns nil if its log does not tell its ids.
+    package func beginStartAfterRemoval(newTicket: UInt64) throws(BootError) -> EmptyStart? {
+        guard let identity = loggedIdentity else { return nil }
+        let survey = try survey()
+        // Files that are to be discarded anyway, or were never written to, hold nothing.
+        let isSound = survey.mismatch == nil && survey.loss == nil
+        let last = survey.holding?.last ?? (isSound || survey.mark?.discardsState == true ? .zero : nil)
+        let former = EmptyStart.Former(identity: identity, last: last, history: survey.history)
+        return EmptyStart(ticket: newTicket, former: former)
     }
 
     /// Makes `run` do what was decided.
-    package mutating func endArrival(_ arrival: Arrival, by decision: Arrival.Decision) throws(BootError) {
-        try requireUnchanged(since: arrival)
+    package mutating func endEmptyStart(_ start: EmptyStart, by decision: EmptyStart.Decision)
+        throws(BootError)
+    {
+        try requireUnchanged(since: start)
         let lock = try lock()
         defer { withExtendedLifetime(lock) {} }
         switch decision {
         case .wait: break
-        case .found(let charter):
+        case .bootstrap(let proof):
             var file = try TicketFile(in: directory, on: disk)
-            file.charter = charter
+            file.proof = proof
             try file.write()
-        case .heal(let identity, let members):
+        case .join(let identity, let members):
             try PromiseFile.markState(in: directory, of: identity, on: disk)
             knownPeers = members.filter { $0.id != identity.memberID }
         }
     }
 
     /// Throws if a disk was mounted, or files were put back, while the member waited.
-    package func requireUnchanged(since arrival: Arrival) throws(BootError) {
+    package func requireUnchanged(since start: EmptyStart) throws(BootError) {
         _ = try DataFormat(of: directory, on: disk)
         let (file, hasLog) = (try TicketFile(in: directory, on: disk), try hasLog())
-        if arrival.former.map({ $0 == loggedIdentity }) ?? (!hasLog && file.ticket == arrival.ticket) {
+        if start.former.map({ $0.identity == loggedIdentity }) ?? (!hasLog && file.ticket == start.ticket) {
             return
         }
         throw .configuration("\(directory.root) has changed while the member waited: start it again")

@@ -1,5 +1,5 @@
-/// The proof that all members of a cluster were empty at one moment, and have agreed on what they found.
-package struct Charter: Equatable, Sendable {
+/// The proof that all members of a cluster were empty at one moment, and have agreed on what to bootstrap.
+package struct BootstrapProof: Equatable, Sendable {
     /// The tickets that their volumes had then.
     let tickets: [UInt64]
     let origin: String
@@ -8,7 +8,7 @@ package struct Charter: Equatable, Sendable {
     package var text: String { tickets.map { String($0, radix: 16) }.joined(separator: ",") + " " + origin }
 }
 
-extension Charter {
+extension BootstrapProof {
     /// Reads `text`.
     package init?(_ text: some StringProtocol) {
         let parts = String(text).split(separator: " ", maxSplits: 1)

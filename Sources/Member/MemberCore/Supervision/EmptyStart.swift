@@ -1,0 +1,202 @@
+import Journal
+import Raft
+import Store
+
+/// Decides from the reports of its peers what a member without data does (--initial-cluster-state=auto). It
+/// touches no disk, socket or clock.
+///
+/// An empty volume cannot tell whether its member has voted before, nor whether an earlier process still runs
+/// under that id. So each empty volume has a random ticket.
+///
+/// 1. The member bootstraps only if all members were empty at one point in time, at which it had this very
+///    volume. A `BootstrapProof` lists the tickets of that time.
+/// 2. Otherwise the leader removes the member that held its place, and adds one whose id is the ticket.
+package struct EmptyStart {
+    /// The data in the directory of a member that was removed.
+    package struct Former: Equatable {
+        package let identity: LogMetadata
+        /// Nil if the files do not tell how far they go.
+        let last: EntryID?
+        let history: History?
+    }
+
+    package enum Decision: Equatable {
+        case bootstrap(BootstrapProof)
+        /// The member takes these ids, and gets everything from the others before it votes.
+        case join(LogMetadata, among: [ClusterMember])
+        /// The text says for whom.
+        case wait(String)
+    }
+
+    package let ticket: UInt64
+    package let former: Former?
+    /// The driver enters the responses of each round, and every call of a running member.
+    package var reports = PeerReports()
+    /// What the member tells its peers. Nil before the first round has ended.
+    package private(set) var report: PeerReport.Waiting?
+    /// Set if all members were empty in the last round.
+    private var draft: BootstrapProof?
+    private var claim: PeerReport.Claim?
+    /// Whether the cluster was seen to have all of `former`.
+    private var isFormerCovered = false
+
+    /// A cluster that has this member in its --members-file calls it within this time.
+    private static let callTime = Supervisor.probeInterval * 3
+
+    package init(ticket: UInt64, former: Former? = nil) { (self.ticket, self.former) = (ticket, former) }
+
+    /// The URLs that the next round has to probe.
+    package func urls(as own: ClusterMember, in list: MemberList) -> [String] {
+        (list.peers.filter { $0.name != own.name } + unlistedCallers(list)).flatMap(\.urls)
+    }
+
+    /// Judges one round. A round must begin after the one before has ended. `own` is this member as the list
+    /// has it, `origin` describes what it would bootstrap, and `time` is how long it has been listening.
+    package mutating func decide(
+        as own: ClusterMember, in list: MemberList, origin: String?, after time: Duration
+    ) -> Decision {
+        let callers = unlistedCallers(list).filter { reports[$0.urls].waiting == nil }
+        // A member that a cluster has called is part of that cluster's plans.
+        let origin = former == nil && callers.isEmpty ? origin : nil
+        var decision = judge(as: own, in: list, origin: origin, callers)
+        if case .bootstrap(let proof) = decision, proof == draft, list.checksum != nil, time < Self.callTime {
+            decision = .wait("a cluster that may have it in its --members-file")
+        }
+        let isOffered = former == nil || isFormerCovered
+        report = PeerReport.Waiting(name: own.name, ticket: isOffered ? ticket : nil, origin: origin)
+        report?.claim = claim
+        if case .wait(let awaited) = decision { report?.awaited = awaited }
+        return decision
+    }
+
+    private func unlistedCallers(_ list: MemberList) -> [NamedPeer] {
+        reports.callers.map(\.peer).filter { caller in !list.peers.contains { $0.isAt(caller.urls) } }
+    }
+
+    private mutating func judge(
+        as own: ClusterMember, in list: MemberList, origin: String?, _ callers: [NamedPeer]
+    ) -> Decision {
+        let (before, others) = (draft.take(), list.peers.filter { $0.name != own.name })
+        var running = others.compactMap { reports[$0.urls].running }
+        if running.isEmpty, let checksum = list.checksum {
+            // The list may name none of the present members. The same file shows that they mean this one.
+            running = callers.compactMap { reports[$0.urls].running }.filter { $0.listChecksum == checksum }
+        }
+        for each in running {
+            let strangers = reports.strangers(among: others, to: each.clusterID, each.history)
+            if strangers.isEmpty { continue }
+            return .wait("its peers to be of one cluster, unlike " + strangers.joined(separator: "; "))
+        }
+        if let proof = proof(in: running, of: own), proof.origin == origin { return .bootstrap(proof) }
+        if let confirmed = running.first(where: \.isConfirmed) { return join(confirmed, running, as: own) }
+        var (tickets, awaited) = ([ticket], callers.map(Self.described(caller:)))
+        for peer in others {
+            guard let other = reports[peer.urls].waiting else {
+                awaited.append(reports.state(of: peer))
+                continue
+            }
+            if other.name != peer.name {
+                awaited.append(peer.described("shares its address with \(other.name)"))
+            } else if origin != nil, other.origin != origin {
+                awaited.append(peer.described("would found \(other.origin ?? "nothing")"))
+            } else if let ticket = other.ticket {
+                tickets.append(ticket)
+            } else {
+                awaited.append(peer.described("has data, and was removed"))
+            }
+        }
+        guard awaited.isEmpty else { return .wait(awaited.joined(separator: "; ")) }
+        guard let origin else { return .wait("a cluster that has a leader") }
+        // The responses of one round are of different times, and data may have moved between them. If two
+        // rounds have the same tickets, all volumes were empty between the two.
+        let proof = BootstrapProof(tickets: tickets.sorted(), origin: origin)
+        draft = proof
+        return proof == before ? .bootstrap(proof) : .wait("a second answer of all members")
+    }
+
+    private static func described(caller: NamedPeer) -> String {
+        caller.described("has called it, to have a leader and the same --members-file")
+    }
+
+    /// The proof by which others have bootstrapped with this volume, if the member is still expected.
+    private func proof(in running: [PeerReport.Running], of own: ClusterMember) -> BootstrapProof? {
+        for each in running {
+            let record = each.members.first { $0.id == own.id }
+            // A member with client URLs has served, so this volume is a copy from before the bootstrap.
+            if record.map({ !$0.clientURLs.isEmpty }) ?? each.isConfirmed { return nil }
+        }
+        return running.compactMap(\.proof).first { $0.tickets.contains(ticket) }
+    }
+
+    private mutating func join(
+        _ cluster: PeerReport.Running, _ running: [PeerReport.Running], as own: ClusterMember
+    ) -> Decision {
+        let (name, members) = (cluster.clusterName, cluster.members)
+        isFormerCovered = false
+        if let obstacle = former?.obstacle(toLeavingFor: cluster, running) { return .wait(obstacle) }
+        isFormerCovered = true
+        let atOwnURL = members.first { NamedPeer(own).isAt($0.peerURLs) }
+        guard let record = atOwnURL ?? members.first(where: { $0.name == own.name }),
+            record.id != former?.identity.memberID
+        else { return .wait("\(name) to add it, by --members-file or `etcdctl member add`") }
+        // `member add` gives out an id before there is a volume, and no process has published it yet.
+        let isUnused = record.id.isOf(ticket: ticket) || !(record.isStarted || record.becomesVoter)
+        // etcd and earlier releases replace nobody. Beside them the member heals under the old id.
+        if atOwnURL != nil, isUnused || !running.allSatisfy(\.replacesMembers) {
+            guard members.canSpare(record.id) else {
+                return .wait("\(name) to have a majority without it: add it as a learner")
+            }
+            return .join(LogMetadata(memberID: record.id, clusterID: cluster.clusterID), among: members)
+        }
+        claim = PeerReport.Claim(member: record.id, staysLearner: record.isLearner && !record.becomesVoter)
+        let held = "member \(record.id.hex) (\(record.peerURLs.joined(separator: ",")))"
+        if atOwnURL != nil { return .wait("the leader of \(name) to remove \(held), and to add this one") }
+        return .wait(
+            "\(name) to replace \(held), which has its name at another address: by --members-file, or by "
+                + "`etcdctl member remove \(record.id.hex)` and `etcdctl member add`")
+    }
+}
+
+extension EmptyStart.Former {
+    /// What the member waits for before it gives this data up. Nil if the cluster has all of it.
+    fileprivate func obstacle(
+        toLeavingFor cluster: PeerReport.Running, _ running: [PeerReport.Running]
+    ) -> String? {
+        let name = cluster.clusterName
+        if identity.clusterID != cluster.clusterID { return "the cluster of its data, which is not \(name)" }
+        let held = last.map { "up to term \($0.term.rawValue), index \($0.index.rawValue)" } ?? "damaged data"
+        let choice =
+            "To keep this data, stop the others and start this member once with --force-new-cluster. To give "
+            + "it up, move its --data-dir away"
+        if cluster.isForeign(to: identity.clusterID, history) {
+            return "an operator: it holds \(held), and \(name) was restored or bootstrapped since. \(choice)"
+        }
+        guard let kept = running.compactMap({ $0.forcedRemovals[identity.memberID] }).first?.kept,
+            last.map({ $0 > kept }) ?? true
+        else { return nil }
+        return "an operator: it holds \(held), and --force-new-cluster has removed it from \(name) behind "
+            + "term \(kept.term.rawValue), index \(kept.index.rawValue). \(choice)"
+    }
+}
+
+extension MemberID {
+    private static let ticketBits: UInt64 = 56
+
+    /// The id for the volume with this ticket. The top byte steps past ids that were removed, because a
+    /// volume keeps its ticket if it is removed before it has joined.
+    init?(ticket: UInt64, avoiding removed: [MemberID]) {
+        let ids = (0...0xff).lazy.map { (step: UInt64) in MemberID(ticket ^ (step << Self.ticketBits)) }
+        guard let id = ids.first(where: { $0.rawValue != 0 && !removed.contains($0) }) else { return nil }
+        self = id
+    }
+
+    fileprivate func isOf(ticket: UInt64) -> Bool { (rawValue ^ ticket) << (64 - Self.ticketBits) == 0 }
+}
+
+extension [ClusterMember] {
+    /// Whether the others can elect a leader and commit while `member` heals.
+    package func canSpare(_ member: MemberID) -> Bool {
+        let voters = filter { !$0.isLearner }
+        return voters.count { $0.id != member } > voters.count / 2
+    }
+}

@@ -1,0 +1,70 @@
+import Raft
+import Store
+
+/// What a peer says of itself when it is probed (docs/protocol/members.md).
+package enum PeerReport: Equatable, Sendable {
+    case silent(reason: String)
+    case waiting(Waiting)
+    case running(Running)
+
+    /// The request of a member without data that the leader remove the member whose place it takes.
+    package struct Claim: Equatable, Sendable {
+        package var member: MemberID
+        /// Whether that is a learner which is not meant to become a voter.
+        package var staysLearner: Bool
+
+        package init(member: MemberID, staysLearner: Bool) {
+            (self.member, self.staysLearner) = (member, staysLearner)
+        }
+    }
+
+    /// A member in an `EmptyStart`.
+    package struct Waiting: Equatable, Sendable {
+        package var name: String
+        /// Nil while the member must not be added.
+        package var ticket: UInt64?
+        /// Describes the cluster that it would bootstrap. It is nil if the member would bootstrap none.
+        package var origin: String?
+        package var claim: Claim?
+        /// What it waits for, in its own words.
+        package var awaited: String?
+
+        package init(name: String, ticket: UInt64?, origin: String?) {
+            (self.name, self.ticket, self.origin) = (name, ticket, origin)
+        }
+    }
+
+    /// A member with data. etcd tells only the first two fields.
+    package struct Running: Equatable, Sendable {
+        package var clusterID: UInt64
+        package var members: [ClusterMember]
+        /// Whether a ReadIndex has confirmed a leader, and with that the members, since the probe.
+        package var isConfirmed = false
+        package var proof: BootstrapProof?
+        package var history: History?
+        package var forcedRemovals: [MemberID: ForcedRemoval] = [:]
+        /// Whether it would follow a `Claim` as the leader.
+        package var replacesMembers = false
+        package var hasRemovedAsker = false
+        /// Whether its database is well below its quota.
+        package var hasRoom = false
+        package var isReclaiming = false
+        /// That of its --members-file.
+        package var listChecksum: String?
+
+        package init(clusterID: UInt64, members: [ClusterMember]) {
+            (self.clusterID, self.members) = (clusterID, members)
+        }
+
+        package var clusterName: String { "cluster " + String(clusterID, radix: 16) }
+
+        /// Whether this is another cluster, or one with the same id from another bootstrap or restore.
+        package func isForeign(to clusterID: UInt64, _ history: History?) -> Bool {
+            self.clusterID != clusterID || history.map { self.history?.contradicts($0) == true } == true
+        }
+    }
+
+    package var waiting: Waiting? { if case .waiting(let waiting) = self { waiting } else { nil } }
+    package var running: Running? { if case .running(let running) = self { running } else { nil } }
+    package var isSilent: Bool { waiting == nil && running == nil }
+}

@@ -1,0 +1,85 @@
+import Raft
+import Store
+
+/// A machine that can be probed: a member, a line of a list, or one that has called.
+package struct NamedPeer: Equatable, Sendable {
+    package var name: String
+    package var urls: [String]
+
+    package init(name: String, urls: [String]) { (self.name, self.urls) = (name, urls) }
+
+    package init(_ member: ClusterMember) {
+        self.init(name: member.isStarted ? member.name : "member \(member.id.hex)", urls: member.peerURLs)
+    }
+
+    func isAt(_ others: [String]) -> Bool { urls.contains(where: others.contains) }
+
+    /// Names it for an operator. `state` completes "which …".
+    func described(_ state: String, _ reason: String? = nil) -> String {
+        "\(name), which \(state) (\(urls.joined(separator: ","))\(reason.map { ": " + $0 } ?? ""))"
+    }
+}
+
+/// The members as --members-file or --initial-cluster has them.
+package struct MemberList: Equatable, Sendable {
+    package var peers: [NamedPeer]
+    /// Members compare their files by it. Nil for --initial-cluster, which the cluster does not follow.
+    package var checksum: String?
+
+    package init(peers: [NamedPeer], checksum: String?) { (self.peers, self.checksum) = (peers, checksum) }
+}
+
+/// The table of what each peer has last said. A start, `etcd --check` and a running member judge by it.
+package struct PeerReports: Sendable {
+    /// A running member that has sent a request to this one.
+    package struct Caller: Sendable {
+        package var clusterID: UInt64
+        package var peer: NamedPeer
+        var time: Instant
+    }
+
+    /// The responses of the last round of probes.
+    package var byURL: [String: PeerReport]
+    /// The latest ones, the newest last.
+    package private(set) var callers: [Caller] = []
+
+    /// Beyond this the caller that was heard first is forgotten.
+    private static let callersMax = 16
+
+    package init(_ byURL: [String: PeerReport] = [:]) { self.byURL = byURL }
+
+    /// The most telling response at any of the URLs.
+    package subscript(_ urls: [String]) -> PeerReport {
+        let own = urls.compactMap { byURL[$0] }
+        return own.first { $0.running != nil } ?? own.first { !$0.isSilent } ?? own.first
+            ?? .silent(reason: "it was not asked")
+    }
+
+    package mutating func noteCall(ofCluster id: UInt64, from urls: [String], at now: Instant) {
+        let peer = NamedPeer(name: "a member of cluster \(String(id, radix: 16))", urls: urls)
+        callers.removeAll { $0.peer.urls == urls }
+        callers = callers.suffix(Self.callersMax - 1) + [Caller(clusterID: id, peer: peer, time: now)]
+    }
+
+    /// Says what a peer does, for a member that waits for it.
+    func state(of peer: NamedPeer) -> String {
+        switch self[peer.urls] {
+        case .silent(let reason): peer.described("does not answer", reason)
+        case .waiting(let waiting): peer.described("waits", waiting.awaited.map { "for " + $0 })
+        case .running: peer.described("has data but no leader")
+        }
+    }
+
+    /// Describes those of `peers` that serve another cluster, or another history of this one.
+    package func strangers(among peers: [NamedPeer], to clusterID: UInt64, _ history: History?) -> [String] {
+        peers.compactMap { peer in
+            guard let other = self[peer.urls].running, other.isForeign(to: clusterID, history) else {
+                return nil
+            }
+            return peer.described(
+                other.clusterID == clusterID
+                    ? "has data of another bootstrap or restore"
+                    : "is in \(other.clusterName) and not in \(String(clusterID, radix: 16))")
+        }
+    }
+}

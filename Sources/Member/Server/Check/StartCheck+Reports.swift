@@ -1,0 +1,46 @@
+import DaemonConfiguration
+import Journal
+import MemberCore
+import Raft
+import Store
+import TLS
+
+// Probes the peers as a start and a running member do, and judges their reports by the same rules.
+extension StartCheck {
+    mutating func checkReports(_ survey: DirectorySurvey, _ identity: TLSIdentity?) {
+        let (name, list) = (configuration.member.name, MemberList(configuration))
+        guard let stored = survey.identity else { return checkEmptyStart(list, identity) }
+        let members = survey.members.filter { $0.id != stored.memberID }.map(NamedPeer.init)
+        let listed = list.peers.filter { line in
+            line.name != name && !members.contains { $0.urls == line.urls }
+        }
+        let urls = (members + listed).flatMap(\.urls)
+        let reports = PeerReports(PeerReport.ask(urls, .plain, security: identity, within: patience))
+        let own = configuration.cluster.advertisePeerURLs.map(\.description)
+        // --initial-cluster may be out of date, so a machine in it counts only if it expects this member.
+        let expecting = listed.filter { line in
+            reports[line.urls].running?.members.contains { $0.peerURLs.contains(where: own.contains) } == true
+        }
+        for stranger in reports.strangers(among: members + expecting, to: stored.clusterID, survey.history) {
+            peers.add(
+                .problem,
+                "the data directory is not of the cluster of \(stranger). See \"Two clusters\" in "
+                    + "docs/operating/troubleshooting.md")
+        }
+    }
+
+    private mutating func checkEmptyStart(_ list: MemberList, _ identity: TLSIdentity?) {
+        guard configuration.cluster.initialState == .auto,
+            let own = try? booter(identity).founding(configuration).local
+        else { return }
+        var start = EmptyStart(ticket: .random(in: .min ... .max))
+        let reports = PeerReport.ask(
+            start.urls(as: own, in: list), .confirmation, security: identity, within: patience)
+        start.reports.byURL = reports
+        // Members that do not answer are named with the other findings about the peers.
+        guard reports.values.contains(where: { $0.running != nil }),
+            case .wait(let awaited) = start.decide(as: own, in: list, origin: nil, after: .zero)
+        else { return }
+        peers.add(.warning, "a start waits for \(awaited)")
+    }
+}

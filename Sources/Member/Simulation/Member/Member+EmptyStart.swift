@@ -1,0 +1,85 @@
+import Journal
+import MemberCore
+import Raft
+import Replication
+import Store
+
+/// Drives the daemon's `EmptyStart` for a member that is started with --initial-cluster-state=auto.
+extension Member {
+    /// What a member has in memory while it waits.
+    struct Waiting {
+        var start: EmptyStart
+        let since: Instant
+        /// The responses of the present round.
+        var responses: [String: PeerReport] = [:]
+    }
+
+    private static let origin = "the empty cluster"
+
+    /// Returns the recovery with which the member starts, or nil while it waits. Each call probes one peer,
+    /// so anything can happen between two responses, and between the last one and the decision.
+    func startOrWait() throws(BootError) -> DirectoryRecovery? {
+        var recovery = recovery
+        guard isAutomatic, let list = cluster.list else { return recovery }
+        if waiting == nil { waiting = try beginEmptyStart(recovery).map { Waiting(start: $0, since: now) } }
+        guard var current = waiting.take() else { return recovery }
+        var own = record()
+        own.id = bootstrapID ?? id
+        let unasked = current.start.urls(as: own, in: list).filter { current.responses[$0] == nil }
+        if let url = unasked.randomElement(using: &chance) {
+            current.responses[url] = probe(url)
+            if let peer = cluster.process(at: url), let running = peer.running {
+                peer.supervise(.asked, running)
+            }
+        } else {
+            (current.start.reports.byURL, current.responses) = (current.responses, [:])
+            let decision = current.start.decide(
+                as: own, in: list, origin: Self.origin, after: now - current.since)
+            guard case .wait = decision else {
+                follow(decision)
+                try recovery.endEmptyStart(current.start, by: decision)
+                return recovery
+            }
+        }
+        waiting = current
+        plan(.start(member: place), in: chance.between(1_000, 100_000))
+        return nil
+    }
+
+    private func beginEmptyStart(_ recovery: DirectoryRecovery) throws(BootError) -> EmptyStart? {
+        // The id that comes of the ticket has to lead to this member (`place(of:)`).
+        let ticket = (chance.next() | 1) << 32 | Member.id(of: place).rawValue
+        if let start = try recovery.beginEmptyStart(newTicket: ticket) { return start }
+        guard !isForced, let logged = recovery.loggedIdentity?.memberID,
+            cluster.members.contains(where: {
+                !$0.isLeftOut && $0.running?.membership.isRemoved(logged) == true
+            })
+        else { return nil }
+        return try recovery.beginStartAfterRemoval(newTicket: ticket)
+    }
+
+    private func follow(_ decision: EmptyStart.Decision) {
+        cluster.note("member \(place) decides: \(decision)")
+        let referee = cluster.referee
+        guard case .join(let identity, _) = decision else {
+            referee.expect(bootstrapID != nil, "member \(place) bootstraps a second cluster")
+            referee.expect(
+                !hasForgottenLeader, "member \(place) founds again, although it has lost its promises")
+            return id = bootstrapID ?? id
+        }
+        referee.expect(!holdsLastCopy, "member \(place) drops the last copy of acknowledged writes")
+        referee.expect(
+            !cluster.members.contains { $0.running != nil && $0.id == identity.memberID },
+            "two processes run under the id \(identity.memberID.hex)")
+        (id, wasDamaged) = (identity.memberID, true)
+    }
+
+    /// Takes the member down, and gives it an empty volume.
+    func loseVolume() throws(DiskError) {
+        cluster.note("member \(place) loses its volume")
+        if running?.replica.status.leader != nil { hasForgottenLeader = true }
+        die(.powerless)
+        (isHeld, wasDamaged, holdsLastCopy, isLeftOut) = (true, true, false, false)
+        try replaceFiles(by: DirectoryCopy())
+    }
+}
