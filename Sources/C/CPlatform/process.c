@@ -2,7 +2,10 @@
 #include "process.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -26,7 +29,18 @@ const char *platform_environment(size_t index) { return environ ? environ[index]
 
 int platform_open_unnamed(const char *directory) {
   int descriptor = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-  return descriptor >= 0 ? descriptor : -errno;
+  if (descriptor >= 0) return descriptor;
+  // Linux before 3.11 answers EISDIR, and a file system without O_TMPFILE EOPNOTSUPP. The file then has a
+  // name for a moment, so a crash can leave it behind, but empty.
+  if (errno != EISDIR && errno != EOPNOTSUPP) return -errno;
+  char path[PATH_MAX];
+  if (snprintf(path, sizeof path, "%s/unnamed.XXXXXX", directory) >= (int)sizeof path) return -ENAMETOOLONG;
+  descriptor = mkostemp(path, O_CLOEXEC);
+  if (descriptor < 0) return -errno;
+  if (unlink(path) == 0) return descriptor;
+  int error = errno;
+  close(descriptor);
+  return -error;
 }
 
 static int fill_and_seal(int file, const char *bytes, size_t count) {

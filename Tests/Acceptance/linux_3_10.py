@@ -1,0 +1,44 @@
+"""linux_3_10.py PROGRAM ARGUMENT…: runs a program for amd64 without what Linux got after 3.10.
+
+A seccomp filter gives the errors that such a kernel gives. Source: seccomp(2).
+"""
+
+import ctypes
+import errno
+import os
+import struct
+import sys
+
+LOAD, IF_EQUAL, IF_ABOVE, IF_ANY_BIT, RETURN = 0x20, 0x15, 0x25, 0x45, 0x06
+ALLOW, FAIL = 0x7FFF0000, 0x00050000
+OPEN, MADVISE, FCNTL, OPENAT, FINIT_MODULE = 2, 28, 72, 257, 313
+PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER = 22, 38, 2
+
+
+def instruction(code: int, value: int, skip_otherwise: int = 0) -> bytes:
+    return struct.pack("HBBI", code, 0, skip_otherwise, value)
+
+
+def refuse(call: int, argument: int, test: int, value: int, error: int) -> bytes:
+    """Fails a call if the low half of one of its arguments passes a test."""
+    return b"".join([
+        instruction(LOAD, 0), instruction(IF_EQUAL, call, 3), instruction(LOAD, 16 + 8 * argument),
+        instruction(test, value, 1), instruction(RETURN, FAIL | error)])
+
+
+TMPFILE = os.O_TMPFILE & ~os.O_DIRECTORY
+FILTER = b"".join([
+    instruction(LOAD, 0), instruction(IF_ABOVE, FINIT_MODULE, 1), instruction(RETURN, FAIL | errno.ENOSYS),
+    refuse(OPEN, 1, IF_ANY_BIT, TMPFILE, errno.EISDIR), refuse(OPENAT, 2, IF_ANY_BIT, TMPFILE, errno.EISDIR),
+    # F_OFD_GETLK, F_OFD_SETLK, F_OFD_SETLKW, F_ADD_SEALS.
+    *(refuse(FCNTL, 1, IF_EQUAL, command, errno.EINVAL) for command in (36, 37, 38, 1033)),
+    # MADV_FREE, and MADV_WIPEONFORK up to MADV_COLLAPSE.
+    *(refuse(MADVISE, 2, IF_EQUAL, advice, errno.EINVAL) for advice in (8, *range(18, 26))),
+    instruction(RETURN, ALLOW)])
+
+instructions = ctypes.create_string_buffer(FILTER)
+program = struct.pack("HP", len(FILTER) // 8, ctypes.addressof(instructions))
+prctl = ctypes.CDLL(None).prctl
+if prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) or prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, program):
+    sys.exit("the filter was refused")
+os.execv(sys.argv[1], sys.argv[1:])
