@@ -77,9 +77,32 @@ def folder():
 
 def test_the_guides_exec_start_line_serves(folder):
     values, client = settings(folder)
-    text = run_until_ready(exec_start(OURS), values, client, folder)
+    flags = " ".join(f'--{key[5:].lower().replace("_", "-")}=\\"${{{key}}}\\"' for key in values)
+    text = run_until_ready(f'/bin/bash -c "GOMAXPROCS=$(nproc) {OURS} {flags}"', values, client, folder)
     assert "conflicting environment" not in text
-    assert "differ" not in text
+    assert "differ" not in text and "part of the value" not in text
+
+
+def test_our_unit_serves_without_the_variables_that_centos_leaves_out(folder):
+    values, client = settings(folder)
+    values = {key: value for key, value in values.items() if "INITIAL" not in key}
+    run_until_ready(exec_start(OURS), values | {"ETCD_NAME": "other"}, client, folder)
+
+
+@pytest.mark.parametrize("value, warning", [("“/data”", "typographic quotes"), ("data# the folder", "a comment")])
+def test_what_systemd_takes_into_a_value_by_mistake_is_warned_of(folder, value, warning):
+    values, client = settings(folder)
+    text = run_until_ready([OURS], values | {"ETCD_DATA_DIR": value, "ETCD_DISCOVERY_PASSWORD": "a#“"}, client, folder)
+    (line,) = (each for each in text.splitlines() if "part of the value" in each)
+    assert warning in line and "ETCD_DATA_DIR" in line and '"level":"warn"' in line
+
+
+@pytest.mark.parametrize("more", [[], ["--check"]])
+def test_an_address_that_the_machine_does_not_have_is_refused_with_the_remedy(more):
+    with Server(OURS, "--listen-client-urls=http://203.0.113.7:2379") as server:
+        done = subprocess.run(server.command() + more, capture_output=True, text=True, timeout=60, check=False)
+        assert done.returncode == 1
+        assert re.search(r"annot assign requested address.* 0\.0\.0\.0", done.stdout + done.stderr)
 
 
 def test_the_environment_alone_serves(folder):

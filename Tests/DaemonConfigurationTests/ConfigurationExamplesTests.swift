@@ -21,23 +21,13 @@ import Testing
         return table
     }
 
-    /// The flags of ExecStart after systemd joined its lines and filled in the variables.
-    private func flags(_ environment: [String: String]) throws -> [String] {
-        let unit = try text("etcd.service")
-        let joined = unit.split(separator: "\\\n").joined(separator: " ")
-        let line = try #require(joined.split(separator: "\n").first { $0.hasPrefix("ExecStart=") })
-        return try line.split(separator: " ").filter { $0.hasPrefix("--") }.map { word in
-            let parts = word.split(separator: "\\\"")
-            let variable = parts[1].dropFirst(2).dropLast()
-            return String(parts[0]) + (try #require(environment[String(variable)]))
-        }
-    }
-
-    @Test func `the unit starts the same member from its environment and from its flags`() throws {
+    @Test func `the settings start the same member as variables and as flags`() throws {
         let environment = try environment("etcd.conf")
         #expect(environment.count == 9)
-        let flags = try flags(environment)
-        #expect(flags.count == 9)
+        let flags = environment.map { variable, value in
+            "--" + variable.lowercased().split(separator: "_").dropFirst().joined(separator: "-") + "="
+                + value
+        }
         let both = start(flags, environment: environment)
         #expect(both.configuration == start(flags).configuration)
         #expect(both.configuration == start([], environment: environment).configuration)

@@ -23,6 +23,9 @@ enum EnvironmentReader {
             let variable = Flag.variable(name)
             known.insert(variable)
             guard let value = environment[variable], !value.isEmpty else { continue }
+            if let slip = slip(in: value, ofFlag: name) {
+                notices.append(.warning(slip, ("environment-variable", variable)))
+            }
             if fromCommandLine.contains(flag.name) {
                 if differs(value, from: collected.words[flag.name] ?? "", of: flag) {
                     shadowed.append(variable)
@@ -51,6 +54,16 @@ enum EnvironmentReader {
             notices.append(
                 .warning("unrecognized environment variable", ("environment-variable", variable)))
         }
+    }
+
+    /// What systemd has probably taken into a value against the intention of the file's author.
+    private static func slip(in value: String, ofFlag name: String) -> String? {
+        guard Secrets.hidden(in: value, ofFlag: name) == value else { return nil }
+        if value.contains(where: "“”„‘’".contains) {
+            return "typographic quotes are part of the value; write \" in their place"
+        }
+        return value.contains("#")
+            ? "# and what follows are part of the value; give a comment its own line" : nil
     }
 
     /// Whether two words give the flag different values (`1s` and `1000ms` do not); a word that cannot

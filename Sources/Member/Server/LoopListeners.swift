@@ -1,4 +1,5 @@
 import DaemonConfiguration
+import Glibc
 import HTTP
 import Logging
 import MemberCore
@@ -23,6 +24,10 @@ struct Sockets: Sendable {
         let takesPlain: Bool
         let takesTLS: Bool
     }
+
+    /// The public address of a cloud's machine is usually not on any of its interfaces.
+    static let addressAdvice =
+        "Use an address of this machine, or 0.0.0.0 for all; a public address belongs in the advertised URLs"
 
     /// Binds the sockets for all URLs of the configuration.
     init(_ listeners: ServerConfiguration.Listeners) throws(BootError) {
@@ -59,6 +64,8 @@ struct Sockets: Sendable {
 
 private func describe(_ error: NetError) -> String {
     switch error {
+    case .system(let call, EADDRNOTAVAIL):
+        "\(call): \(text(of: EADDRNOTAVAIL).lowercasedFirst). \(Sockets.addressAdvice)"
     case .system(let call, let number): "\(call): \(text(of: number).lowercasedFirst)"
     default: "\(error)"
     }

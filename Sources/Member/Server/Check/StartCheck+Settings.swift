@@ -59,7 +59,7 @@ extension StartCheck {
         for (flag, urls) in lists {
             for url in urls where !url.scheme.isSocketFile {
                 do throws(NetError) { _ = try ListeningSocket(.tcp(host: url.systemHost, port: 0)) } catch {
-                    addresses.add(.problem, "--\(flag): \(url): \(error). Use an address of this machine")
+                    addresses.add(.problem, "--\(flag): \(url): \(error). \(Sockets.addressAdvice)")
                 }
             }
         }
