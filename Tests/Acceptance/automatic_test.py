@@ -259,6 +259,51 @@ def test_an_archive_is_restored_once_when_all_are_empty_and_agree(tmp_path):
         assert [values(each) for each in cluster.members] == [[b"chosen"]] * 3
 
 
+def test_members_restore_a_snapshot_of_etcd_if_all_have_the_same_whole_file(tmp_path):
+    with Server(REAL) as source:
+        source.start()
+        for name in ("other", "chosen"):
+            source.etcdctl("put", "k", name)
+            assert source.etcdctl("snapshot", "save", tmp_path / name)[0] == 0
+    (given := tmp_path / "given").write_bytes((tmp_path / "chosen").read_bytes()[:-1])
+    with unstarted(AutomaticCluster(*QUICK)) as cluster:
+        first, _, third = cluster.members
+        for each, name in zip(cluster.members, ("given", "chosen", "other"), strict=True):
+            each.flags.append(f"--restore-from={tmp_path / name}")
+            each.start(wait=False)
+        first.logged("is no file of `snapshot save`")
+        shutil.copy(tmp_path / "chosen", given)
+        first.logged("m3, which would found")
+        third.stop()
+        third.flags[-1] = f"--restore-from={given}"
+        start(cluster.members)
+        assert [values(each) for each in cluster.members] == [[b"chosen"]] * 3
+        assert put(first, b"later") > 1_000_000_000
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_the_data_of_etcd_is_left_alone_if_the_list_has_its_members_elsewhere(size, tmp_path):
+    with Cluster(*QUICK, size=size, binary=REAL) as cluster:
+        member = cluster.members[0]
+        put(member, b"kept")
+        for each in cluster.members:
+            each.kill()
+        listed = tmp_path / "members"
+        listed.write_text("".join(f"m{n}=http://127.0.0.1:{port}\n" for n, port in enumerate(free_ports(3), 1)))
+        command = [OURS, *member.command()[1:], "--initial-cluster-state=auto", f"--members-file={listed}"]
+        for more in ([], ["--check"]):
+            done = subprocess.run(command + more, check=False, capture_output=True, text=True, timeout=60)
+            assert done.returncode == 1 and "--members-file has none of them" in done.stdout + done.stderr
+        start(cluster.members)
+        assert values(member) == [b"kept"]
+        for each in cluster.members:
+            each.kill()
+            # A restart does not read this flag, so it may be out of date.
+            each.binary, each.initial = OURS, listed.read_text().strip().replace("\n", ",")
+        start(cluster.members)
+        assert values(member) == [b"kept"]
+
+
 def test_without_its_archive_a_member_founds_nothing_and_data_that_appears_is_left_alone(tmp_path):
     with AutomaticCluster(size=1) as cluster:
         (member,) = cluster.members

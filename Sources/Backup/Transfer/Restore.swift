@@ -86,6 +86,11 @@ package struct Restore {
     package func run() throws(TransferError) -> RestoreReport {
         guard isEmptyOrAbsent(plan.dataDirectory) else { throw .directoryNotEmpty(plan.dataDirectory) }
         if unsafe access(plan.wal, F_OK) == 0 { throw .logDirectoryExists(plan.wal) }
+        return try runInPreparedDirectory()
+    }
+
+    /// The directory may have other files, but no log and no state.
+    package func runInPreparedDirectory() throws(TransferError) -> RestoreReport {
         var report = RestoreReport()
         let environment = try writeDatabase(&report)
         if isDirectory(plan.source), isDirectory(plan.source + "/member/wal") {

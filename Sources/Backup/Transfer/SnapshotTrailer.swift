@@ -9,8 +9,9 @@ package enum SnapshotTrailer {
     /// Whether a file of this many bytes has one.
     package static func isPresent(fileSize: UInt64) -> Bool { fileSize % 512 == size && fileSize > size }
 
-    /// Throws unless the file has a trailer and it is right. `progress` gets the bytes read so far.
-    package static func verify(_ path: String, progress: (UInt64) -> Void) throws(TransferError) {
+    /// Returns the trailer, and throws unless it is there and right. `progress` gets the bytes read so far.
+    @discardableResult
+    package static func verify(_ path: String, progress: (UInt64) -> Void) throws(TransferError) -> [UInt8] {
         let disk = SystemDisk()
         var (stored, found) = ([UInt8](), [UInt8]())
         do throws(DiskError) {
@@ -26,6 +27,7 @@ package enum SnapshotTrailer {
         }
         guard !found.isEmpty else { throw .hashMissing }
         guard stored == found else { throw .hashMismatch(expected: stored, found: found) }
+        return found
     }
 
     /// SHA-256 of the first bytes of a file.

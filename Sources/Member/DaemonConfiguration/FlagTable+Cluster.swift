@@ -13,6 +13,9 @@ extension FlagTable {
             "members-file", .string(\.configuration.cluster.membersFile),
             "File in place of --initial-cluster; the cluster grows and shrinks with it."),
         Flag(
+            "shutdown-quorum-timeout", .duration(\.configuration.cluster.shutdownQuorumTimeout),
+            "How long a member goes on serving after SIGTERM while the quorum needs it."),
+        Flag(
             "initial-cluster-token", .string(\.configuration.cluster.token),
             "Word that keeps clusters with equal members apart."),
         Flag(

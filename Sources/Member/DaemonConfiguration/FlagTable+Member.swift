@@ -104,7 +104,7 @@ extension FlagTable {
             "Size of this member's files in the archive above which the oldest go (0: no limit)."),
         Flag(
             "restore-from", .string(\.configuration.archive.restoreSource),
-            "Archive that is restored if no member has data (with --initial-cluster-state=auto)."),
+            "Archive or snapshot file to restore if no member has data (--initial-cluster-state=auto)."),
         Flag(
             "restore-to", .string(\.configuration.archive.restoreTarget),
             "Revision or time to which that archive is restored (empty: the newest)."),

@@ -62,6 +62,8 @@ extension ServerConfiguration {
         package var initialState = InitialState.new
         /// `--members-file`. `initialCluster` is what it had at the start.
         package var membersFile = ""
+        /// `--shutdown-quorum-timeout`.
+        package var shutdownQuorumTimeout = Duration.zero
         /// `--initial-cluster-token`; part of the cluster and member ids.
         package var token = "etcd-cluster"
         /// `--force-new-cluster`.

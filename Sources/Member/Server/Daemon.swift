@@ -70,6 +70,7 @@ package enum Daemon {
                 let name = Signals.name(number)
                 logger.info("received signal; shutting down", metadata: ["signal": "\(name)"])
             }
+            if number == SIGTERM { member.departure.wait() }
             member.stop()
             logger.info("closed etcd server", metadata: ["name": "\(configuration.member.name)"])
             daemonLog.flush()

@@ -7,12 +7,15 @@ import Raft
 import Transfer
 import Wire
 
-/// The moment of an archive with which members found their cluster (--restore-from, --restore-to).
+/// The moment of an archive, or the snapshot file, with which members found their cluster
+/// (--restore-from, --restore-to).
 struct FoundingRestore {
     private let source: String
     private let target: Target
     /// It is chosen once, because members that have restored it already may archive into the same folder.
     private var route: Route?
+    /// The SHA-256 of a snapshot file, once that is verified.
+    private var digest: [UInt8]?
     /// Why the last search has found no route.
     private(set) var failure: String?
     private var searchDue = MonotonicTime.now()
@@ -40,6 +43,7 @@ struct FoundingRestore {
 
     /// A text that is equal on members that would restore the same state. Nil until a search has succeeded.
     var moment: String? {
+        if let digest { return "the snapshot with SHA-256 \(String(decoding: digest.base64, as: UTF8.self))" }
         guard let last = route?.last else { return nil }
         let revision = if case .revision(let revision) = target { revision } else { last.revision }
         return "revision \(revision) (archived up to index \(last.index.rawValue) at \(last.time))"
@@ -47,27 +51,41 @@ struct FoundingRestore {
 
     /// Looks for the moment and verifies its files, unless that is done or has just failed.
     mutating func search() {
-        guard route == nil, MonotonicTime.now() >= searchDue else { return }
+        guard moment == nil, MonotonicTime.now() >= searchDue else { return }
+        defer { searchDue = .now() + Self.searchPause }
+        guard let catalog = Catalog.of(source) else { return verifySnapshot() }
         do throws(ArchiveError) {
-            route = try Catalog.of(source)?.route(to: target)
-            failure = route == nil ? "--restore-from: \(source) holds no archive that can be read" : nil
+            (route, failure) = (try catalog.route(to: target), nil)
         } catch {
             failure = "--restore-from: \(error)"
         }
-        searchDue = .now() + Self.searchPause
+    }
+
+    private mutating func verifySnapshot() {
+        failure = "--restore-from: \(source) holds no archive that can be read"
+        guard target == .newest else { return }
+        do throws(TransferError) {
+            (digest, failure) = (try SnapshotTrailer.verify(source) { _ in }, nil)
+        } catch {
+            failure? += ", and is no file of `snapshot save`: \(error)"
+        }
     }
 
     func run(_ founding: Founding, in directory: DataDirectory, logger: Logger) throws(BootError) {
-        guard let route else { fatalError("A cluster is to be restored from a moment that was not found.") }
+        if moment == nil { fatalError("A cluster is to be restored from a moment that was not found.") }
         var plan = RestorePlan(
             source: source, dataDirectory: directory.root, members: founding.founders,
             localID: founding.localID)
         (plan.target, plan.walDirectory, plan.bumpRevision) = (target, directory.wal, Self.revisionBump)
         do throws(TransferError) {
-            let report = try Restore(plan).run(along: route)
+            let restore = Restore(plan)
+            let report =
+                if let route { try restore.run(along: route) } else { try restore.runInPreparedDirectory() }
             logger.info(
-                "restored the archive",
-                metadata: ["path": "\(route.folder)", "revision": .stringConvertible(report.revision)])
+                route == nil ? "restored the snapshot" : "restored the archive",
+                metadata: [
+                    "path": "\(route?.folder ?? source)", "revision": .stringConvertible(report.revision),
+                ])
         } catch {
             throw .database("cannot restore \(source): \(error)")
         }

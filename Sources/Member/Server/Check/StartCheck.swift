@@ -81,6 +81,11 @@ struct StartCheck {
         checkSpace(for: survey)
         let cluster = findCluster(survey, identity)
         checkNames(cluster)
+        if let survey, case .etcd = survey.content {
+            do throws(BootError) { try refuseMisplaced(survey, identity) } catch {
+                peers.add(.problem, "\(error)")
+            }
+        }
         var isAccepted = false
         if security == nil {
             peers.add(.problem, "they cannot be asked until the certificates can be read")
@@ -104,6 +109,7 @@ struct StartCheck {
         }
         let survey = try check.booter().recovery.survey()
         guard case .etcd = survey.content else { return }
+        try check.refuseMisplaced(survey, security.calling?.identity)
         var cluster = check.storedCluster(survey)
         if configuration.cluster.forceNewCluster { cluster.others = [] }
         if !cluster.others.isEmpty { check.checkNames(cluster) }

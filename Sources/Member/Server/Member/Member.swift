@@ -73,7 +73,7 @@ final class Member: Sendable {
                 interval: configuration.storage.batchInterval, limit: configuration.storage.batchLimit),
             requestTimeout: configuration.requestTimeout)
         upkeep = Upkeep(
-            configuration, folder: directory.snapshots, charter: charter, sizes: links.sizes,
+            configuration, folder: directory.snapshots, charter: charter, links: links,
             logger: log.logger)
         progress = HealingProgress(
             isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
@@ -321,6 +321,12 @@ final class Member: Sendable {
         while links.status.engineStatus.leader == localID, MonotonicTime.now() < deadline {
             bell.wait(timeout: .milliseconds(5))
         }
+    }
+
+    var departure: Departure {
+        Departure(
+            configuration: configuration, membership: store.membership, links: links, upkeep: upkeep,
+            ending: ending, security: security.calling?.identity, logger: telemetry.logger)
     }
 
     /// Lets requests in flight finish, writes everything to the disk, and joins all threads.

@@ -16,6 +16,9 @@ struct PeerReport {
     var isReclaiming = false
     /// The checksum of the list in its --members-file.
     var listChecksum: String?
+    var departure = Departure.Stage.staying
+    /// The members that it has called with success; none while it heals. Nil if it does not tell.
+    var reached: Set<MemberID>?
 
     /// The value of the header that asks for a report.
     struct Question: Equatable {
@@ -39,6 +42,7 @@ struct PeerReport {
     private enum Name {
         static let report = "X-Report", charter = "X-Charter", list = "X-Members-File"
         static let ticket = "X-Ticket", member = "X-Name", origin = "X-Origin"
+        static let reached = "X-Reached"
     }
 
     static let path = "/members"
@@ -65,10 +69,15 @@ struct PeerReport {
         let facts = [
             ("running", true), ("confirmed", view?.isConfirmed == true), ("removed", hasRemovedAsker),
             ("room", hasRoom), ("reclaiming", isReclaiming),
+            ("stopping", departure == .waiting), ("going", departure == .going),
         ]
         return Self.present([
             (Name.report, facts.filter(\.1).map(\.0).joined(separator: " ")),
             (Name.charter, view?.charter?.text), (Name.list, listChecksum),
+            (
+                Name.reached,
+                reached.map { $0.isEmpty ? "none" : $0.map(\.hex).sorted().joined(separator: " ") }
+            ),
         ])
     }
 
@@ -95,6 +104,10 @@ extension PeerReport {
                     charter: field(Name.charter).flatMap { Charter($0) }))
             (hasRemovedAsker, hasRoom) = (facts.contains("removed"), facts.contains("room"))
             (isReclaiming, listChecksum) = (facts.contains("reclaiming"), field(Name.list))
+            departure = facts.contains("going") ? .going : facts.contains("stopping") ? .waiting : .staying
+            reached = field(Name.reached).map {
+                Set($0.split(separator: " ").compactMap { MemberID(hex: $0) })
+            }
         } else if let ticket = field(Name.ticket).flatMap({ UInt64($0, radix: 16) }),
             let bytes = field(Name.member).flatMap({ [UInt8](base64: Array($0.utf8)) })
         {

@@ -40,7 +40,9 @@ struct ResizePlan {
         let report = { (urls: [String]) in PeerReport.best(of: urls, in: reports) }
         let running = others.filter { report($0.peerURLs).view != nil }
         // The file reaches the members at different times, and the next leader must not undo a change.
-        if let other = running.first(where: { report($0.peerURLs).listChecksum != checksum }) {
+        // A pod that is stopping gets no new file, and its member hands the leadership on.
+        let staying = running.filter { report($0.peerURLs).departure == .staying }
+        if let other = staying.first(where: { report($0.peerURLs).listChecksum != checksum }) {
             return .wait("member \(other.isStarted ? other.name : other.id.hex) to have the same list")
         }
         let voters = running.filter { !$0.isLearner }

@@ -20,10 +20,11 @@ final class Upkeep: Sendable {
 
     /// Set from before this member asks whether another one reclaims, until it has given up or is done.
     let isReclaiming = Atomic(false)
+    let departure = Atomic(Departure.Stage.staying)
     private let configuration: ServerConfiguration
     private let folder: String
     private let charter: Charter?
-    private let sizes: BackendSizes
+    private let links: MemberLinks
     private let logger: Logger
     private let state = Mutex(State())
 
@@ -32,17 +33,17 @@ final class Upkeep: Sendable {
 
     /// `folder` is that of the database.
     init(
-        _ configuration: ServerConfiguration, folder: String, charter: Charter?, sizes: BackendSizes,
+        _ configuration: ServerConfiguration, folder: String, charter: Charter?, links: MemberLinks,
         logger: Logger
     ) {
         (self.configuration, self.folder, self.charter) = (configuration, folder, charter)
-        (self.sizes, self.logger) = (sizes, logger)
+        (self.links, self.logger) = (links, logger)
     }
 
     /// Nil unless the last two looks have found the same list, which a file that is being written has not.
     var listed: InitialCluster? { state.withLock { $0.listed } }
     var isReclaimDue: Bool { state.withLock { $0.verdict == .reclaim } }
-    var policy: ReclaimPolicy { ReclaimPolicy(sizes.current, quota: configuration.storage.quotaBytes) }
+    var policy: ReclaimPolicy { ReclaimPolicy(links.sizes.current, quota: configuration.storage.quotaBytes) }
 
     /// Only the housekeeper calls this.
     func look(at now: MonotonicTime) {
@@ -87,7 +88,9 @@ final class Upkeep: Sendable {
         }
         return PeerReport(
             answer: .running(view), hasRemovedAsker: isRemoved, hasRoom: policy.hasRoom,
-            isReclaiming: isReclaiming.load(ordering: .relaxed), listChecksum: listed?.checksum)
+            isReclaiming: isReclaiming.load(ordering: .relaxed), listChecksum: listed?.checksum,
+            departure: departure.load(ordering: .sequentiallyConsistent),
+            reached: links.status.standing.healing == nil ? Set(links.engine.activePeers.keys) : [])
     }
 }
 

@@ -1,0 +1,63 @@
+import MemberCore
+import Raft
+import Store
+
+/// Judges by the reports of the other voters whether they have a quorum without this member.
+struct DeparturePlan {
+    enum Verdict: Equatable {
+        case spare
+        /// `isHopeful` is false if no member stays, or if the cluster is too small to spare one.
+        case needed(awaited: String, isHopeful: Bool)
+    }
+
+    private let local: ClusterMember
+    private let others: [ClusterMember]
+
+    /// Nil for a learner, and for the only voter.
+    init?(members: [ClusterMember], localID: MemberID) {
+        let voters = members.filter { !$0.isLearner }
+        guard voters.count > 1, let local = voters.first(where: { $0.id == localID }) else { return nil }
+        self.local = local
+        others = voters.filter { $0.id != localID }
+    }
+
+    /// The URLs whose reports are needed.
+    var urls: [String] { others.flatMap(\.peerURLs) }
+
+    private var quorum: Int { (others.count + 1) / 2 + 1 }
+
+    /// A voter that works and is not stopping.
+    func heir(_ reports: [String: PeerReport]) -> MemberID? {
+        working(reports).first { $0.report.departure == .staying }?.member.id
+    }
+
+    func verdict(_ reports: [String: PeerReport]) -> Verdict {
+        // The lowest name goes first. A StatefulSet that shrinks keeps that pod, which has to return with the
+        // new list before the others can be removed.
+        let remaining = working(reports).filter { member, report in
+            report.departure == .staying || report.departure == .waiting && member.name > local.name
+        }
+        // A member that has a new address is not reached until the caches of the DNS have expired.
+        let connected = remaining.filter { member, report in
+            let reached = remaining.map(\.member.id).filter { report.reached?.contains($0) ?? true }
+            return Set(reached + [member.id]).count >= quorum
+        }
+        if connected.count >= quorum { return .spare }
+        let isHopeful = others.count >= quorum && heir(reports) != nil
+        let absent = others.filter { other in !remaining.contains { $0.member.id == other.id } }
+        let awaited =
+            if others.count < quorum {
+                "its removal, as one of two voters"
+            } else if remaining.count < quorum {
+                absent.map { $0.isStarted ? $0.name : $0.id.hex }.sorted().joined(separator: ", ")
+            } else {
+                "the others to reach each other"
+            }
+        return .needed(awaited: awaited, isHopeful: isHopeful)
+    }
+
+    private func working(_ reports: [String: PeerReport]) -> [(member: ClusterMember, report: PeerReport)] {
+        others.map { (member: $0, report: PeerReport.best(of: $0.peerURLs, in: reports)) }
+            .filter { $0.report.view?.isConfirmed == true && $0.report.reached != [] }
+    }
+}

@@ -1,0 +1,50 @@
+import MemberCore
+import Raft
+import Store
+import Testing
+
+@testable import Server
+
+/// The members are named by their numbers, and member 2 wants to stop.
+@Suite struct DeparturePlanTests {
+    private func plan(voters: UInt64, learner: UInt64? = nil) -> DeparturePlan? {
+        let members = (1...voters + (learner == nil ? 0 : 1)).map {
+            ClusterMember(id: MemberID($0), peerURLs: ["\($0)"], isLearner: $0 == learner, name: "\($0)")
+        }
+        return DeparturePlan(members: members, localID: MemberID(2))
+    }
+
+    private func report(_ stage: Departure.Stage = .staying, reached: [UInt64]? = nil) -> PeerReport {
+        let view = Arrival.View(clusterID: 1, members: [], isConfirmed: true, charter: nil)
+        return PeerReport(
+            answer: .running(view), departure: stage, reached: reached.map { Set($0.map { MemberID($0) }) })
+    }
+
+    @Test func `five voters spare two but not three`() {
+        var reports = ["1": report(), "3": report(), "4": report()]
+        #expect(plan(voters: 5)?.verdict(reports) == .spare)
+        reports["4"] = report(.going)
+        #expect(plan(voters: 5)?.verdict(reports) == .needed(awaited: "4, 5", isHopeful: true))
+    }
+
+    @Test func `of the members that wait the lowest name goes first`() {
+        #expect(plan(voters: 3)?.verdict(["1": report(), "3": report(.waiting)]) == .spare)
+        let reports = ["1": report(.waiting), "3": report(.waiting)]
+        #expect(plan(voters: 3)?.verdict(reports) == .needed(awaited: "1", isHopeful: false))
+    }
+
+    @Test func `a member that heals, or that the other does not reach, makes no quorum`() {
+        func verdict(_ first: [UInt64], _ third: [UInt64]) -> DeparturePlan.Verdict? {
+            plan(voters: 3)?.verdict(["1": report(reached: first), "3": report(reached: third)])
+        }
+        #expect(verdict([3], [1]) == .spare)
+        #expect(verdict([2, 3], []) == .needed(awaited: "3", isHopeful: true))
+        #expect(verdict([2], [1, 2]) == .needed(awaited: "the others to reach each other", isHopeful: true))
+    }
+
+    @Test func `a learner is never needed, and does not stand in for a voter`() {
+        #expect(plan(voters: 3, learner: 2) == nil)
+        let verdict = plan(voters: 2, learner: 3)?.verdict(["1": report(), "3": report()])
+        #expect(verdict == .needed(awaited: "its removal, as one of two voters", isHopeful: false))
+    }
+}
