@@ -51,10 +51,13 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd
 spec:
+  type: ClusterIP
   selector:
     app.kubernetes.io/name: etcd
   ports:
-    - {name: client, port: 2379}
+    - name: client
+      port: 2379
+      targetPort: 2379
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -67,7 +70,6 @@ spec:
   replicas: 3
   # The first member would never be ready alone.
   podManagementPolicy: Parallel
-  # The others must have learnt the new address of a pod before the next one stops.
   minReadySeconds: 35
   selector:
     matchLabels:
@@ -82,6 +84,8 @@ spec:
       # Otherwise the services become variables named ETCD_…, which are the server's settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
+      # The controller stops pods whatever state the others are in, so a member waits until it can be spared.
+      terminationGracePeriodSeconds: 86400
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -130,22 +134,31 @@ spec:
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            # As a variable, this does not keep an earlier image from starting.
+            - {name: ETCD_SHUTDOWN_QUORUM_TIMEOUT, value: 86370s}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
-          # A member may wait for the others, or restore, for a day before it is restarted.
-          startupProbe:
-            httpGet: {path: /livez, port: metrics}
-            periodSeconds: 2
-            failureThreshold: 43200
           livenessProbe:
-            httpGet: {path: /livez, port: metrics}
+            httpGet:
+              path: /livez
+              port: metrics
+            terminationGracePeriodSeconds: 30
             timeoutSeconds: 10
           readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
+            httpGet:
+              path: /readyz
+              port: metrics
             periodSeconds: 2
             timeoutSeconds: 10
+          startupProbe:
+            failureThreshold: 43200
+            httpGet:
+              path: /livez
+              port: metrics
+            periodSeconds: 2
+            terminationGracePeriodSeconds: 30
           resources:
             requests:
               cpu: 100m

@@ -17,6 +17,7 @@ from machine import patiently
 from node import OUTSIDE, initialise, load_image, prepared, serve_applications
 from rpc import Client, message, outcome
 from s3 import rclone_conf, serve_command
+from servers import REAL, Server
 from shipped import examples, running
 
 pytestmark = pytest.mark.release
@@ -28,9 +29,9 @@ UNPACK = "tar --extract --file swift-etcd-v*.tar.gz --strip-components=2 --wildc
 class Service:
     """The members as an application reaches them, at the address of the client service."""
 
-    def __init__(self, node, credentials=None):
+    def __init__(self, node, credentials=None, name="etcd-client"):
         self.node, self.credentials = node, credentials
-        self.endpoint = node("kubectl get service etcd-client --output jsonpath={.spec.clusterIP}") + ":2379"
+        self.endpoint = node(f"kubectl get service {name} --output jsonpath={{.spec.clusterIP}}") + ":2379"
 
     def client(self):
         options = ("grpc.ssl_target_name_override", "etcd-client.default.svc"), ("grpc.use_local_subchannel_pool", 1)
@@ -116,8 +117,31 @@ def grow_and_shrink(service, _):
         service.wait_until_available(size)
     assert service.node(pods) == before
     assert credentials(service.node, "etcd-client-tls") == service.credentials
-    for value, refusal in (("replicas=1", "2 of the 3 members must stay"), ("tls.peers=false", "cannot be changed")):
+    for value, refusal in (("headlessService.name=other", "must stay etcd"), ("tls.peers=false", "cannot be changed")):
         assert refusal in service.node(f"! helm upgrade etcd ./chart --values values.yaml --set {value} 2>&1")
+
+
+def renew_certificates(service, _):
+    node, roles = service.node, ("peer", "server", "client")
+
+    def save(age):
+        for role in roles:
+            authority, _, certificate = credentials(node, f"etcd-{role}-tls")
+            node.write(f"{age}-{role}.ca", authority.decode())
+            node.write(f"{age}-{role}.crt", certificate.decode())
+
+    save("old")
+    node("kubectl delete secret etcd-{peer,server,client,gateway}-tls")
+    apply(node)
+    save("new")
+    for role in roles:
+        for kind in ("ca", "crt"):
+            old, new = (
+                node(f"openssl x509 -noout -enddate -dateopt iso_8601 <{age}-{role}.{kind}") for age in ("old", "new"))
+            assert old < new
+        node(f"openssl verify -trusted old-{role}.ca new-{role}.crt")
+        node(f"openssl verify -trusted new-{role}.ca old-{role}.crt")
+    service.credentials = credentials(node, "etcd-client-tls")
 
 
 def fill_and_empty(service, writers):
@@ -151,7 +175,7 @@ def restart_all(service, _):
 
     before = pods()
     # kubectl's own wait may not end when a pod returns at once under its name.
-    service.node("kubectl delete pods --all --wait=false")
+    service.node("kubectl delete pods --all --now --wait=false")
     patiently(lambda: len(pods() - before) == 3)
     service.node("kubectl wait pods --all --for condition=Ready --timeout 5m")
     service.wait_until_available()
@@ -183,8 +207,26 @@ def kubernetes(folder):
 def test_a_release_looks_after_itself_and_loses_no_write(tmp_path):
     (store := tmp_path / "s3").mkdir()
     with kubernetes(tmp_path) as node, running(serve_command(store, f"{OUTSIDE}:9000"), tmp_path / "s3.log"):
-        steps = roll_out, lose_a_volume, grow_and_shrink, fill_and_empty, lose_all_volumes, restart_all
-        go_through(install(node), *steps)
+        go_through(
+            install(node), roll_out, lose_a_volume, grow_and_shrink, renew_certificates, fill_and_empty,
+            lose_all_volumes, restart_all)
+
+
+@in_own_network
+def test_a_release_starts_from_a_snapshot_of_etcd(tmp_path):
+    with Server(REAL) as source:
+        source.start().etcdctl("put", "saved", "by etcd")
+        source.etcdctl("snapshot", "save", tmp_path / "backup.db")
+    with kubernetes(tmp_path) as node:
+        node.copy(tmp_path / "backup.db")
+        node("""install -D --mode=644 backup.db /srv/0/backup.db; kubectl create --filename - <<<'{
+            "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "snapshots"}, "spec": {
+            "volumeName": "volume-0", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}'
+            kubectl wait persistentvolumeclaim/snapshots --for 'jsonpath={.status.phase}=Bound' --timeout 5m""")
+        node.write("values.yaml", examples("helm", "Start from a snapshot")[0])
+        apply(node)
+        service = Service(node, credentials(node, "etcd-client-tls"))
+        assert service.call("KV", "Range", key=b"saved").kvs[0].value == b"by etcd"
 
 
 @in_own_network

@@ -1,1 +1,120 @@
-../alerts.yml
+# Alert rules for Prometheus. docs/operating/monitoring.md says what to do about each.
+# They are for every job with "etcd" in its name. Each job is one cluster.
+groups:
+  - name: etcd
+    rules:
+      - alert: EtcdNoMetrics
+        expr: absent(etcd_server_has_leader{job=~".*etcd.*"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "no job with etcd in its name gives metrics of a member, so other alerts cannot fire"
+      - alert: EtcdMemberDown
+        expr: up{job=~".*etcd.*"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gives no metrics"
+      - alert: EtcdNoMajority
+        expr: sum by (job) (up{job=~".*etcd.*"}) <= count by (job) (up{job=~".*etcd.*"}) / 2
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "only {{ $value }} members are there, which is no majority"
+      - alert: EtcdNoLeader
+        expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader"
+      - alert: EtcdLeaderChanges
+        expr: increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m]) > 3
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} saw {{ $value }} changes of the leader in 15 minutes"
+      - alert: EtcdAlarm
+        expr: max by (job, server_id, alarm_type) (etcd_debugging_server_alarms{job=~".*etcd.*"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "member {{ $labels.server_id }} has raised the alarm {{ $labels.alarm_type }}"
+      - alert: EtcdMembersDiffer
+        expr: max by (job, server_id) (etcd_server_member_to_replace{job=~".*etcd.*"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "member {{ $labels.server_id }} has to be replaced; etcdctl doctor says how"
+      - alert: EtcdHealing
+        expr: etcd_server_is_healing{job=~".*etcd.*"} == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost data, and has not healed in 10 minutes"
+      - alert: EtcdDamage
+        expr: >
+          etcd_disk_broken_copies{job=~".*etcd.*"} > 0
+          or etcd_disk_broken_snapshots{job=~".*etcd.*"} > 0
+          or increase(etcd_disk_scrub_damages_total{job=~".*etcd.*"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damage on its disk"
+      - alert: EtcdArchive
+        expr: etcd_archive_failing{job=~".*etcd.*"} == 1 or etcd_archive_lag_seconds{job=~".*etcd.*"} > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not keep its archive up to date"
+      - alert: EtcdArchiveCopy
+        expr: time() - (etcd_archive_copied_timestamp_seconds{job=~".*etcd.*"} > 0) > 600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the copy of the archive of {{ $labels.instance }} is missing or over 20 minutes old"
+      - alert: EtcdSpace
+        expr: >
+          etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}
+          > 0.8 * etcd_server_quota_backend_bytes{job=~".*etcd.*"}
+          and etcd_server_quota_backend_bytes{job=~".*etcd.*"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80 % of its quota"
+      - alert: EtcdSlowLog
+        expr: >
+          histogram_quantile(0.99,
+          rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} syncs its log in {{ $value }} s"
+      - alert: EtcdSlowDatabase
+        expr: >
+          histogram_quantile(0.99,
+          rate(etcd_disk_backend_commit_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} commits its database in {{ $value }} s"
+      - alert: EtcdSlowNetwork
+        expr: >
+          histogram_quantile(0.99,
+          rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} needs {{ $value }} s to member {{ $labels.To }} and back"
+      - alert: EtcdFailedProposals
+        expr: increase(etcd_server_proposals_failed_total{job=~".*etcd.*"}[15m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} writes failed at {{ $labels.instance }} in 15 minutes"
+      - alert: EtcdFiles
+        expr: process_open_fds{job=~".*etcd.*"} > 0.8 * process_max_fds{job=~".*etcd.*"}
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} files and connections open"
+      - alert: EtcdCertificate
+        expr: etcd_server_certificate_expiry_days{job=~".*etcd.*"} < 30
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.file }} of {{ $labels.instance }} ends in {{ $value }} days"

@@ -1,9 +1,11 @@
 # The values of the chart. docs/operating/helm.md says how to use them.
 
-# The number of members. More than half of them must stay in one upgrade.
+# The number of members.
 replicas: 3
 
 image:
+  # It goes before the repository, and takes the place of localhost.
+  registry: ""
   repository: localhost/swift-etcd/etcd
   # The default is the release of the chart.
   tag: ""
@@ -14,6 +16,23 @@ imagePullSecrets: []
 flags:
   auto-compaction-retention: 1h
   reclaim-space: true
+
+# The Service for clients.
+service:
+  # The default is the name of the objects, with -client.
+  name: ""
+  type: ClusterIP
+  port: 2379
+  # For the types NodePort and LoadBalancer. With 0, Kubernetes chooses one.
+  nodePort: 0
+  loadBalancerSourceRanges: []
+  annotations: {}
+
+# The Service that gives the pods their host names. It cannot be changed after the installation.
+headlessService:
+  # With a name, the peer URLs are POD.NAME.NAMESPACE.svc.DOMAIN, as in Bitnami's chart. The default is the
+  # name of the objects, with peer URLs that are POD.NAME.
+  name: ""
 
 tls:
   # This cannot be changed after the installation.
@@ -40,6 +59,8 @@ storage:
   size: 20Gi
   # The default is the cluster's default class.
   className: ""
+  # Of the claims.
+  annotations: {}
 
 backup:
   # Where the copy of the archive goes, as rclone names it. Backups are off without it.
@@ -60,6 +81,8 @@ restore:
   to: ""
   # Where they fetch it. The default is backup.remote.
   from: ""
+  # In place of those two: a file of `etcdctl snapshot save`, on a claim that all pods can mount.
+  snapshot: {claim: "", file: ""}
 
 monitoring:
   # These two need the Prometheus operator, and the alerts need the ServiceMonitor.
@@ -70,10 +93,22 @@ monitoring:
   # The labels by which your Prometheus and Grafana select these objects.
   labels: {}
 
-# The pause between two pods of a rollout. It must be longer than the cluster's DNS caches an address.
+# The pause between two pods of a rollout. Kubernetes before 1.34 ignores it.
 minReadySeconds: 35
+# How long a member whose pod is deleted goes on while the quorum needs it.
+terminationGracePeriodSeconds: 86400
+# Give minAvailable or maxUnavailable. The default is a maxUnavailable of 1.
+disruptionBudget:
+  enabled: true
+# Times and thresholds that replace those of the chart, such as periodSeconds.
+startupProbe: {}
+livenessProbe: {}
+readinessProbe: {}
 # Whether two members may share a node if need be (preferred), or never (required).
 spreading: preferred
+# A podAntiAffinity in it takes the place of spreading.
+affinity: {}
+topologySpreadConstraints: []
 resources:
   requests: {cpu: 100m, memory: 256Mi}
 podSecurityContext:
@@ -93,6 +128,9 @@ podAnnotations: {}
 # Further volumes of the pod and mounts of the server, for files that flags name.
 extraVolumes: []
 extraVolumeMounts: []
+# Further items of the server's env and envFrom. A flag wins over its variable.
+extraEnv: []
+extraEnvFrom: []
 
 clusterDomain: cluster.local
 # The name of the objects. The default is the release's, with -etcd unless it has that word.

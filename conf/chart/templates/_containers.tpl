@@ -8,8 +8,8 @@ data-dir: /var/lib/etcd/data
 listen-client-urls: {{ $client }}://0.0.0.0:2379
 listen-peer-urls: {{ $peer }}://0.0.0.0:2380
 listen-metrics-urls: http://0.0.0.0:2381
-advertise-client-urls: {{ $client }}://$(POD).{{ $name }}.$(NAMESPACE).svc:2379
-initial-advertise-peer-urls: {{ $peer }}://$(POD).{{ $name }}:2380
+advertise-client-urls: {{ $client }}://$(POD).{{ include "swift-etcd.headless" . }}.$(NAMESPACE).svc:2379
+initial-advertise-peer-urls: {{ $peer }}://$(POD).{{ include "swift-etcd.peerDomain" . }}:2380
 initial-cluster-state: auto
 initial-cluster-token: {{ $name }}.$(NAMESPACE)
 members-file: /etc/etcd/members/members
@@ -37,6 +37,9 @@ archive-dir: /var/lib/etcd/archive
 archive-retention: {{ .Values.backup.retention }}
 archive-max-bytes: {{ int64 .Values.backup.maxBytes }}
 {{- end }}
+{{- with (.Values.restore.snapshot).file }}
+restore-from: {{ print "/restore/" . | quote }}
+{{- end }}
 {{- with .Values.restore.to }}
 restore-from: /restore
 {{- if ne (toString .) "newest" }}
@@ -54,9 +57,31 @@ securityContext:
 
 {{- /* What all containers of the server's image have. */}}
 {{- define "swift-etcd.container" -}}
-image: {{ print .Values.image.repository ":" (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- $repository := .Values.image.repository }}
+{{- with .Values.image.registry }}
+{{- $repository = print . "/" (trimPrefix "localhost/" $repository) }}
+{{- end -}}
+image: {{ print $repository ":" (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{ include "swift-etcd.restricted" . }}
+{{- end }}
+
+{{- define "swift-etcd.probes" -}}
+# A member may wait for the others, or restore, for a day before it is restarted.
+startupProbe:
+  httpGet: {path: /livez, port: metrics}
+  periodSeconds: 2
+  failureThreshold: 43200
+  terminationGracePeriodSeconds: 30
+# A member that hangs is of no use to the quorum, and does not get the long grace period of the pod.
+livenessProbe:
+  httpGet: {path: /livez, port: metrics}
+  timeoutSeconds: 10
+  terminationGracePeriodSeconds: 30
+readinessProbe:
+  httpGet: {path: /readyz, port: metrics}
+  periodSeconds: 2
+  timeoutSeconds: 10
 {{- end }}
 
 {{- define "swift-etcd.server" -}}
@@ -75,6 +100,8 @@ command:
 env:
   - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
   - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+  # As a variable, this does not keep an earlier image from starting.
+  - {name: ETCD_SHUTDOWN_QUORUM_TIMEOUT, value: {{ sub (include "swift-etcd.gracePeriod" .) 30 }}s}
   {{- if $secrets.server }}
   - {name: ETCDCTL_CACERT, value: /etc/etcd/server/ca.crt}
   {{- end }}
@@ -82,22 +109,18 @@ env:
   - {name: ETCDCTL_CERT, value: /etc/etcd/client/tls.crt}
   - {name: ETCDCTL_KEY, value: /etc/etcd/client/tls.key}
   {{- end }}
+  {{- with .Values.extraEnv }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- with .Values.extraEnvFrom }}
+envFrom: {{ toJson . }}
+{{- end }}
 ports:
   - {name: client, containerPort: 2379}
   - {name: peer, containerPort: 2380}
   - {name: metrics, containerPort: 2381}
-# A member may wait for the others, or restore, for a day before it is restarted.
-startupProbe:
-  httpGet: {path: /livez, port: metrics}
-  periodSeconds: 2
-  failureThreshold: 43200
-livenessProbe:
-  httpGet: {path: /livez, port: metrics}
-  timeoutSeconds: 10
-readinessProbe:
-  httpGet: {path: /readyz, port: metrics}
-  periodSeconds: 2
-  timeoutSeconds: 10
+{{- range $kind, $probe := include "swift-etcd.probes" . | fromYaml }}
+{{ $kind }}:
+  {{- get $.Values $kind | default dict | mergeOverwrite $probe | toYaml | nindent 2 }}
+{{- end }}
 resources:
   {{- toYaml .Values.resources | nindent 2 }}
 volumeMounts:
@@ -109,7 +132,7 @@ volumeMounts:
   {{- if .Values.rootPassword.secret }}
   - {name: root, mountPath: /etc/etcd/root}
   {{- end }}
-  {{- if .Values.restore.to }}
+  {{- if or .Values.restore.to (.Values.restore.snapshot).file }}
   - {name: restore, mountPath: /restore}
   {{- end }}
   {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 2 }}{{ end }}

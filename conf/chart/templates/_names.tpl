@@ -3,16 +3,42 @@
 {{- .Values.fullnameOverride | default (print .Release.Name $suffix) -}}
 {{- end }}
 
+{{- /*
+`helm upgrade --reuse-values` renders with the values of an earlier chart. So the templates have the defaults
+of newer values, and reach into these as in (.Values.service).name.
+*/}}
+{{- define "swift-etcd.service" -}}
+{{- (.Values.service).name | default (print (include "swift-etcd.name" .) "-client") -}}
+{{- end }}
+
+{{- define "swift-etcd.headless" -}}
+{{- (.Values.headlessService).name | default (include "swift-etcd.name" .) -}}
+{{- end }}
+
+{{- /* What follows the name of a pod in its peer URL. The data has these URLs, so they cannot change. */}}
+{{- define "swift-etcd.peerDomain" -}}
+{{- include "swift-etcd.headless" . -}}
+{{- if (.Values.headlessService).name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}{{ end -}}
+{{- end }}
+
+{{- define "swift-etcd.gracePeriod" -}}
+{{- .Values.terminationGracePeriodSeconds | default 86400 | int -}}
+{{- end }}
+
 {{- define "swift-etcd.selector" -}}
 {{- $usual := dict "app.kubernetes.io/name" .Chart.Name "app.kubernetes.io/instance" .Release.Name -}}
 {{- .Values.selectorLabels | default $usual | toYaml -}}
 {{- end }}
 
+{{- define "swift-etcd.labels" -}}
+labels:
+  {{- include "swift-etcd.selector" . | nindent 2 }}
+{{- end }}
+
 {{- /* The name and the labels of an object. It takes the root context and the end of the name. */}}
 {{- define "swift-etcd.metadata" -}}
 name: {{ include "swift-etcd.name" (first .) }}{{ last . }}
-labels:
-  {{- include "swift-etcd.selector" (first .) | nindent 2 }}
+{{ include "swift-etcd.labels" (first .) }}
 {{- end }}
 
 {{- define "swift-etcd.peerScheme" }}{{ .Values.tls.peers | ternary "https" "http" }}{{ end }}
@@ -29,11 +55,15 @@ no client can act as a member. Wildcards keep the certificates the same for any 
 {{- $name := include "swift-etcd.name" . }}
 {{- if .Values.tls.peers }}
 peer:
-  peer: {commonName: {{ $name }}-peer, dnsNames: ["*.{{ $name }}"], usages: [server auth, client auth]}
+  peer:
+    commonName: {{ $name }}-peer
+    dnsNames: ["*.{{ include "swift-etcd.peerDomain" . }}"]
+    usages: [server auth, client auth]
 {{- end }}
 {{- if .Values.tls.clients }}
 {{- $names := append .Values.tls.extraNames "localhost" }}
-{{- range list (print "*." $name) $name (print $name "-client") }}
+{{- $headless := include "swift-etcd.headless" . }}
+{{- range list (print "*." $headless) $headless (include "swift-etcd.service" .) }}
 {{- $host := print . "." $.Release.Namespace }}
 {{- $names = concat $names (list . $host (print $host ".svc") (print $host ".svc." $.Values.clusterDomain)) }}
 {{- end }}
@@ -45,14 +75,16 @@ client:
     usages: [server auth]
   {{- if .Values.tls.requireClientCertificate }}
   client: {commonName: root, usages: [client auth]}
+  # With authentication on, the JSON gateway refuses every certificate that has a common name.
+  gateway: {dnsNames: [{{ $name }}-gateway], usages: [client auth]}
   {{- end }}
 {{- end }}
 {{- end }}
 
-{{- /* The name of each role's Secret, as YAML. */}}
+{{- /* The name of each Secret that the pods mount, by its role, as YAML. */}}
 {{- define "swift-etcd.secrets" -}}
 {{- range include "swift-etcd.certificates" . | fromYaml }}
-{{- range $role, $_ := . }}
+{{- range $role, $_ := omit . "gateway" }}
 {{- $given := get $.Values.tls.secrets $role }}
 {{- if ne $.Values.tls.source "secrets" }}
 {{ $role }}: {{ include "swift-etcd.name" $ }}-{{ $role }}-tls

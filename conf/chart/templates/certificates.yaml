@@ -3,11 +3,17 @@
 {{- $name := include "swift-etcd.name" . }}
 {{- $days := 3650 }}
 {{- range $side, $roles := include "swift-etcd.certificates" . | fromYaml }}
+{{- $subject := printf "%s-%s-ca" $name $side }}
+{{- $portSecret := printf "%s-%s-tls" $name (eq $side "peer" | ternary "peer" "server") }}
 {{- $authority := "" }}
-{{- with (lookup "v1" "Secret" $.Release.Namespace (printf "%s-%s-ca" $name $side)).data }}
+{{- with (lookup "v1" "Secret" $.Release.Namespace $subject).data }}
 {{- $authority = buildCustomCert (get . "tls.crt") (get . "tls.key") }}
+{{- /* It is renewed with its port's certificate. With the same key, old and new files accept each other. */}}
+{{- if not (lookup "v1" "Secret" $.Release.Namespace $portSecret) }}
+{{- $authority = genCAWithKey $subject $days $authority.Key }}
+{{- end }}
 {{- else }}
-{{- $authority = genCAWithKey (printf "%s-%s-ca" $name $side) $days (genPrivateKey "ecdsa") }}
+{{- $authority = genCAWithKey $subject $days (genPrivateKey "ecdsa") }}
 {{- end }}
 ---
 apiVersion: v1
@@ -34,7 +40,7 @@ data:
   {{- toYaml $present.data | nindent 2 }}
   {{- else }}
   {{- $new := genPrivateKey "ecdsa"
-    | genSignedCertWithKey .commonName (default list .ipAddresses) (default list .dnsNames)
+    | genSignedCertWithKey (default "" .commonName) (default list .ipAddresses) (default list .dnsNames)
       $days $authority }}
   ca.crt: {{ b64enc $authority.Cert }}
   tls.crt: {{ b64enc $new.Cert }}

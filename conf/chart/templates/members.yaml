@@ -1,4 +1,5 @@
-{{- $name := include "swift-etcd.name" . -}}
+{{- $name := include "swift-etcd.name" . }}
+{{- $domain := include "swift-etcd.peerDomain" . -}}
 # The members follow this list while they run. It has one line for each replica.
 apiVersion: v1
 kind: ConfigMap
@@ -7,5 +8,5 @@ metadata:
 data:
   members: |
     {{- range until (int .Values.replicas) }}
-    {{ $name }}-{{ . }}={{ include "swift-etcd.peerScheme" $ }}://{{ $name }}-{{ . }}.{{ $name }}:2380
+    {{ $name }}-{{ . }}={{ include "swift-etcd.peerScheme" $ }}://{{ $name }}-{{ . }}.{{ $domain }}:2380
     {{- end }}

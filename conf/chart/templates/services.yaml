@@ -1,7 +1,9 @@
+{{- $service := .Values.service | default dict -}}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "swift-etcd.metadata" (list . "") | nindent 2 }}
+  name: {{ include "swift-etcd.headless" . }}
+  {{- include "swift-etcd.labels" . | nindent 2 }}
 spec:
   clusterIP: None
   # A member is ready only once it has found the others by these names.
@@ -16,9 +18,21 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "swift-etcd.metadata" (list . "-client") | nindent 2 }}
+  name: {{ include "swift-etcd.service" . }}
+  {{- include "swift-etcd.labels" . | nindent 2 }}
+  {{- with $service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  {{- range list "type" "loadBalancerSourceRanges" }}
+  {{- if get $service . }}{{ pick $service . | toYaml | nindent 2 }}{{ end }}
+  {{- end }}
   selector:
     {{- include "swift-etcd.selector" . | nindent 4 }}
   ports:
-    - {name: client, port: 2379}
+    - name: client
+      port: {{ $service.port | default 2379 }}
+      targetPort: 2379
+      {{- with $service.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}

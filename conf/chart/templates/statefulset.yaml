@@ -8,11 +8,10 @@ kind: StatefulSet
 metadata:
   {{- include "swift-etcd.metadata" (list . "") | nindent 2 }}
 spec:
-  serviceName: {{ $name }}
+  serviceName: {{ include "swift-etcd.headless" . }}
   replicas: {{ .Values.replicas }}
   # The first member would never be ready alone.
   podManagementPolicy: Parallel
-  # The others must have learnt the new address of a pod before the next one stops.
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
     {{- toYaml $ownPods | nindent 4 }}
@@ -27,13 +26,17 @@ spec:
       # Otherwise the services become variables named ETCD_…, which are the server's settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
+      # The controller stops pods whatever state the others are in, so a member waits until it can be spared.
+      terminationGracePeriodSeconds: {{ include "swift-etcd.gracePeriod" . }}
       securityContext:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- range list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName"
-        "serviceAccountName" }}
+        "serviceAccountName" "topologySpreadConstraints" }}
       {{- if get $.Values . }}{{ pick $.Values . | toYaml | nindent 6 }}{{ end }}
       {{- end }}
       affinity:
+        {{- with .Values.affinity }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- if not (hasKey (.Values.affinity | default dict) "podAntiAffinity") }}
         podAntiAffinity:
           {{- if eq .Values.spreading "required" }}
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -47,6 +50,7 @@ spec:
                 labelSelector:
                   {{- toYaml $ownPods | nindent 18 }}
             {{- end }}
+        {{- end }}
       {{- if $needsRclone }}
       initContainers:
         - name: tools
@@ -91,10 +95,16 @@ spec:
         {{- if .Values.restore.to }}
         - {name: restore, emptyDir: {}}
         {{- end }}
+        {{- with (.Values.restore.snapshot).claim }}
+        - {name: restore, persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}}
+        {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data
+        {{- with .Values.storage.annotations }}
+        annotations: {{ toJson . }}
+        {{- end }}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
