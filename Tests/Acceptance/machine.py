@@ -19,7 +19,7 @@ mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: De
 debootstrap --variant=minbase --include=systemd "$VERSION_CODENAME" . "$mirror"
 echo 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";' >etc/apt/apt.conf.d/test
 chroot . apt-get install bash-completion fish zsh mandoc
-chroot . apt-get install --download-only etcd-server etcd-client rclone {NODE_PACKAGES}
+chroot . apt-get install --download-only etcd-server etcd-client rclone rpm {NODE_PACKAGES}
 echo node >etc/hostname
 echo 127.0.0.1 localhost >etc/hosts
 : >etc/resolv.conf

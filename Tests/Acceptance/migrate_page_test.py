@@ -26,7 +26,7 @@ folder=$1 packages=$2 systemctl=$3
 ip link set lo up
 mount -t tmpfs tmpfs "$folder"
 mkdir "$folder/shared"
-ln -s /media/"$(basename "$packages"/swift-etcd_*.deb)" "$folder/shared"
+for each in "$packages"/swift-etcd*; do ln -s "/media/${each##*/}" "$folder/shared"; done
 for number in 1 2 3; do
   ip address add "10.0.0.1$number/32" dev lo
   root=$folder/etcd$number
@@ -85,7 +85,7 @@ esac >>/etc/default/etcd
 
 @pytest.fixture(scope="module")
 def packages(tmp_path_factory):
-    """A folder with a package of the programs under test, and with Debian's two as a repository."""
+    """A folder with a package and a tar archive of the programs under test, and with Debian's two as a repository."""
     folder = tmp_path_factory.mktemp("packages")
     subprocess.run(["apt-get", "download", "etcd-server", "etcd-client"], cwd=folder, check=True, capture_output=True)
     index = [
@@ -97,6 +97,9 @@ def packages(tmp_path_factory):
     subprocess.run(
         [REPOSITORY / "tools/make-deb", folder, *(PROGRAMS / each for each in ("etcd", "etcdctl", "etcdutl"))],
         env={**os.environ, "DPKG_DEB_COMPRESSOR_TYPE": "none", "SCRATCH_PATH": str(scratch)}, check=True)
+    subprocess.run(
+        ["tar", "--create", "--file", folder / "swift-etcd-v1.tar.gz", "--directory", PROGRAMS,
+         "--transform=s,^,swift-etcd-v1/,", "etcd", "etcdctl", "etcdutl"], check=True)
     yield folder
     shutil.rmtree(folder)
 

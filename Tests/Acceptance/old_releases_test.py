@@ -392,9 +392,10 @@ cmp /proc/$(cat /run/etcd.pid)/exe {"/opt/swift-etcd" if is_ours else "/media"}/
     settings = f"cp /media/etcd /media/etcdctl /usr/bin\n{THREE_MEMBERS}"
     settings += "echo ETCD_DATA_DIR=/var/lib/etcd >>/etc/default/etcd"
     run_on_machines(tmp_path, media, "".join([
-        on("etcd1", "ln -s /media/*.tar.gz ."), debian(machines, settings, ENDPOINTS),
+        debian(machines, settings, ENDPOINTS),
         on("etcd1", f"until curl -s 10.0.0.11:2379/version | grep -F {minor_version(old)}.0; do sleep 1; done"),
-        section("Come from programs that were copied", machines), serves(is_ours=True),
+        section("Check first", machines), section("Come from programs that were copied", machines),
+        serves(is_ours=True),
         section("Go back to programs that were copied", machines).replace("n 3.1", f"n {minor_version(old)}"),
         serves(is_ours=False)]))
     shutil.rmtree(media)

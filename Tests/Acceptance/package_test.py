@@ -16,6 +16,12 @@ pytestmark = pytest.mark.release
 
 # The last package without a version of its own had such a one.
 EARLIER = "3.7.1+git20261226.120000.5706f5d"
+# The keys of our unit that systemd 219 has. It does not know the value `strict`.
+KEYS_OF_219 = (
+    "Description", "Documentation", "After", "Wants", "Type", "User", "WorkingDirectory", "Environment",
+    "EnvironmentFile", "ExecStart", "SyslogIdentifier", "Restart", "RestartSec", "TimeoutStartSec", "LimitNOFILE",
+    "NoNewPrivileges", "PrivateTmp", "PrivateDevices", "ProtectSystem", "ProtectHome", "RestrictAddressFamilies",
+    "SystemCallArchitectures", "CapabilityBoundingSet", "UMask", "WantedBy")
 
 
 def assert_serves_and_helps(run):
@@ -40,7 +46,7 @@ def assert_serves_and_helps(run):
 
 def test_the_package_serves(tmp_path):
     with booted(tmp_path) as run:
-        assert run(examples("install", "The files")[0]).count(": OK\n") == 3
+        assert run(examples("install", "The files")[0]).count(": OK\n") == 4
         run(examples("install", "One member")[0])
         assert_serves_and_helps(run)
         assert run("for page in /usr/share/man/man1/etcd*; do mandoc -T lint -W warning $page; done") == ""
@@ -52,6 +58,15 @@ def test_the_tar_archive_serves(tmp_path):
     with booted(tmp_path) as run:
         run("".join(examples("install", "From the tar archive")))
         assert_serves_and_helps(run)
+
+
+def test_the_tar_archive_serves_with_what_systemd_219_knows_of_the_unit(tmp_path):
+    unit = "/etc/systemd/system/etcd.service"
+    older = f"sed -i -nE '/^(\\[|({'|'.join(KEYS_OF_219)})=)/p' {unit}\nsed -i /=strict/d {unit}\n"
+    with booted(tmp_path) as run:
+        run(examples("install", "From the tar archive")[0].replace("systemctl enable", older + "systemctl enable"))
+        assert "StateDirectory" not in run("systemctl cat etcd")
+        assert run("etcdctl put a b; systemctl restart etcd; etcdctl get a") == "OK\na\nb\n"
 
 
 def test_the_package_upgrades_one_that_had_the_version_of_etcd(tmp_path):
