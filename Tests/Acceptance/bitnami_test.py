@@ -62,7 +62,7 @@ def install_bitnami(node):
 def move(service, _):
     before = service.voters()
     service.node(KEEP)
-    assert "must stay etcd-headless" in service.node("! helm upgrade etcd ./chart 2>&1")
+    assert "must stay etcd-headless" in service.node("! helm upgrade etcd ./chart --reset-values 2>&1")
     service.node.write("values.yaml", VALUES)
     service.node(MOVE)
     assert service.voters() == before
@@ -74,20 +74,19 @@ def go_back(service, _):
     service.assert_runs("real")
 
 
-def install_anew(service, _):
-    """This is the way of a dependency, after a try with the default values."""
-    node = service.node
-    uninstall = "helm uninstall etcd --wait"
-    node(uninstall)
+def replace_a_dependency(service, _):
+    """The release gives up its StatefulSet, and another is installed: first with the default values."""
+    node, install = service.node, "helm install ours ./chart --set fullnameOverride=etcd"
+    node("mkdir parent; cp bitnami/etcd/Chart.yaml parent; helm upgrade etcd ./parent")
     patiently(lambda: node("kubectl get pods --output name") == "")
     before = node(DATABASES)
-    node("helm install etcd ./chart --set storage.size=8Gi")
+    node(install)
     for number in range(3):
         node.until(f"kubectl logs etcd-{number} | grep 'is not taken over.*--members-file has none of them'")
-    node(uninstall)
+    node("helm uninstall ours --wait")
     patiently(lambda: node("kubectl get pods --output name") == "")
     assert node(DATABASES) == before
-    node(MOVE)
+    node(f"{install} --values values.yaml --wait --timeout 15m")
     service.endpoint = Service(node, name="etcd").endpoint
     service.assert_runs("swift-etcd")
 
@@ -95,4 +94,4 @@ def install_anew(service, _):
 @in_own_network
 def test_a_release_of_bitnamis_chart_moves_over_and_back_and_loses_no_write(tmp_path):
     with kubernetes(tmp_path) as node:
-        go_through(install_bitnami(node), move, go_back, install_anew)
+        go_through(install_bitnami(node), move, go_back, replace_a_dependency)
