@@ -73,7 +73,9 @@ struct MembershipPlan {
         }
         guard differsFromList || moved != nil else { return nil }
         // The file reaches the members at different times, and the next leader must not undo a change.
-        if let other = running.first(where: { reports[$0.peerURLs].running?.listChecksum != checksum }) {
+        // A pod that is stopping gets no new file, and its member hands the leadership on.
+        let staying = running.filter { reports[$0.peerURLs].running?.departure == .staying }
+        if let other = staying.first(where: { reports[$0.peerURLs].running?.listChecksum != checksum }) {
             let urls = other.peerURLs.joined(separator: ",")
             return .wait(
                 "member \(other.isStarted ? other.name : other.id.hex) to have the same list (\(urls))")

@@ -34,6 +34,9 @@ package enum PeerReport: Equatable, Sendable {
         }
     }
 
+    /// How far a member with --shutdown-quorum-timeout is on its way out.
+    package enum Departure: Sendable { case staying, waiting, going }
+
     /// A member with data. etcd tells only the first two fields.
     package struct Running: Equatable, Sendable {
         package var clusterID: UInt64
@@ -51,6 +54,9 @@ package enum PeerReport: Equatable, Sendable {
         package var isReclaiming = false
         /// That of its --members-file.
         package var listChecksum: String?
+        package var departure = Departure.staying
+        /// The members that it has called with success; none while it heals. Nil if it does not tell.
+        package var reached: Set<MemberID>?
 
         package init(clusterID: UInt64, members: [ClusterMember]) {
             (self.clusterID, self.members) = (clusterID, members)

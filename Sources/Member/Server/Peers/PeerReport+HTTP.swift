@@ -33,7 +33,7 @@ extension PeerReport {
     private enum Name {
         static let report = "X-Report", proof = "X-Charter", list = "X-Members-File", forced = "X-Forced-Out"
         static let ticket = "X-Ticket", member = "X-Name", origin = "X-Origin"
-        static let claim = "X-Replaces", awaited = "X-Waiting-For"
+        static let claim = "X-Replaces", awaited = "X-Waiting-For", reached = "X-Reached"
         static let cluster = "X-Etcd-Cluster-Id", urls = "X-Peerurls"
     }
 
@@ -96,14 +96,17 @@ extension PeerReport {
         let facts = [
             ("running", true), ("confirmed", running.isConfirmed), ("removed", running.hasRemovedAsker),
             ("room", running.hasRoom), ("reclaiming", running.isReclaiming),
-            ("replacing", running.replacesMembers),
+            ("replacing", running.replacesMembers), ("stopping", running.departure == .waiting),
+            ("going", running.departure == .going),
         ]
+        let reached = running.reached?.map(\.hex).sorted().joined(separator: " ")
         let forced = running.forcedRemovals.sorted { $0.value.kept > $1.value.kept }.prefix(listCountMax)
             .map { "\($0.key.hex)=\(String(decoding: $0.value.bytes, as: UTF8.self))" }
         var fields: [(name: String, value: String?)] = [
             (Name.report, facts.filter(\.1).map(\.0).joined(separator: " ")),
             (Name.proof, running.proof?.text), (Name.list, running.listChecksum),
             (Name.forced, forced.isEmpty ? nil : forced.joined(separator: ",")),
+            (Name.reached, reached == "" ? "none" : reached),
         ]
         for (name, value) in running.history?.headers ?? [] { fields.append((name, value)) }
         return fields
@@ -142,6 +145,10 @@ extension PeerReport {
         running.hasRemovedAsker = facts.contains("removed")
         running.isReclaiming = facts.contains("reclaiming")
         running.replacesMembers = facts.contains("replacing")
+        running.departure =
+            facts.contains("going") ? .going : facts.contains("stopping") ? .waiting : .staying
+        let reached = field(Name.reached)?.split(separator: " ").compactMap { MemberID(hex: $0) }
+        running.reached = reached.map(Set.init)
         running.proof = field(Name.proof).flatMap { BootstrapProof($0) }
         (running.history, running.listChecksum) = (History(header: field), field(Name.list))
         for pair in field(Name.forced)?.split(separator: ",").map({ $0.split(separator: "=") }) ?? [] {

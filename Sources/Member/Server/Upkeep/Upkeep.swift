@@ -20,10 +20,11 @@ final class Upkeep: Sendable {
 
     /// Set from before this member asks whether another one reclaims, until it has given up or is done.
     let isReclaiming = Atomic(false)
+    let departure = Mutex(PeerReport.Departure.staying)
     private let configuration: ServerConfiguration
     private let folder: String
     private let proof: BootstrapProof?
-    private let sizes: BackendSizes
+    private let links: MemberLinks
     private let logger: Logger
     private let state = Mutex(State())
 
@@ -32,11 +33,11 @@ final class Upkeep: Sendable {
 
     /// `folder` is that of the database.
     init(
-        _ configuration: ServerConfiguration, folder: String, proof: BootstrapProof?, sizes: BackendSizes,
+        _ configuration: ServerConfiguration, folder: String, proof: BootstrapProof?, links: MemberLinks,
         logger: Logger
     ) {
         (self.configuration, self.folder, self.proof) = (configuration, folder, proof)
-        (self.sizes, self.logger) = (sizes, logger)
+        (self.links, self.logger) = (links, logger)
         if configuration.cluster.membersFile.isEmpty {
             state.withLock { $0.list = MemberList(configuration) }
         }
@@ -46,7 +47,7 @@ final class Upkeep: Sendable {
     /// being written has not.
     var list: MemberList? { state.withLock { $0.list } }
     var isReclaimDue: Bool { state.withLock { $0.verdict == .reclaim } }
-    var policy: ReclaimPolicy { ReclaimPolicy(sizes.current, quota: configuration.storage.quotaBytes) }
+    var policy: ReclaimPolicy { ReclaimPolicy(links.sizes.current, quota: configuration.storage.quotaBytes) }
 
     /// Only the housekeeper calls this.
     func look(at now: MonotonicTime) {
@@ -90,6 +91,8 @@ final class Upkeep: Sendable {
         (report.proof, report.forcedRemovals) = (proof, membership.forcedRemovals)
         (report.hasRoom, report.listChecksum) = (policy.hasRoom, list?.checksum)
         report.isReclaiming = isReclaiming.load(ordering: .relaxed)
+        report.departure = departure.withLock { $0 }
+        report.reached = links.status.standing.healing == nil ? Set(links.engine.activePeers.keys) : []
         return report
     }
 }
