@@ -88,7 +88,7 @@ def by_snapshot(options: Options, sheet: Sheet) -> None:
         "--sequential-keys", "--total", keys]
 
     def seconds(binary: str) -> float:
-        with DistantCluster(*FLAGS, "--snapshot-count=10000", binary=binary) as cluster:
+        with DistantCluster(*FLAGS, "--snapshot-count=10000", "--max-wals=1", binary=binary) as cluster:
             late = cluster.followers()[0]
             late.stop()
             benchmark(cluster.leader(), *fill)

@@ -17,6 +17,7 @@ import time
 import pytest
 
 from clusters import Cluster
+from lagging import ONE_SEGMENT, fill_segment
 from load import Writers
 from operations import restore, start_together
 from rpc import Client, message
@@ -250,16 +251,17 @@ def test_an_archive_that_hangs_delays_no_write_and_no_end_and_has_a_gap_when_its
 
 
 def test_a_member_that_gets_a_snapshot_tells_of_the_gap_and_writes_a_new_base(tmp_path):
-    with Cluster("--snapshot-count=1100", "--snapshot-catchup-entries=1") as cluster:
+    with Cluster("--snapshot-count=1100", "--snapshot-catchup-entries=1", ONE_SEGMENT) as cluster:
         member, client = cluster.followers()[0], cluster.leader().client()
         member.stop()
         member.flags.append(f"--archive-dir={tmp_path / 'archive'}")
         wait_until_archived(member.start(), put(client, b"a"))
         member.stop()
+        full = fill_segment(cluster.leader(), client)
         # A leader forgets its entries a thousand at a time.
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
             revision = max(pool.map(lambda _: put(client, b"a"), range(1200)))
-        cluster.leader().logged("saved snapshot")
+        eventually(lambda: not full.exists())
         wait_until_archived(member.start(), revision)
         member.logged("the member got a snapshot")
         assert restored(tmp_path / "archive", tmp_path) == (revision, hash_of(client))

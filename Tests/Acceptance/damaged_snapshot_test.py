@@ -6,7 +6,8 @@ import os
 import pytest
 
 from clusters import Cluster
-from damage import count_keys, flip, put_many
+from damage import count_keys, flip, put_many, segments
+from lagging import ONE_SEGMENT, fill_segment
 from operations import start_together
 from servers import eventually
 
@@ -21,14 +22,15 @@ HARMS = {
 
 @pytest.mark.parametrize("harm", HARMS)
 def test_a_member_catches_up_although_the_snapshot_of_the_leader_is_harmed(harm):
-    with Cluster("--snapshot-count=100", "--experimental-snapshot-catchup-entries=50") as cluster:
+    with Cluster("--snapshot-count=100", "--experimental-snapshot-catchup-entries=50", ONE_SEGMENT) as cluster:
         behind = cluster.followers()[0]
         behind.kill()
+        fill_segment(cluster.leader(), cluster.leader().client())
         put_many(cluster.leader(), 120, size=1000)
         # A restart drops the old entries from memory, so that only a snapshot can bring the member up.
         others = cluster.running
+        eventually(lambda: all(len(segments(each)) == 1 for each in others))
         for each in others:
-            each.logged('"saved snapshot"')
             each.stop()
         start_together(others)
         leader = cluster.leader()

@@ -6,6 +6,7 @@ import random
 import shutil
 import socket
 import threading
+import time
 import urllib.error
 import urllib.request
 
@@ -21,7 +22,7 @@ FLAGS = ["--snapshot-count=5", "--strict-reconfig-check=false", "--bcrypt-cost=4
 
 
 class Relay:
-    """Stands before the peer port of a member. `fault` says what happens to a snapshot: cut, hold or damage."""
+    """Stands before the peer port of a member. `fault` says what happens to a snapshot: cut, hold, delay or damage."""
 
     def __init__(self, port, target):
         self.target, self.fault, self.faults = target, None, 0
@@ -47,6 +48,9 @@ class Relay:
                 passed += len(data)
                 if fault == "damage":
                     data = data.replace(b"\x0a\x04big1", b"\x0a\x7fbig1").replace(b"\x0a\x04big2", b"\x0f\x04big2")
+                elif fault == "delay":
+                    self.faults += 1
+                    time.sleep(0.3 if self.fault else 0)
                 elif fault and passed > 200_000:
                     self.faults += 1
                     while fault == "hold" and source.recv(1 << 16):

@@ -140,7 +140,7 @@ def test_a_dead_member_is_replaced_by_an_empty_one(cluster, settled):
     assert list((replacement.data / "d/member/snap").glob("0*.snap")), "no snapshot was sent"
 
 
-def test_a_member_that_was_down_for_long_gets_a_snapshot(cluster):
+def test_a_member_that_was_down_for_long_catches_up(cluster):
     with Writers(cluster.members) as writers:
         victim = cluster.followers()[0]
         victim.kill()

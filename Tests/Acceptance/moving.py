@@ -12,6 +12,7 @@ import time
 import grpc
 
 from certificates import SecureCluster, SecureMember
+from lagging import ONE_SEGMENT, drop_segment
 from load import Watcher, Writers, assert_nothing_lost
 from rpc import Client, message
 from servers import OURS, eventually
@@ -51,7 +52,7 @@ class MovingMember(SecureMember):
         return self.binary == OURS
 
     def command(self):
-        return super().command() + (["--snapshot-catchup-entries=100"] if self.is_ours else [])
+        return super().command() + (["--snapshot-catchup-entries=100", ONE_SEGMENT] if self.is_ours else [])
 
     def client(self):
         return Client(self.endpoint, OWN_CONNECTION, credentials=self.cluster.channel_credentials)
@@ -154,6 +155,8 @@ class MovingCluster(SecureCluster):
         """Writes so much that the leader cannot bring a member that is down up to date from its log."""
         leader = self.leader()
         with contextlib.closing(leader.client()) as client:
+            if leader.is_ours:
+                drop_segment(leader, client)
             put = client.channel.unary_unary("/etcdserverpb.KV/Put")
             request = message("PutRequest")(key=b"filler").SerializeToString()
             for _ in range(((OUR_CATCH_UP if leader.is_ours else ETCD_CATCH_UP) + 500) // 100):

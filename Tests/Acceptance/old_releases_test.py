@@ -15,6 +15,7 @@ from check_test import assert_refused_untouched, check
 from clusters import Cluster, Member
 from differential_test import Generator, flat
 from divergence_test import ODD, QUICK, TXN, alarm
+from lagging import ONE_SEGMENT, drop_segment
 from load import Watcher, Writers
 from migrate_page_test import ENDPOINTS, THREE_MEMBERS, debian, on, section
 from migrate_page_test import run as run_on_machines
@@ -42,7 +43,7 @@ class OldMember(Member):
     is_ours, change_program, swap = MovingMember.is_ours, MovingMember.change_program, MovingMember.swap
 
     def command(self):
-        own = ["--snapshot-catchup-entries=100", "--feature-gates=LeaseCheckpoint=true"]
+        own = ["--snapshot-catchup-entries=100", ONE_SEGMENT, "--feature-gates=LeaseCheckpoint=true"]
         return super().command() + (own if self.is_ours else [])
 
     def client(self):
@@ -81,6 +82,8 @@ class OldCluster(Cluster):
     def outrun(self, member):
         """Keeps the member down until it needs a snapshot."""
         member.stop()
+        if (leader := self.leader()).is_ours:
+            insist(lambda: drop_segment(leader, leader.client()))
         call = self.leader().client().channel.unary_unary("/etcdserverpb.KV/Put")
         for _ in range(ETCD_CATCH_UP // 100 + 8):
             insist(lambda: [each.result() for each in [call.future(b"\x0a\x01f", timeout=10) for _ in range(100)]])

@@ -7,7 +7,8 @@ import shutil
 import pytest
 
 from clusters import Cluster
-from damage import PUT, flip
+from damage import PUT, flip, segments
+from lagging import ONE_SEGMENT, fill_segment
 from operations import start_together
 from rpc import Client, message
 from servers import OURS, Server, eventually
@@ -146,14 +147,16 @@ def test_a_copy_that_was_cut_short_does_not_pass_for_an_earlier_snapshot(stopped
 
 
 def test_a_member_gets_one_whole_file_although_the_file_of_the_leader_is_damaged():
-    with Cluster(*FLAGS) as cluster:
+    with Cluster(*FLAGS, ONE_SEGMENT) as cluster:
         behind = cluster.followers()[0]
         behind.kill()
+        fill_segment(cluster.leader(), cluster.leader().client())
         put(cluster.leader(), range(150))
         others = cluster.running
         thin(cluster.leader())
         for each in others:
             next_snapshot(each)
+        eventually(lambda: all(len(segments(each)) == 1 for each in others))
         # A restart drops the old entries from memory, so that only a snapshot can bring the member up.
         for each in others:
             each.stop()

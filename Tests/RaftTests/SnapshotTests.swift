@@ -162,26 +162,6 @@ import Testing
         #expect(cluster.sites[2].applied == LogIndex(4))
     }
 
-    @Test func `a member is being brought up until the log it needs is kept anyway`() {
-        var cluster = lagging()
-        cluster.heal()
-        cluster.tick(1)
-        cluster.deliver { if case .snapshot = $0.payload { true } else { false } }
-        for number in 0..<10 { cluster.propose(1, "\(number)") }
-        let snapshot = cluster.network.removeFirst()
-        // Members 1 and 2 go on; of 3 nothing is heard yet.
-        cluster.passes = { $0.from.rawValue != 3 }
-        cluster.deliver()
-        cluster.arrive(snapshot)
-        func isBroughtUp(within kept: UInt64) -> Bool? {
-            cluster.call(1) { node, _ in node.isBringingUp(within: kept) }
-        }
-        #expect(isBroughtUp(within: 5) == true)
-        cluster.passes = { _ in true }
-        cluster.pass(3)
-        #expect(isBroughtUp(within: 5) == false)
-    }
-
     @Test func `a change counts as applied when it is decided`() {
         var cluster = Cluster.led(voters: 1)
         cluster.join(2)

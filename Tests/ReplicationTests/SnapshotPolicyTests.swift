@@ -76,97 +76,16 @@ import Testing
         #expect(sole.replica.status.first > LogIndex(80))
     }
 
-    @Test func `a leader keeps large entries only while another member lacks them`() throws {
+    @Test func `a leader keeps no more in memory for a member that lacks the entries`() throws {
         var limits = Replica.Limits()
         limits.spareBytesMax = 20_000
-        let third = MemberID(3)
-        var pair = try Pair(limits: limits, others: [Pair.other, third])
+        var pair = try Pair(limits: limits, others: [Pair.other, MemberID(3)])
         pair.lead()
-        func propose(acceptedBy members: [MemberID]) -> UInt64 {
-            for _ in 0..<100 {
-                pair.handle(.propose([ProposedEntry(tag: 1, data: [UInt8](repeating: 0, count: 1000))]))
-                for member in members {
-                    pair.hear(.appendAccepted(pair.replica.status.last), from: member, term: 1)
-                }
-            }
-            return pair.replica.status.last.rawValue - pair.replica.status.first.rawValue
-        }
-        #expect(propose(acceptedBy: [Pair.other, third]) <= 20)
-        #expect(propose(acceptedBy: [Pair.other]) >= 99)
-        #expect(propose(acceptedBy: [Pair.other, third]) <= 20)
-    }
-
-    @Test func `a sole voter keeps large entries for its learner`() throws {
-        var limits = Replica.Limits()
-        limits.spareBytesMax = 20_000
-        let configuration = ConfigurationState(voters: [SoleReplica.id], learners: [MemberID(9)])
-        let start = EntryID(term: Term(1), index: LogIndex(50))
-        let snapshot = SnapshotMetadata(id: start, configuration: configuration)
-        let restart = Node.Restart(hardState: HardState(term: start.term), entries: [], snapshot: snapshot)
-        var sole = try SoleReplica(start: .restart(restart), limits: limits)
-        sole.handle(.campaign)
-        while sole.persist() || sole.apply() {}
         for _ in 0..<100 {
-            let data = [UInt8](repeating: 0, count: 1000)
-            sole.handle(.propose([ProposedEntry(tag: 1, data: data)]))
-            while sole.persist() || sole.apply() {}
+            pair.handle(.propose([ProposedEntry(tag: 1, data: [UInt8](repeating: 0, count: 1000))]))
+            pair.hear(.appendAccepted(pair.replica.status.last), term: 1)
         }
-        #expect(sole.replica.status.applied == LogIndex(151))
-        #expect(sole.replica.status.first == LogIndex(51))
-    }
-
-    @Test func `entries stay while a snapshot is being sent, within bounds`() throws {
-        var limits = Replica.Limits()
-        limits.catchUpEntries = 5
-        limits.compactionStride = 1
-        limits.heldEntriesMax = 40
-        let third = MemberID(3)
-        let start = EntryID(term: Term(1), index: LogIndex(50))
-        var pair = try Pair(limits: limits, others: [Pair.other, third], snapshot: start)
-        pair.handle(.campaign)
-        pair.hear(.preVoteResponse(isGranted: true), term: 2)
-        pair.hear(.voteResponse(isGranted: true), term: 2)
-        func propose(_ count: Int) {
-            for _ in 0..<count { pair.handle(.propose([ProposedEntry(tag: 1, data: [])])) }
-            pair.hear(.appendAccepted(pair.replica.status.last), term: 2)
-        }
-        propose(9)
-        #expect(pair.replica.status.first == LogIndex(56))
-        pair.hear(.appendRejected(rejected: LogIndex(50), hint: .zero), from: third, term: 2)
-        #expect(pair.replica.progress[2].isInstallingSnapshot)
-        propose(20)
-        #expect(pair.replica.status.first == LogIndex(56))
-        // It has arrived: what the member lacks after it stays, too.
-        pair.handle(.snapshotSent(to: third, hasArrived: true))
-        pair.hear(.appendAccepted(LogIndex(59)), from: third, term: 2)
-        propose(1)
-        #expect(pair.replica.status.first == LogIndex(56))
-        propose(20)
-        #expect(pair.replica.status.first == LogIndex(97))
-    }
-
-    @Test func `what is kept for a member that joins is bounded by bytes, too`() throws {
-        var limits = Replica.Limits()
-        limits.catchUpEntries = 5
-        limits.compactionStride = 1
-        limits.heldBytesMax = 10_000
-        let third = MemberID(3)
-        let start = EntryID(term: Term(1), index: LogIndex(50))
-        var pair = try Pair(limits: limits, others: [Pair.other, third], snapshot: start)
-        pair.handle(.campaign)
-        pair.hear(.preVoteResponse(isGranted: true), term: 2)
-        pair.hear(.voteResponse(isGranted: true), term: 2)
-        func propose(_ count: Int) {
-            let data = [UInt8](repeating: 0, count: 1000)
-            for _ in 0..<count { pair.handle(.propose([ProposedEntry(tag: 1, data: data)])) }
-            pair.hear(.appendAccepted(pair.replica.status.last), term: 2)
-        }
-        propose(6)
-        let first = pair.replica.status.first
-        pair.hear(.appendRejected(rejected: LogIndex(50), hint: .zero), from: third, term: 2)
-        propose(3)
-        #expect(pair.replica.status.first == first)
-        propose(3)
-        #expect(pair.replica.status.first > first)
+        #expect(pair.replica.status.last - pair.replica.status.first <= 20)
+        #expect(pair.replica.forgotten == LogIndex(0))
     }
 }

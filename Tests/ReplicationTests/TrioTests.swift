@@ -56,6 +56,12 @@ private struct Trio {
         }
         for token in effects.droppedReads { answered[token, default: 0] += 1 }
         droppedReads += effects.droppedReads.count
+        for read in effects.node.logReads {
+            let log = prefix(through: min(read.through.index, read.after + 3))
+            let entries = log.filter { $0.index > read.after }
+            handle(
+                place, [.logRead(read, .entries(entries, previous: log[log.count - entries.count - 1].id))])
+        }
     }
 
     /// What a snapshot through `index` holds: any member that has applied so much has it.

@@ -82,6 +82,9 @@ extension Node {
         /// Entries that are committed and durable on this member, each once and in order. They end at the
         /// first configuration change; more come after `configurationDecided`.
         package var committed: [Entry] = []
+        /// The driver reads these from the WAL, beside everything else, and answers each by `logRead`. There
+        /// are none before `assumeEarlierEntries` or `evict` was called.
+        package var logReads: [LogRead] = []
         package var readable: [ReadState] = []
         /// Tokens of reads that were given up: no leader is known, it changed, or too many wait.
         package var droppedReads: [UInt64] = []
@@ -97,6 +100,7 @@ extension Node {
             messages.removeAll(keepingCapacity: true)
             restore = nil
             committed.removeAll(keepingCapacity: true)
+            logReads.removeAll(keepingCapacity: true)
             readable.removeAll(keepingCapacity: true)
             droppedReads.removeAll(keepingCapacity: true)
             configurations.removeAll(keepingCapacity: true)

@@ -3,7 +3,8 @@
 ///     compacted <= applied <= emitted <= committed <= last
 ///     persisted <= written <= last,  emitted <= persisted
 ///
-/// - `compacted`: the position before the first entry still held.
+/// - `compacted`: the position before the first entry still held. `forgotten`, at or before it: the position
+///   before the first entry that the WAL may still have.
 /// - `applied`: the state machine has applied it. `emitted`: the driver was given it as committed.
 ///   `committed`: a quorum has it.
 /// - `written`: the driver was given it to write. `persisted`: it is durable on this member.
@@ -17,6 +18,9 @@ struct Log {
     private var head = 0
     /// The sizes of all entries held.
     private(set) var bytes = 0
+    /// The sizes of those that are not applied.
+    private(set) var unappliedBytes = 0
+    private(set) var forgotten: LogIndex
     private(set) var compacted: EntryID
     private(set) var applied: LogIndex
     private(set) var emitted: LogIndex
@@ -27,6 +31,7 @@ struct Log {
     /// A log whose `entries` follow `compacted` without a gap and are durable already.
     init(compacted: EntryID, entries: [Entry], committed: LogIndex, applied: LogIndex) {
         self.compacted = compacted
+        forgotten = compacted.index
         slots = entries
         self.applied = applied
         emitted = applied
@@ -36,6 +41,7 @@ struct Log {
         written = last
         for entry in entries { bytes += entry.size }
         checkPositions()
+        unappliedBytes = bytes(after: applied, through: last)
     }
 
     var last: LogIndex { LogIndex(compacted.index.rawValue + UInt64(count)) }
@@ -148,6 +154,7 @@ struct Log {
                 + "leaves a gap.")
         slots.append(entry)
         bytes += entry.size
+        unappliedBytes += entry.size
     }
 
     /// Removes every entry after `index`, written or not; requires `index >= committed`.
@@ -156,7 +163,9 @@ struct Log {
             index >= committed,
             "Entries after \(index.rawValue) were to be replaced, but those up to \(committed.rawValue) "
                 + "are committed.")
-        bytes -= bytes(after: index, through: last)
+        let removed = bytes(after: index, through: last)
+        bytes -= removed
+        unappliedBytes -= removed
         slots.removeLast(Int(last - index))
         written = min(written, index)
         persisted = min(persisted, index)
@@ -189,13 +198,23 @@ struct Log {
         emitted = index
     }
 
-    mutating func markApplied(through index: LogIndex) {
+    /// Returns the sizes of the entries that were not applied before.
+    @discardableResult
+    mutating func markApplied(through index: LogIndex) -> Int {
         invariant(
             index <= emitted,
             "Entry \(index.rawValue) was applied, but only those up to \(emitted.rawValue) were handed "
                 + "out.")
+        let size = bytes(after: max(applied, compacted.index), through: index)
+        unappliedBytes -= size
         applied = max(applied, index)
+        return size
     }
+
+    mutating func assumeEarlierEntries() { forgotten = LogIndex(0) }
+
+    /// The entries up to `index` are not to be read from the WAL. Those in memory are not affected.
+    mutating func forget(through index: LogIndex) { forgotten = max(forgotten, min(index, compacted.index)) }
 
     /// Drops the entries up to `index`, which must be applied. Earlier positions change nothing.
     ///
@@ -228,6 +247,8 @@ struct Log {
         slots = []
         head = 0
         bytes = 0
+        unappliedBytes = 0
+        forgotten = id.index
         compacted = id
         committed = id.index
         emitted = id.index
@@ -276,6 +297,10 @@ extension Log {
                 + "\(persisted.rawValue) only.")
         let held = bytes(after: compacted.index, through: last)
         invariant(bytes == held, "The entries in memory have \(held) bytes, but \(bytes) are counted.")
+        let unapplied = bytes(after: max(applied, compacted.index), through: last)
+        invariant(
+            unappliedBytes == unapplied,
+            "The entries that are not applied have \(unapplied) bytes, but \(unappliedBytes) are counted.")
         var previous = compacted
         for entry in slots[head...] {
             invariant(
@@ -292,5 +317,5 @@ extension Log {
 extension Entry {
     /// The size by which the entry counts for the limits of messages and memory: its data and at most the
     /// size of its framing.
-    var size: Int { data.count + 32 }
+    package var size: Int { data.count + 32 }
 }

@@ -12,7 +12,10 @@ extension Node {
         }
         if healing != nil, distrusts(message) { return }
         switch message.payload {
-        case .append(let append): take(append, from: message.from)
+        case .append(let append):
+            // A follower that is full drops the append, and rejects those behind it. The leader then sends
+            // one append for each heartbeat. It would repeat a rejected one at once.
+            if hasRoom() || append.previous.index > log.last { take(append, from: message.from) }
         case .heartbeat where healing?.amnesia == .everything:
             // Its commit index may rest on forgotten entries, and its context would confirm a read.
             send(.heartbeatResponse(context: []), to: message.from, revealing: .ballot)
@@ -24,6 +27,15 @@ extension Node {
         case .snapshot(let metadata): take(metadata, from: message.from)
         default: fatalError("A message that no leader sends was handled as a leader's.")
         }
+    }
+
+    /// Whether a follower takes more entries. Once it is full it waits until half of them are applied,
+    /// because the leader sends a whole window again. Without an entry to apply it never waits.
+    private mutating func hasRoom() -> Bool {
+        let bytesMax = settings.limits.unappliedBytesMax / 2 * 3
+        applying.isFull =
+            log.unappliedBytes > (applying.isFull ? bytesMax / 2 : bytesMax) && log.applied < log.committed
+        return !applying.isFull
     }
 
     private mutating func take(_ append: Message.Append, from leader: MemberID) {

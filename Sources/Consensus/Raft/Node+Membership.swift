@@ -100,6 +100,10 @@ extension Node {
     package var configuration: ConfigurationState { roster.configuration }
     /// The memory that the log takes.
     package var logBytes: Int { log.bytes }
+    /// True on a leader that should not be given proposals before it has applied more entries.
+    package var isLeaderFull: Bool {
+        role == .leader && log.unappliedBytes > settings.limits.unappliedBytesMax
+    }
 
     /// What a leader knows of a member.
     package struct MemberProgress: Equatable, Sendable {

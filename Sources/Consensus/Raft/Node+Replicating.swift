@@ -11,7 +11,11 @@ extension Node {
             reject(rejected, hint: hint, at: place)
         case .heartbeatResponse(let context):
             roster[place].resume()
-            roster[place].freeFirstInflight()
+            // The whole window may have been lost. But each read round has a heartbeat too, and entries from
+            // the WAL would fill the memory if each of them made room.
+            if !isBehindMemory(place) || roster[place].stalledTicks >= settings.electionTicks {
+                roster[place].freeFirstInflight()
+            }
             if roster[place].match < log.last || roster[place].state == .probe {
                 _ = sendAppend(at: place, allowsEmpty: true)
             }
@@ -25,7 +29,9 @@ extension Node {
     private mutating func accept(_ index: LogIndex, at place: Int) {
         let wasPaused = roster[place].isPaused
         let isNews = roster[place].acknowledge(index)
-        guard isNews || (roster[place].match == index && roster[place].state == .probe) else { return }
+        // A member that was asked for its commit index may name one below what it is known to have.
+        let answersProbe = roster[place].match == index || isBehindMemory(place)
+        guard isNews || (answersProbe && roster[place].state == .probe) else { return }
         switch roster[place].state {
         case .probe:
             roster[place].becomeReplicate()
@@ -34,7 +40,7 @@ extension Node {
         case .snapshot:
             // The member need not have installed this snapshot. It is enough that the log now has the next
             // entry it needs.
-            if roster[place].match.rawValue + 1 >= log.first.rawValue { roster[place].becomeReplicate() }
+            if canContinue(after: roster[place].match) { roster[place].becomeReplicate() }
         }
         let before = log.committed
         advanceCommit()
@@ -63,28 +69,30 @@ extension Node {
 
     private func needsCommit(_ place: Int) -> Bool { roster[place].toldCommit < log.committed }
 
-    /// Sends one append, or a snapshot where the log begins too late; false when nothing was sent.
+    /// Sends one append, or a snapshot where the WAL begins too late; false when nothing was sent.
     mutating func sendAppend(at place: Int, allowsEmpty: Bool) -> Bool {
         if roster[place].isPaused { return false }
-        let member = roster[place].id
         let next = roster[place].next
         let previous = LogIndex(next.rawValue - 1)
-        guard let previousTerm = log.term(at: previous) else { return sendSnapshot(at: place) }
+        guard let previousTerm = log.term(at: previous) else { return catchUp(at: place) }
         let entries = log.entries(from: next, bytesMax: settings.limits.messageBytesMax)
         if entries.isEmpty, !allowsEmpty { return false }
-        let append = Message.Append(
-            previous: EntryID(term: previousTerm, index: previous), entries: Array(entries),
-            commit: log.committed)
-        send(.append(append), to: member, revealing: .ballot)
-        var bytes = 0
-        for entry in append.entries { bytes += entry.size }
-        roster[place].sent(last: append.entries.last?.index, bytes: bytes, commit: log.committed)
+        send(Array(entries), after: EntryID(term: previousTerm, index: previous), at: place, weight: 1)
         return true
+    }
+
+    /// Sends one append, which counts `weight` times its size in the window.
+    mutating func send(_ entries: [Entry], after previous: EntryID, at place: Int, weight: Int) {
+        let append = Message.Append(previous: previous, entries: entries, commit: log.committed)
+        send(.append(append), to: roster[place].id, revealing: .ballot)
+        var bytes = 0
+        for entry in entries { bytes += entry.size }
+        roster[place].sent(last: entries.last?.index, bytes: bytes * weight, commit: log.committed)
     }
 
     /// Names the state that this member has applied. The driver sends that state, or another one that the log
     /// continues and whose configuration includes the receiver.
-    private mutating func sendSnapshot(at place: Int) -> Bool {
+    mutating func sendSnapshot(at place: Int) -> Bool {
         // No snapshot is sent to a member that does not answer, because the transfer would only wait.
         guard roster[place].isRecentlyActive, roster[place].snapshotPause == 0, applying.restore == nil,
             let term = log.term(at: log.applied)
@@ -122,25 +130,5 @@ extension Node {
             roster[place].endSnapshot(hasArrived: hasArrived)
         }
         settle(into: &effects)
-    }
-
-    /// True on a leader while a member needs the log behind a snapshot: the snapshot is being sent or was
-    /// sent, and the member still lacks more than `kept` of the entries applied here.
-    ///
-    /// 1. Under load a snapshot at index i takes a minute; a million entries follow meanwhile.
-    /// 2. The snapshot has arrived, and all but `kept` of these entries are dropped before the member has
-    ///    received them.
-    /// 3. It needs another snapshot, and so on until the load ends.
-    package mutating func isBringingUp(within kept: UInt64) -> Bool {
-        guard role == .leader else { return false }
-        var isBringingUp = false
-        for place in roster.progress.indices where roster[place].isCatchingUp {
-            if !roster[place].isInstallingSnapshot, roster[place].match + kept >= log.applied {
-                roster[place].caughtUp()
-            } else {
-                isBringingUp = true
-            }
-        }
-        return isBringingUp
     }
 }

@@ -1,7 +1,8 @@
 /// One member of a Raft group as a value. Every call returns effects and does nothing else.
 ///
 /// Order of reading: this file (state, time, settling), `Node+Receiving` (the term rules), `Node+Elections`,
-/// `Node+Following`, `Node+Leading`, `Node+Replicating`, `Node+Reading`, `Node+Membership`, `Node+Healing`.
+/// `Node+Following`, `Node+Leading`, `Node+Replicating`, `Node+CatchUp`, `Node+Reading`, `Node+Membership`,
+/// `Node+Healing`.
 ///
 /// Invariants:
 /// 1. No message leaves before the term, vote or entries it reveals are durable (`Outbox`).
@@ -134,8 +135,8 @@ package struct Node: Sendable {
     /// Drops the entries up to `index`, but none that is not applied. Followers that need one of them get a
     /// snapshot.
     package mutating func compact(through index: LogIndex) {
-        if applying.restore == nil { log.compact(through: min(index, log.applied)) }
-        refreshStatus()
+        evict(through: index)
+        log.forget(through: index)
     }
 
     /// Turns what the call has changed into effects. Every call ends with this.
@@ -147,6 +148,10 @@ package struct Node: Sendable {
         outbox.flush(into: &effects.messages)
         emitCommitted(into: &effects.committed)
         reads.drain(readable: &effects.readable, dropped: &effects.droppedReads)
+        if !leading.logReads.isEmpty {
+            effects.logReads += leading.logReads
+            leading.logReads.removeAll(keepingCapacity: true)
+        }
         if !applying.taken.isEmpty {
             effects.configurations.append(contentsOf: applying.taken)
             applying.taken.removeAll(keepingCapacity: true)
@@ -190,9 +195,8 @@ package struct Node: Sendable {
             applying.restore = nil
         }
         if index <= log.applied { return }
-        let from = max(log.applied, log.compacted.index)
-        applying.bytes = max(0, applying.bytes - log.bytes(after: from, through: index))
-        log.markApplied(through: index)
+        let size = log.markApplied(through: index)
+        applying.bytes = max(0, applying.bytes - size)
         if role == .leader { leaveJointByItself() }
     }
 }
@@ -225,6 +229,8 @@ struct LeaderState {
     /// No configuration change is appended while one up to here may be unapplied.
     var pendingConfigurationIndex = LogIndex(0)
     var uncommittedBytes = 0
+    /// The reads that the present call has asked for.
+    var logReads: [LogRead] = []
 }
 
 /// What the state machine was given and has not answered yet.
@@ -236,6 +242,8 @@ struct Applying {
     /// A received snapshot until it is installed.
     var restore: SnapshotMetadata?
     var isCommitWriteDue = false
+    /// True while a follower takes no entries, because too many are not applied.
+    var isFull = false
     var taken: [ConfigurationTaken] = []
     private(set) var isRestoreUnwritten = false
     private var restoreWrite: WriteSequence?

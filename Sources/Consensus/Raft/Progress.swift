@@ -3,7 +3,7 @@
 ///                 append acknowledged
 ///     probe ─────────────────────────────► replicate
 ///      ▲  ▲                                  │    │
-///      │  └──── rejected, unreachable ───────┘    │ next entry compacted
+///      │  └──── rejected, unreachable ───────┘    │ next entry forgotten
 ///      │                                          ▼
 ///      └── reported, or acknowledged ────────── snapshot ◄── probe, likewise
 ///
@@ -35,8 +35,10 @@ struct Progress {
     private(set) var snapshotsInVain = 0
     /// The number of ticks before the next snapshot may begin.
     private(set) var snapshotPause: UInt64 = 0
-    /// True when the member was sent a snapshot and still needs the entries behind it.
-    private(set) var isCatchingUp = false
+    /// The number of ticks since a place in the window became free.
+    private(set) var stalledTicks: UInt64 = 0
+    /// True while entries are read from the WAL for the member.
+    var isAwaitingRead = false
     /// True when the member has answered since the leader last checked for a quorum.
     var isRecentlyActive = false
     /// The newest read round that the member has confirmed.
@@ -89,7 +91,6 @@ struct Progress {
         enter(.snapshot(index))
         next = index + 1
         snapshotsInVain += 1
-        isCatchingUp = true
     }
 
     /// The transfer of the snapshot has ended. The member is probed from behind the snapshot, or, if the
@@ -111,15 +112,14 @@ struct Progress {
     /// each.
     static let snapshotPauseMax: UInt64 = 256
 
-    mutating func tick() { if snapshotPause > 0 { snapshotPause -= 1 } }
+    mutating func tick() {
+        if snapshotPause > 0 { snapshotPause -= 1 }
+        stalledTicks += 1
+    }
 
-    /// The member has reached the entries that the leader keeps in any case.
-    mutating func caughtUp() { isCatchingUp = false }
-
-    /// Has to be called when no message of the member came for a whole period. No entries are kept for it any
-    /// more, and the pauses between snapshots begin anew when it comes back.
+    /// Has to be called when no message of the member came for a whole period. The pauses between snapshots
+    /// begin anew when it comes back.
     mutating func fellSilent() {
-        isCatchingUp = false
         snapshotsInVain = 0
         snapshotPause = 0
     }
@@ -155,10 +155,15 @@ struct Progress {
         return true
     }
 
-    mutating func freeInflights(through index: LogIndex) { inflights.free(through: index) }
+    mutating func freeInflights(through index: LogIndex) {
+        inflights.free(through: index)
+        stalledTicks = 0
+    }
 
     mutating func freeFirstInflight() {
-        if state == .replicate, inflights.isFull { inflights.freeFirst() }
+        guard state == .replicate, inflights.isFull else { return }
+        inflights.freeFirst()
+        stalledTicks = 0
     }
 
     /// Takes the rejection of the append that followed `rejected`; false when it is an old one.

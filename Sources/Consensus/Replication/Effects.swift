@@ -65,6 +65,8 @@ extension Replica {
         case met(MemberID, respectsTerms: Bool)
         /// The transfer of a snapshot has ended.
         case snapshotSent(to: MemberID, hasArrived: Bool)
+        /// The answer to an element of `logReads`.
+        case logRead(LogRead, LogRead.Result)
         /// A snapshot of the state at this position is on disk.
         case snapshotted(EntryID)
         case snapshotFailed
@@ -78,8 +80,8 @@ extension Replica {
 
     /// What the caller has to do next. It empties this afterwards. `Node.Effects` says in which order.
     package struct Effects: Sendable {
-        /// The caller uses `write`, `messages`, `restore`, `committed` and `configurations` of these. Their
-        /// `readable` and `droppedReads` are always empty.
+        /// The caller uses `write`, `messages`, `restore`, `committed`, `logReads` and `configurations` of
+        /// these. Their `readable` and `droppedReads` are always empty.
         package var node = Node.Effects()
         package var refused: [Refusal] = []
         /// Readers that may be answered from any state at or after their index.

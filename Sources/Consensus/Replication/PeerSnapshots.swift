@@ -8,7 +8,7 @@ package struct PeerSnapshots {
     /// The conditions that a file has to meet for a member.
     package struct Want: Equatable, Sendable {
         package var member: MemberID
-        /// The log of the leader begins after this index. An older state would leave a gap.
+        /// The leader keeps the entries after this index. An older state might leave a gap.
         var reaching: LogIndex
         /// The index of a state whose configuration contains the member. If a later configuration does not,
         /// the member was removed.

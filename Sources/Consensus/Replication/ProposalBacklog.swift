@@ -1,7 +1,7 @@
 import Raft
 
-/// Keeps proposals for which there is no leader, or whose leader is handing over its leadership, until there
-/// is one that accepts them or their time is over.
+/// Keeps proposals for which there is no leader, or whose leader is full or is handing over its leadership,
+/// until there is one that accepts them or their time is over.
 struct ProposalBacklog {
     struct Batch {
         var entries: [ProposedEntry]

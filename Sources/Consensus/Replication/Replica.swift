@@ -8,7 +8,7 @@ import Raft
 /// It is pure: events come in by `handle`, and `Effects` come out. The time is counted in ticks. Every effect
 /// that takes time is answered by exactly one event: a write by `persisted`, a configuration change by
 /// `configurationDecided`, committed entries and restores by `applied`, `snapshotWanted` by `snapshotted` or
-/// `snapshotFailed`, a snapshot message by `snapshotSent`.
+/// `snapshotFailed`, a snapshot message by `snapshotSent`, a read of the WAL by `logRead`.
 ///
 /// Invariants:
 /// 1. A proposal is committed at most once, and never after it was refused. One that is proved to be lost
@@ -29,6 +29,7 @@ package struct Replica: Sendable {
 
     package init(_ settings: Settings, start: Node.Start) throws(Node.StartError) {
         node = try Node(settings.node, start: start)
+        node.assumeEarlierEntries()
         self.settings = settings
         backlog = ProposalBacklog(limits: settings.limits)
         open = OpenProposals(
@@ -54,6 +55,7 @@ package struct Replica: Sendable {
         case .applied(let index): node.applied(index, into: &effects.node)
         case .configurationDecided(let index, let change):
             node.configurationDecided(index, change, into: &effects.node)
+        case .logRead(let read, let result): node.logRead(read, result, into: &effects.node)
         case .transferLeadership(let member): node.transferLeadership(to: member, into: &effects.node)
         case .unreachable(let member): node.unreachable(member, into: &effects.node)
         case .met(let member, let respectsTerms):
@@ -81,6 +83,8 @@ package struct Replica: Sendable {
     /// The status of the Raft node.
     package var status: Node.Status { node.status }
     package var configuration: ConfigurationState { node.configuration }
+    /// No entry up to this index can be sent to another member any more.
+    package var forgotten: LogIndex { node.forgotten }
     package var promises: Promises? { node.promises }
     package var stalemate: Stalemate { node.stalemate }
     /// How far the log of each member is, as this leader knows it.
@@ -107,11 +111,14 @@ package struct Replica: Sendable {
         return status.committed - status.applied > settings.limits.applyGapMax
     }
 
-    /// Keeps proposals of another member when this one no longer leads or is handing over its leadership. The
-    /// other member is not told of refused proposals, and its client would wait for the whole timeout.
+    /// Whether proposals have to wait although a leader is known.
+    private var isHoldingBack: Bool { node.status.transferee != nil || node.isLeaderFull }
+
+    /// Keeps proposals of another member when this one no longer leads or holds proposals back. The other
+    /// member is not told of refused proposals, and its client would wait for the whole timeout.
     private mutating func step(_ message: Message, into effects: inout Effects) {
         let status = node.status
-        if case .proposal(let data) = message.payload, status.role != .leader || status.transferee != nil {
+        if case .proposal(let data) = message.payload, status.role != .leader || isHoldingBack {
             let bound = message.term == Term(0) ? nil : message.term
             return backlog.add(forwarded: data, term: bound, at: ticks)
         }
@@ -140,7 +147,7 @@ package struct Replica: Sendable {
     /// Gives proposals of this member to the leader, or keeps them until there is one.
     private mutating func offer(_ entries: [ProposedEntry], arrival: UInt64, into effects: inout Effects) {
         let status = node.status
-        guard let leader = status.leader, status.transferee == nil else {
+        guard let leader = status.leader, !isHoldingBack else {
             return backlog.add(entries, at: arrival, refused: &effects.refused)
         }
         let isBound = unbound.isEmpty || !unbound.contains(leader)
@@ -177,7 +184,7 @@ package struct Replica: Sendable {
     private mutating func settle(into effects: inout Effects) {
         if let restore = effects.node.restore { snapshots.received(restore.id.index) }
         let status = node.status
-        if status.leader != nil, status.transferee == nil, !backlog.isEmpty {
+        if !backlog.isEmpty, status.leader != nil, !isHoldingBack {
             offerBacklog(status, into: &effects)
         }
         readOn(status, into: &effects)
@@ -187,7 +194,7 @@ package struct Replica: Sendable {
         if snapshots.isDue(applied: status.applied, at: ticks) {
             effects.snapshotWanted = status.applied
         }
-        forgetOldEntries(status)
+        evictOldEntries(status)
         let newest = node.status
         if let lastStatus, lastStatus == newest { return }
         lastStatus = newest
@@ -204,19 +211,13 @@ package struct Replica: Sendable {
         reading.receive(&effects.node.readable, dropped: &effects.node.droppedReads, into: &effects.readable)
     }
 
-    private mutating func forgetOldEntries(_ status: Node.Status) {
+    private mutating func evictOldEntries(_ status: Node.Status) {
         let limits = settings.limits
         let held = status.applied.rawValue - min(status.applied.rawValue, status.first.rawValue)
-        let middle = LogIndex(status.applied.rawValue - held / 2)
-        if node.logBytes > limits.heldBytesMax { return node.compact(through: middle) }
-        // A learner needs the entries as much as a voter does.
-        if node.logBytes > limits.spareBytesMax,
-            status.role != .leader || node.progress.allSatisfy({ $0.match >= middle })
-        {
-            return node.compact(through: middle)
+        if node.logBytes > limits.spareBytesMax {
+            node.evict(through: LogIndex(status.applied.rawValue - held / 2))
+        } else if held >= limits.catchUpEntries + limits.compactionStride {
+            node.evict(through: LogIndex(status.applied.rawValue - limits.catchUpEntries))
         }
-        guard held >= limits.catchUpEntries + limits.compactionStride else { return }
-        if held < limits.heldEntriesMax, node.isBringingUp(within: limits.catchUpEntries) { return }
-        node.compact(through: LogIndex(status.applied.rawValue - limits.catchUpEntries))
     }
 }

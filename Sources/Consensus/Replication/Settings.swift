@@ -29,15 +29,14 @@ extension Replica {
     }
 
     /// The bounds, and what happens at each. The log in memory holds between `catchUpEntries` and
-    /// `catchUpEntries + compactionStride` applied entries, more only while a snapshot is being sent, and
-    /// fewer where they are large.
+    /// `catchUpEntries + compactionStride` applied entries, and fewer where they are large.
     package struct Limits: Sendable {
         /// Committed entries that are not applied yet. Beyond it proposals are refused as too many.
         package var applyGapMax: UInt64 = 5000
         /// True: revocations of leases by the leader, which free memory, are accepted beyond `applyGapMax`
         /// (feature PriorityRequest).
         package var isLeaderFirst = false
-        /// Proposals that wait for a leader. Further ones are refused as too many.
+        /// Proposals that wait for a leader, or for room in its memory. Further ones are refused as too many.
         package var backlogMax = 5000
         /// The ticks of the request timeout. A proposal that has waited so long for a leader is refused, a
         /// reader is dropped, and a proposal that was lost is no longer made again.
@@ -49,17 +48,11 @@ extension Replica {
         package var readersMax = 65_536
         /// Ticks after which an unanswered read round is repeated.
         package var readRetryTicks: UInt64
-        /// Applied entries kept for followers that lag (flag snapshot-catchup-entries).
+        /// Applied entries kept in memory for followers that lag (flag snapshot-catchup-entries).
         package var catchUpEntries: UInt64 = 5000
-        /// The number of entries that are forgotten at a time.
+        /// The number of entries that leave the memory at a time.
         package var compactionStride: UInt64 = 1000
-        /// Applied entries that are kept while another member is sent a snapshot. Beyond it they are
-        /// forgotten, and that member may need another snapshot.
-        package var heldEntriesMax: UInt64 = 1_000_000
-        /// The size of the log in memory. While it is larger, half of the applied entries are forgotten, also
-        /// those that a follower lacks: it needs a snapshot then.
-        package var heldBytesMax = 1 << 30
-        /// The same for entries that no member is known to lack, which are kept only in case one will.
+        /// The size of the log in memory. While it is larger, half of the applied entries leave the memory.
         package var spareBytesMax = 64 << 20
         /// Ticks between a failed snapshot and the next attempt.
         package var snapshotRetryTicks: UInt64

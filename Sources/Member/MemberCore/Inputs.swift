@@ -41,6 +41,8 @@ package enum JournalInput: Sendable {
     /// The snapshot file of this position is complete. It has to be recorded, and then older segments may be
     /// removed.
     case snapshot(SnapshotMetadata)
+    /// Other members need the entries from these indexes on, in place of those named before.
+    case claims([LogIndex])
     case stop
 }
 
@@ -48,7 +50,7 @@ package enum JournalInput: Sendable {
 package enum SnapshotInput: Sendable {
     /// A snapshot is due, of the state at this index or later.
     case wanted(LogIndex)
-    /// Another member needs a snapshot, because the log no longer has the entries it lacks. Answered once, by
+    /// Another member needs a snapshot, because the WAL no longer has the entries it lacks. Answered once, by
     /// a `PeerSnapshot`.
     case wantedForPeer(PeerSnapshots.Want)
     /// The file that was given for this member is no longer needed.

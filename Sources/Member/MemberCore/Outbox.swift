@@ -24,6 +24,8 @@ package enum Letter: Sendable {
     case apply(ApplyInput)
     case journal(JournalInput)
     case snapshot(SnapshotInput)
+    /// For the `CatchUpWorker`.
+    case catchUp(LogRead)
 
     /// Something was applied, and has to be flushed into the database in time.
     case flushLater

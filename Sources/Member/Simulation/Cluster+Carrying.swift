@@ -33,6 +33,9 @@ extension Cluster {
             queue.add(.snapshotArrives(stream), at: now + chance.between(500_000, 4_000_000))
         } else if network.reaches(from: stream.sender.member, to: to), let running = members[to].running {
             hasArrived = members[to].receive(stream, running)
+            if hasArrived, let verdict = catchUp.verdict(on: stream, at: running.boot, scenario, phase) {
+                referee.fail(verdict)
+            }
         }
         guard isAwaited else { return true }
         queue.add(

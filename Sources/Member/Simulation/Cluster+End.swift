@@ -37,6 +37,7 @@ extension Cluster {
         }
         let leaders = current.filter { $0.running?.leads == true }
         referee.expect(leaders.count == 1, "\(leaders.count) members lead after the calm")
+        if let verdict = catchUp.verdictAtRest(of: current) { referee.fail(verdict) }
         if let verdict = steadiness.verdict(self) { referee.fail(verdict) }
         for client in clients {
             referee.expect(

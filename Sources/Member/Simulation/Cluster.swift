@@ -37,6 +37,7 @@ final class Cluster {
     var damage: DiskDamage
     var steadiness = SteadinessChecker()
     var progress = ProgressChecker()
+    var catchUp = CatchUpChecker()
     var hungLeader = HungLeaderChecker()
     var service: ServiceChecker { ServiceChecker(cluster: self) }
     private var longPaths: Set<LongPath> = []
@@ -277,6 +278,9 @@ final class Cluster {
         case .archive(let boot):
             guard let (member, running) = living(boot) else { return false }
             member.writeArchive(running)
+        case .catchUp(let boot, let request):
+            guard let (member, running) = living(boot) else { return false }
+            member.readWAL(request, running)
         case .snapshotArrives(let stream): return deliver(stream)
         case .snapshotSent(let boot, let to, let hasArrived):
             guard let (member, running) = living(boot) else { return false }

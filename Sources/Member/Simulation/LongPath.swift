@@ -1,6 +1,7 @@
 /// What a member does only for large data or careless clients. A run notes which of these it has seen, so
 /// that a threshold which no run reaches any more is noticed.
 package enum LongPath: CaseIterable, Sendable {
+    case entriesAreReadFromTheWAL
     case budgetIsUsedUp
     case answerWaitsForMemory
     case shortAnswerWaitsForMemory

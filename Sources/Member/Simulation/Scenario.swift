@@ -231,7 +231,7 @@ struct Scenario {
         if chance.happens(200) { replica.backlogMax = 3 }
         replica.catchUpEntries = chance.pick([5, 50, 5_000])
         replica.compactionStride = chance.pick([1, 10, 1_000])
-        if chance.happens(300) { replica.heldEntriesMax = 200 }
+        if chance.happens(300) { node.unappliedBytesMax = 2_000 }
         replica.snapshotRetryTicks = 10
     }
 }
@@ -277,4 +277,6 @@ enum Torment: CaseIterable {
     case demandSnapshot
     /// Peers report each other unreachable.
     case reportUnreachable
+    /// A member is stopped some seconds before the calm, and comes back only then, under load.
+    case stayAway
 }

@@ -75,7 +75,16 @@ struct Tormentor {
             let other = anyone(cluster).id
             let member = anyone(cluster)
             if let running = member.running { member.tell(.unreachable(other), in: running) }
+        case .stayAway: sendAway(anyone(cluster), cluster)
         }
+    }
+
+    private func sendAway(_ member: Member, _ cluster: Cluster) {
+        guard cluster.now + 6_000_000 > cluster.calmBegins, member.running != nil,
+            !cluster.members.contains(where: \.isHeld)
+        else { return }
+        member.die(.stopped)
+        member.isHeld = true
     }
 
     /// The time that the revocation of an expired lease takes to the replica. Now and then the leadership

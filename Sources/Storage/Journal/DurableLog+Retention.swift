@@ -16,12 +16,12 @@ extension DurableLog {
     }
 
     /// Removes the oldest segments beyond `maxWALs` (0: none), and stops at the first one that is locked, by
-    /// this log or by anybody. Returns the paths removed.
+    /// this log or by anybody, or is claimed. Returns the paths removed.
     package func purge(maxWALs: Int) throws(JournalError) -> [String] {
         guard maxWALs > 0 else { return [] }
         var removed: [String] = []
         let names = try Self.segmentNames(in: directory, disk: disk)
-        for name in names.dropLast(maxWALs) {
+        for name in names.dropLast(max(maxWALs, claimedCount(of: names, beyond: maxWALs))) {
             guard name < segments[0].name else { break }
             let path = joined(directory, name.text)
             do throws(DiskError) {
@@ -35,5 +35,17 @@ extension DurableLog {
             removed.append(path)
         }
         return removed
+    }
+
+    /// The number of the newest segments that `claims` keep. A claim counts for nothing if its first segment
+    /// is gone, or if the disk cannot spare what it keeps beyond `maxWALs` and the locked segments.
+    func claimedCount(of names: [SegmentName], beyond maxWALs: Int) -> Int {
+        let counts = claims.compactMap { index in
+            names.lastIndex { $0.firstIndex <= index }.map { names.count - $0 }
+        }
+        return counts.filter { count in
+            let extra = max(count - max(maxWALs, segments.count), 0)
+            return disk.canSpare(UInt64(extra) * options.segmentSize, at: directory)
+        }.max() ?? 0
     }
 }

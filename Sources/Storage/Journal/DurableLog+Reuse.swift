@@ -46,13 +46,14 @@ extension DurableLog {
     }
 
     /// Takes the oldest segment out of the log, if it is released and one more would exceed `segmentsMax`.
-    /// One that somebody has locked or linked is left to `purge`.
+    /// One that somebody has claimed, locked or linked is left to `purge`.
     mutating func removeSpare(to path: String) -> SpareSegment? {
         guard !reuse.finished.isEmpty, let names = try? Self.segmentNames(in: directory, disk: disk),
             let oldest = names.first
         else { return nil }
         reuse.finished = reuse.finished.filter { $0.key >= oldest.sequence }
         guard names.count >= segmentsMax, oldest < segments[0].name,
+            claimedCount(of: names, beyond: segmentsMax) < names.count,
             let stale = reuse.finished[oldest.sequence],
             var file = try? disk.open(joined(directory, oldest.text), .readWrite)
         else { return nil }

@@ -45,6 +45,9 @@ package struct DurableLog: ~Copyable, Sendable {
     var preparation: SegmentPreparation?
     /// `--max-wals`. Once the log has so many segments, it uses released ones again; with 0 never.
     package var segmentsMax = 0
+    /// Other members need the entries from these indexes on. Their segments stay although they are released,
+    /// as far as the disk can spare the space.
+    package var claims: [LogIndex] = []
     var reuse = SegmentReuse()
     /// What was written last to `markFile`, which is nil if the log keeps no mark.
     var mark = SyncMark(sequence: 0, reserved: 0, end: 0)

@@ -63,7 +63,8 @@ struct CommitNotices {
     /// Notes what the message tells its receiver. Returns true if it is a notice, which is then held.
     private mutating func take(_ message: Message) -> Bool {
         switch message.payload {
-        case .append(let append) where append.entries.isEmpty:
+        case .append(let append) where append.entries.isEmpty && append.previous != .zero:
+            // An append at the beginning of the log is a question, and no other one follows before its answer.
             let place = place(of: message.to)
             followers[place].held = message
             return true

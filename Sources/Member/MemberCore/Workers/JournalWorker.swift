@@ -19,6 +19,7 @@ package struct JournalWorker: ~Copyable {
             try journaler?.save(write)
             outbox.send(.replica(.event(.persisted(write.sequence))))
         case .snapshot(let metadata): try journaler?.record(metadata, into: &outbox)
+        case .claims(let indexes): try journaler?.keep(indexes)
         case .stop: isStopping = true
         }
     }

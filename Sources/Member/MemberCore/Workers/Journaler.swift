@@ -13,6 +13,8 @@ package struct Journaler: ~Copyable, Sendable {
     private var counted: UInt64 = 0
     /// The end of the log, once something was added to it.
     private var last: EntryID?
+    /// Whether a snapshot was recorded since the start. No segment is removed before that.
+    private var hasReleased = false
     /// Is told what the log has when it is closed.
     package var closed: (@Sendable (LogMetadata, Promises) -> Void)?
 
@@ -53,6 +55,15 @@ package struct Journaler: ~Copyable, Sendable {
         outbox.send(.snapshot(.recorded(metadata)))
     }
 
+    /// Keeps the segments with the entries from these indexes on, and removes those that nobody needs now.
+    mutating func keep(_ claims: [LogIndex]) throws(MemberFailure) {
+        log.claims = claims
+        guard hasReleased else { return }
+        do throws(JournalError) { _ = try log.purge(maxWALs: log.segmentsMax) } catch {
+            throw .logNotWritten(error)
+        }
+    }
+
     private mutating func count() {
         written.add(Int(log.bytesWritten - counted))
         counted = log.bytesWritten
@@ -60,6 +71,7 @@ package struct Journaler: ~Copyable, Sendable {
 
     private mutating func release(_ snapshot: SnapshotMetadata) throws(JournalError) {
         log.release(upTo: snapshot.id.index)
+        hasReleased = true
         _ = try log.purge(maxWALs: log.segmentsMax)
     }
 

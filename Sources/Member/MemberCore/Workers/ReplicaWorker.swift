@@ -29,6 +29,8 @@ package struct ReplicaWorker: ~Copyable {
     private var writing: WriteSequence?
     /// Whether the write that gathers in `effects` has waited for a whole tick.
     private var isWriteOverdue = false
+    /// Whether a tick has passed since the journal thread was told the claims.
+    private var areClaimsDue = false
     private var stalls: StallWatch
     private var leadership: LeadershipLog
     /// The last entry sent to the apply thread.
@@ -38,6 +40,7 @@ package struct ReplicaWorker: ~Copyable {
     private var isAlone = false
     /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
     private var snapshotsAsked: [MemberID: Message] = [:]
+    package private(set) var claims: SegmentClaims
     private var etcdPeers: EtcdPeers
     private var notices = CommitNotices()
     private var groupCommit = GroupCommit()
@@ -57,6 +60,7 @@ package struct ReplicaWorker: ~Copyable {
         stalls = StallWatch(
             electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
             logger: logger)
+        claims = SegmentClaims(settings.replica)
         etcdPeers = EtcdPeers(logger: logger)
         let pace = LeadershipLog.Pace(
             heartbeatInterval: settings.heartbeatInterval, electionTimeout: settings.electionTimeout)
@@ -83,8 +87,11 @@ package struct ReplicaWorker: ~Copyable {
         // A member that is alone has no progress to publish, and no other that could lead in its place.
         guard journaler == nil else { return }
         leadership.tick(at: now)
+        let progress = isLeading ? replica.progress : []
+        claims.tick(progress, first: replica.status.first)
+        areClaimsDue = true
         if isLeading {
-            status.publish(replica.progress)
+            status.publish(progress)
             leadership.heartbeatsLeft(late: late, isDiskBusy: writing != nil, at: now)
         }
         let state = StallWatch.State(
@@ -101,6 +108,7 @@ package struct ReplicaWorker: ~Copyable {
     ) throws(MemberFailure) {
         if let index = newlyApplied() { replica.handle(.applied(index), into: &effects) }
         for input in inputs { try take(input, at: now, into: &outbox) }
+        if areClaimsDue { sendClaims(into: &outbox) }
         try act(at: now, into: &outbox)
     }
 
@@ -188,6 +196,7 @@ package struct ReplicaWorker: ~Copyable {
                 writing = nil
                 groupCommit.synced(waiting: effects.node.write.entries.count, at: now)
             case .advanceElection: leadership.lostConnection(at: now)
+            case .snapshotSent(let member, hasArrived: false): claims.snapshotFailed(for: member)
             default: break
             }
             replica.handle(event, into: &effects)
@@ -198,14 +207,22 @@ package struct ReplicaWorker: ~Copyable {
         case .publishProgress: if isLeading { status.publish(replica.progress) }
         case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
+            claims.record(metadata.id.index)
             if journaler != nil {
                 try journaler?.record(metadata, into: &outbox)
             } else {
+                sendClaims(into: &outbox)
                 outbox.send(.journal(.snapshot(metadata)))
             }
         case .logDamaged(let reason): throw .logDamaged(reason: reason, replica.promises)
         case .stop: isStopping = true
         }
+    }
+
+    private mutating func sendClaims(into outbox: inout Outbox) {
+        areClaimsDue = false
+        guard let indexes = claims.changed(by: isLeading ? replica.progress : []) else { return }
+        outbox.send(.journal(.claims(indexes)))
     }
 
     private mutating func take(_ message: Message) {
@@ -237,6 +254,10 @@ package struct ReplicaWorker: ~Copyable {
             effects.refused.removeAll(keepingCapacity: true)
         }
         sendMessages(at: now, into: &outbox)
+        if !effects.node.logReads.isEmpty {
+            for read in effects.node.logReads { outbox.send(.catchUp(read)) }
+            effects.node.logReads.removeAll(keepingCapacity: true)
+        }
         handOn(at: now, into: &outbox)
         if journaler == nil { startWrite(at: now, into: &outbox) }
         if let index = effects.snapshotWanted {
@@ -304,9 +325,11 @@ package struct ReplicaWorker: ~Copyable {
         for message in messages {
             guard case .snapshot(let named) = message.payload else { continue }
             snapshotsAsked[message.to] = message
-            let compacted = LogIndex(replica.status.first.rawValue - 1)
+            // The segments before the newest snapshot may be gone before a claim reaches the journal thread.
+            let kept = max(replica.forgotten, claims.recorded)
             // An older state may have a cluster version on which etcd ends, or entries behind it may.
-            let reaching = etcdPeers.contains(message.to) ? max(named.id.index, compacted) : compacted
+            let reaching = etcdPeers.contains(message.to) ? max(named.id.index, kept) : kept
+            claims.sendsSnapshot(at: reaching, to: message.to)
             let want = PeerSnapshots.Want(member: message.to, reaching: reaching, named: named.id.index)
             outbox.send(.snapshot(.wantedForPeer(want)))
         }
@@ -325,6 +348,7 @@ package struct ReplicaWorker: ~Copyable {
                 return snapshotFailed(for: member, into: &outbox)
             }
             message.payload = .snapshot(metadata)
+            claims.sendsSnapshot(at: metadata.id.index, to: member)
             outbox.send(.snapshotMessage(message, path: path))
         case .failed(let member):
             snapshotsAsked[member] = nil
@@ -333,6 +357,7 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     private mutating func snapshotFailed(for member: MemberID, into outbox: inout Outbox) {
+        claims.snapshotFailed(for: member)
         replica.handle(.snapshotSent(to: member, hasArrived: false), into: &effects)
         outbox.send(.snapshot(.sent(to: member)))
     }

@@ -122,6 +122,7 @@ final class Member: Sendable {
         let needsFile = booted.isHealing ? false : booted.lastSnapshot > LogIndex(0)
         let snapshotsMax = Int(configuration.consensus.snapshotsMax)
         let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
+        try startCatchUp(booted.metadata)
         let journaler = journaler(of: booted.intoLog())
         let replicaWorker = SharedWorker(
             ReplicaDriver(
@@ -162,6 +163,15 @@ final class Member: Sendable {
             try threads.start("traces") { [telemetry] in tracer.export(telemetry.logger) }
         }
         try startHousekeeping(published)
+    }
+
+    private func startCatchUp(_ metadata: LogMetadata) throws {
+        try threads.start("catch-up") { [directory, links, telemetry] in
+            let worker = CatchUpWorker(
+                directory: directory.wal, metadata: metadata, disk: SystemDisk(), logger: telemetry.logger)
+            var thread = CatchUpThread(worker: worker, switchboard: links.switchboard)
+            thread.run()
+        }
     }
 
     private func journaler(of log: consuming DurableLog) -> Journaler {
@@ -231,7 +241,6 @@ final class Member: Sendable {
         var limits = Replica.Limits(
             tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
-        limits.heldBytesMax = min(limits.heldBytesMax, (ControlGroup.own.memoryBytes ?? .max) / 4)
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
         let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
@@ -341,6 +350,8 @@ final class Member: Sendable {
         }
         links.switchboard.deliver(.stop, to: links.switchboard.peers)
         threads.join("peers")
+        links.switchboard.deliver(.stop, to: links.switchboard.catchUp)
+        threads.join("catch-up")
         for (name, queue) in links.switchboard.pools {
             for index in queue.bells.indices { threads.join("\(name)-\(index)") }
         }

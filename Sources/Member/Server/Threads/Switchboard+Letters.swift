@@ -22,6 +22,7 @@ extension Switchboard {
         case .apply(let input): deliver(input, to: apply)
         case .journal(let input): deliver(input, to: journal)
         case .snapshot(let input): deliver(input, to: snapshot)
+        case .catchUp(let request): deliver(.read(request), to: catchUp)
         case .flushLater: flushDemand.applied()
         case .flushForSnapshot: deliver(.forSnapshot, to: flush)
         case .messages(let messages):

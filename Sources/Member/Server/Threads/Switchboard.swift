@@ -76,6 +76,7 @@ final class Switchboard: Sendable {
     let replicaBell: Doorbell
     let applyBell: Doorbell
     let journalBell: Doorbell
+    let catchUpBell: Doorbell
     let flushBell: Doorbell
     let snapshotBell: Doorbell
     let maintenanceBell: Doorbell
@@ -86,6 +87,7 @@ final class Switchboard: Sendable {
     let replica: Mailbox<ReplicaInput>
     let apply: Mailbox<ApplyInput>
     let journal: Mailbox<JournalInput>
+    let catchUp: Mailbox<CatchUpInput>
     let flush: Mailbox<FlushInput>
     let snapshot: Mailbox<SnapshotInput>
     let maintenance: Mailbox<MaintenanceInput>
@@ -110,6 +112,7 @@ final class Switchboard: Sendable {
         replicaBell = try Doorbell()
         applyBell = try Doorbell()
         journalBell = try Doorbell()
+        catchUpBell = try Doorbell()
         flushBell = try Doorbell()
         flushDemand = FlushDemand(keyspace: keyspace, bell: flushBell, policy: flushing)
         snapshotBell = try Doorbell()
@@ -127,6 +130,7 @@ final class Switchboard: Sendable {
         replica = Mailbox(doorbell: replicaBell, capacity: Self.answersMax)
         apply = Mailbox(doorbell: applyBell, capacity: Self.answersMax)
         journal = Mailbox(doorbell: journalBell, capacity: Self.answersMax)
+        catchUp = Mailbox(doorbell: catchUpBell, capacity: Self.answersMax)
         flush = Mailbox(doorbell: flushBell, capacity: Self.answersMax)
         snapshot = Mailbox(doorbell: snapshotBell, capacity: Self.answersMax)
         maintenance = Mailbox(doorbell: maintenanceBell, capacity: Self.proposalsMax)

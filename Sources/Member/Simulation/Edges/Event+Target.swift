@@ -14,7 +14,7 @@ extension Event {
             boot.member
         case .message(let message): cluster.member(message.to)?.place
         case .snapshotArrives(let stream): cluster.member(stream.message.to)?.place
-        case .worked(let boot, _): boot.member
+        case .worked(let boot, _), .catchUp(let boot, _): boot.member
         case .transfer, .carelessClientActs: nil
         case .callEnds, .clientActs, .clientLooks, .watcherActs, .torment, .chase, .operatorActs, .crash,
             .start, .damage, .leaderHangs, .leaderHung, .phase, .administratorActs:

@@ -24,6 +24,8 @@ enum Event {
     case snapshotSent(BootID, to: MemberID, hasArrived: Bool)
     /// The disk has finished the write of the log.
     case written(BootID)
+    /// The disk has read entries from the WAL for a member that lags.
+    case catchUp(BootID, LogRead)
     /// The state machine applies what is committed.
     case apply(BootID)
     /// Applied changes are written to the database, with one slice of compaction.

@@ -136,6 +136,15 @@ extension Member {
         planTurn(running)
     }
 
+    /// A turn of the catch-up worker. Now and then it was idle for so long that it has closed its segments.
+    func readWAL(_ request: LogRead, _ running: Running) {
+        cluster.note("member \(place) reads behind \(request.after.rawValue) for \(request.member.hex)")
+        cluster.count(.entriesAreReadFromTheWAL)
+        if chance.happens(20) { running.catchUpWorker.closeSegments() }
+        running.catchUpWorker.take(request, into: &running.outbox)
+        deliver(running)
+    }
+
     /// Lets the worker that owns the log do its next piece of work on it.
     func write(_ running: Running) throws(MemberFailure) {
         if running.replicaWorker.isWriteDue { return try running.replicaWorker.write() }

@@ -26,6 +26,8 @@ extension Member {
             running.journaling.append(input)
             if running.journaling.count == 1 { plan(.written(running.boot), in: syncTime()) }
         case .snapshot(let input): tell(input, running)
+        case .catchUp(let request):
+            plan(.catchUp(running.boot, request), in: chance.skewed(20, cluster.scenario.syncTime))
         case .flushLater: planFlush(running)
         case .flushForSnapshot:
             flush(running)

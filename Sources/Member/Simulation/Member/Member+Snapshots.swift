@@ -79,6 +79,7 @@ extension Member {
                 + (tree == nil ? "" : " in etcd's form"))
         let stream = SnapshotStream(
             sender: running.boot, message: message, metadata: metadata, bytes: bytes, tree: tree)
+        stream.isOfCalm = cluster.phase == .calm
         plan(.snapshotArrives(stream), in: chance.skewed(1_000, cluster.scenario.streamTime))
     }
 
@@ -158,6 +159,8 @@ final class SnapshotStream {
     let tree: [UInt8]?
     /// True when the sender has given the transfer up, although all its bytes are under way.
     var isGivenUp = false
+    /// True if it was sent after the faults had ended.
+    var isOfCalm = false
 
     init(sender: BootID, message: Message, metadata: SnapshotMetadata, bytes: [UInt8], tree: [UInt8]?) {
         self.tree = tree

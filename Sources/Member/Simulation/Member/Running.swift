@@ -34,6 +34,7 @@ final class Running {
     var journalWorker = JournalWorker()
     /// The disk is working on the first of them.
     var journaling: [JournalInput] = []
+    var catchUpWorker: CatchUpWorker
 
     var applyWorker: ApplyWorker
     var applying: [ApplyInput] = []
@@ -83,6 +84,9 @@ final class Running {
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
             logger: Member.logger)
         snapshotWorker.lineage = { [membership = store.membership] in membership.lineage }
+        catchUpWorker = CatchUpWorker(
+            directory: member.directory.wal, metadata: booted.metadata, disk: member.disk,
+            logger: Member.logger)
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
         journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
             try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)

@@ -1,0 +1,77 @@
+import Raft
+
+/// Decides which segments of the WAL a leader keeps for other members, so that one snapshot is enough.
+///
+/// A member claims the entries behind its log for as long as it answers. One that is sent a snapshot claims
+/// those behind the snapshot, and may be silent for minutes while it loads that. Without a claim:
+///
+/// 1. A snapshot takes a minute to send and to load. The leader makes six more meanwhile.
+/// 2. Each of them removes segments, and with them the entries behind the first one.
+/// 3. The member needs another snapshot, and so on until the load ends.
+package struct SegmentClaims {
+    /// The election timeouts for which a silent member keeps its claim, without and with a snapshot.
+    private static let silenceMax: UInt64 = 1
+    private static let silenceAfterSnapshotMax: UInt64 = 300
+
+    private struct Claimant {
+        var silentTicks: UInt64 = 0
+        /// The index of the snapshot that the member is sent or was sent, until it has caught up.
+        var snapshot: LogIndex?
+    }
+
+    private let electionTicks: UInt64
+    private var claimants: [MemberID: Claimant] = [:]
+    /// The newest snapshot that the WAL was told to record. No segment behind it is removed in any case.
+    package private(set) var recorded: LogIndex
+    /// What `changed` has returned last.
+    package private(set) var indexes: [LogIndex] = []
+
+    package init(_ settings: Replica.Settings) {
+        electionTicks = settings.node.electionTicks
+        recorded = settings.lastSnapshot
+    }
+
+    /// Has to be called before the WAL records a snapshot, and `changed` between the two.
+    package mutating func record(_ index: LogIndex) { recorded = max(recorded, index) }
+
+    /// The member is going to get a snapshot at `index` or a later one.
+    package mutating func sendsSnapshot(at index: LogIndex, to member: MemberID) {
+        claimants[member] = Claimant(snapshot: index)
+    }
+
+    /// The snapshot for this member has not arrived.
+    package mutating func snapshotFailed(for member: MemberID) { claimants[member]?.snapshot = nil }
+
+    /// Has to be called at each tick, with the progress of the members on a leader and with none elsewhere.
+    /// `first` is the oldest entry in memory.
+    package mutating func tick(_ progress: [Node.MemberProgress], first: LogIndex) {
+        if claimants.count > progress.count {
+            claimants = claimants.filter { id, _ in progress.contains { $0.id == id } }
+        }
+        for member in progress {
+            var claimant = claimants[member.id] ?? Claimant()
+            let isHeard = member.isRecentlyActive || member.isInstallingSnapshot
+            claimant.silentTicks = isHeard ? 0 : claimant.silentTicks + 1
+            if let snapshot = claimant.snapshot, member.match >= snapshot, member.match + 1 >= first {
+                claimant.snapshot = nil
+            }
+            claimants[member.id] = claimant
+        }
+    }
+
+    /// Returns the indexes from which members need the WAL, unless they are the same as before.
+    package mutating func changed(by progress: [Node.MemberProgress]) -> [LogIndex]? {
+        let present = progress.compactMap(claim(of:)).filter { $0 < recorded }
+        guard present != indexes else { return nil }
+        indexes = present
+        return present
+    }
+
+    private func claim(of member: Node.MemberProgress) -> LogIndex? {
+        let claimant = claimants[member.id] ?? Claimant()
+        let silenceMax = claimant.snapshot == nil ? Self.silenceMax : Self.silenceAfterSnapshotMax
+        guard claimant.silentTicks <= silenceMax * electionTicks else { return nil }
+        return claimant.snapshot.map { max($0, member.match) }
+            ?? (member.match > LogIndex(0) ? member.match : nil)
+    }
+}
