@@ -17,7 +17,7 @@ def follower(cluster):
 
 
 def throughput(options, sheet):
-    targets = dict(rate=at_least(3), cpu=at_most(0.25), p99=at_most(0.5))
+    targets = dict(rate=at_least(3), cpu=at_most(0.25), p99=at_most(0.15))
     loads = [
         ("Put through the leader", leader, PUT, 100, 10, targets),
         ("Put through a follower", follower, PUT, 100, 10, {}),

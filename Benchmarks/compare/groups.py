@@ -6,6 +6,7 @@ import clusters_of_three
 import disks
 import distant
 import frontends
+import lasting
 import leases
 import limits
 import million
@@ -14,6 +15,7 @@ import one_member
 import operators
 import ordinary
 import ranges
+import returning
 import secure
 import watches
 
@@ -36,6 +38,12 @@ GROUPS = {
     "redis": ("One member at saturation, beside etcd and a Redis that syncs every write.", beside_redis.saturated),
     "catch-up": ("Three members, of which one was down.", clusters_of_three.catching_up),
     "distant": ("A member that catches up by a snapshot from far away.", distant.by_snapshot),
+    "lasting": ("Puts at a fixed rate on one member, for twelve periods of compaction.", lasting.paced),
+    "lasting-full": ("Puts as fast as they go for ten minutes, with compactions and a watcher.", lasting.saturated),
+    "away": ("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
+    "replaced": ("A follower that is replaced by an empty one, under the same load.", returning.replaced),
+    "rolling": ("Three members that are restarted in turn under a large Kubernetes.", returning.rolling_restart),
+    "nodes": ("The largest Kubernetes that three members carry.", returning.most_nodes),
     "fan-out": ("A key that 100 clients watch.", watches.fan_out),
     "watchers": ("Many watchers.", watches.many),
     "leases": ("Leases granted and kept alive.", leases.rates),

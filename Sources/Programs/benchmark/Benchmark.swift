@@ -7,7 +7,7 @@ struct Benchmark: ParsableCommand {
         subcommands: [
             PutCommand.self, RangeCommand.self, TxnPutCommand.self, TxnMixedCommand.self, STMCommand.self,
             LeaseKeepAliveCommand.self, WatchCommand.self, WatchGetCommand.self, WatchLatencyCommand.self,
-            CompactionCommand.self, KubernetesCommand.self, MVCCCommand.self, ReplayCommand.self,
-            CompareCommand.self, ValuesCommand.self,
+            CompactionCommand.self, KubernetesCommand.self, NodesCommand.self, MVCCCommand.self,
+            ReplayCommand.self, CompareCommand.self, ValuesCommand.self,
         ])
 }

@@ -23,6 +23,10 @@ struct KubernetesOptions: ParsableArguments {
         if pods < 1 || nodes < 1 { throw ValidationError("--pods and --nodes are at least 1.") }
         if pageSize < 1 { throw ValidationError("--page-size is at least 1.") }
         if watchers < 0 { throw ValidationError("--watchers is not negative.") }
+        try Self.validate(registry: registry)
+    }
+
+    static func validate(registry: String) throws {
         if registry.isEmpty {
             throw ValidationError("--registry is not empty: everything there is would be deleted.")
         }
@@ -39,15 +43,16 @@ struct KubernetesLoad {
     /// Writes every object once, then creates the watchers. Where that fails what was written is deleted.
     init(_ bench: Bench, _ options: KubernetesOptions, _ values: Values) throws {
         let registry = KubernetesRegistry(prefix: options.registry, pods: options.pods, nodes: options.nodes)
-        try Self.refuseKeys(bench, registry, options.registry)
+        try Self.refuseKeys(bench, under: registry.prefix, options.registry)
         do {
-            let fill = try Self.filled(bench, registry, values)
+            let fill = KubernetesFill(registry, values: values, clients: bench.options.clients)
+            try Self.fill(bench, with: fill, count: registry.count)
             workload = KubernetesWorkload(
                 registry, revisions: fill.revisions, pageSize: options.pageSize, values: values,
                 clients: bench.options.clients, seed: bench.options.seed)
             watching = try Self.watchers(options.watchers, bench, registry, after: fill.revisions.max() ?? 0)
         } catch {
-            Self.deleteAll(bench, registry)
+            Self.deleteAll(bench, under: registry.prefix)
             throw error
         }
         self.bench = bench
@@ -60,16 +65,14 @@ struct KubernetesLoad {
     /// Ends the watchers and deletes what was written; says so where it cannot.
     func finish() {
         watching?.close()
-        Self.deleteAll(bench, registry)
+        Self.deleteAll(bench, under: registry.prefix)
     }
 
     /// Leftovers would be listed too, and the results of two servers could not be compared.
-    private static func refuseKeys(
-        _ bench: Bench, _ registry: KubernetesRegistry, _ prefix: String
-    ) throws {
+    static func refuseKeys(_ bench: Bench, under start: [UInt8], _ prefix: String) throws {
         var request = RangeRequest()
-        request.key = Data(registry.prefix)
-        request.rangeEnd = Data(RangeOptions.end(ofPrefix: registry.prefix))
+        request.key = Data(start)
+        request.rangeEnd = Data(RangeOptions.end(ofPrefix: start))
         request.countOnly = true
         let there: RangeResponse = try bench.ask(.range, request)
         if there.count == 0 { return }
@@ -78,29 +81,26 @@ struct KubernetesLoad {
                 + "(etcdctl del --prefix \(prefix)) or choose another --registry")
     }
 
-    private static func deleteAll(_ bench: Bench, _ registry: KubernetesRegistry) {
+    static func deleteAll(_ bench: Bench, under start: [UInt8]) {
         var request = DeleteRangeRequest()
-        request.key = Data(registry.prefix)
-        request.rangeEnd = Data(RangeOptions.end(ofPrefix: registry.prefix))
+        request.key = Data(start)
+        request.rangeEnd = Data(RangeOptions.end(ofPrefix: start))
         do {
             let _: DeleteRangeResponse = try bench.ask(.deleteRange, request)
         } catch {
-            let prefix = String(decoding: registry.prefix, as: UTF8.self)
+            let prefix = String(decoding: start, as: UTF8.self)
             Terminal.report("benchmark: the keys under \(prefix) are left there: \(error)")
         }
     }
 
-    private static func filled(
-        _ bench: Bench, _ registry: KubernetesRegistry, _ values: Values
-    ) throws -> KubernetesFill {
+    /// Runs the first `count` operations of a workload, which write the objects.
+    static func fill(_ bench: Bench, with fill: any Workload, count: Int) throws {
         var plan = LoadPlan()
         plan.clients = bench.options.clients
-        plan.total = registry.count
-        let fill = KubernetesFill(registry, values: values, clients: bench.options.clients)
+        plan.total = count
         let filled = bench.run(fill, plan, title: "registry")
         if let (status, _) = filled.errors.byCount.first { throw Failure(status.goText) }
         if filled.isInterrupted { throw Failure("interrupted before the load began") }
-        return fill
     }
 
     private static func watchers(

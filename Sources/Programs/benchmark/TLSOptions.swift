@@ -20,8 +20,9 @@ struct TLSOptions: ParsableArguments {
         help: "=false: TLS also where an endpoint has no scheme and no certificate is named.")
     var isTransportInsecure = true
 
-    /// What connections to these endpoints need; nil where all of them are plain.
-    func context(_ endpoints: [Endpoint]) throws -> TLSContext? {
+    /// What connections to these endpoints need; nil where all of them are plain. `spoken` is
+    /// the protocol inside TLS.
+    func context(_ endpoints: [Endpoint], for spoken: String = "h2") throws -> TLSContext? {
         let isGiven = [cert, key, cacert].contains { $0 != nil } || skipsVerification || !isTransportInsecure
         guard endpoints.contains(where: { $0.security == .secure || $0.security == .asGiven && isGiven })
         else { return nil }
@@ -30,7 +31,7 @@ struct TLSOptions: ParsableArguments {
                 .client,
                 TLSSettings(
                     certificateFile: cert, keyFile: key,
-                    peer: skipsVerification ? .anyone : .signed(by: cacert)))
+                    peer: skipsVerification ? .anyone : .signed(by: cacert), protocols: [spoken]))
         } catch {
             throw Failure(error.description)
         }

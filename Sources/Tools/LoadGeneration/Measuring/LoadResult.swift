@@ -26,6 +26,8 @@ package struct LoadResult {
     package var pace: Pace?
     /// What the server's processes used, if they were named (`--pid`).
     package var server: ServerUse?
+    /// The sizes of the servers over time, where they were sampled.
+    package var sizes: [SizeSample] = []
     /// It was told to stop before it was done (Ctrl-C).
     package var isInterrupted = false
 

@@ -23,9 +23,22 @@ struct Chart {
     let yName: String
     /// Equal ratios of y are equally far apart; every y is then above 0.
     let hasLogarithmicY: Bool
+    private let xRange: (low: Double, high: Double)
+    private let yRange: (low: Double, high: Double)
 
     private static let (width, height) = (860.0, 320.0)
     private static let (left, right, top, bottom) = (70.0, 36.0, 46.0, 46.0)
+
+    init(title: String, lines: [Line], xTicks: [Tick], xName: String, yName: String, hasLogarithmicY: Bool) {
+        self.title = title
+        self.lines = lines
+        self.xTicks = xTicks
+        self.xName = xName
+        self.yName = yName
+        self.hasLogarithmicY = hasLogarithmicY
+        xRange = Self.xRange(of: lines, xTicks)
+        yRange = Self.yRange(of: lines, isLogarithmic: hasLogarithmicY)
+    }
 
     var svg: String {
         let ticks = yTicks
@@ -40,16 +53,16 @@ struct Chart {
             + "aria-label=\"\(HTMLText.escaped(title))\">\(body)</svg>\n"
     }
 
-    private var xRange: (low: Double, high: Double) {
+    private static func xRange(of lines: [Line], _ xTicks: [Tick]) -> (low: Double, high: Double) {
         let all = lines.flatMap { $0.points.map(\.x) } + xTicks.map(\.value)
         let (low, high) = (all.min() ?? 0, all.max() ?? 1)
         return high > low ? (low, high) : (low, low + 1)
     }
 
-    private var yRange: (low: Double, high: Double) {
+    private static func yRange(of lines: [Line], isLogarithmic: Bool) -> (low: Double, high: Double) {
         let all = lines.flatMap { $0.points.map(\.y) }
         let high = max(all.max() ?? 1, 1e-9)
-        if !hasLogarithmicY { return (0, high * 1.05) }
+        if !isLogarithmic { return (0, high * 1.05) }
         let low = max(all.filter { $0 > 0 }.min() ?? high / 10, high / 1e6)
         return (Decades.floor(low), max(Decades.ceiling(high), Decades.floor(low) * 10))
     }

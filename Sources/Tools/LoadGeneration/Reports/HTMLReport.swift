@@ -12,7 +12,8 @@ package enum HTMLReport {
         <body><main>
         <h1>\(HTMLText.escaped(command))</h1>
         \(summary(result))
-        \(latencyChart(result).svg)\(rateChart(result).svg)\(percentileChart(result).svg)
+        \(latencyChart(result).svg)\(rateChart(result).svg)\(sizeCharts(result))\
+        \(percentileChart(result).svg)
         \(table(result))
         \(errors(result))
         </main></body></html>
@@ -94,6 +95,25 @@ package enum HTMLReport {
             title: "Operations per second", lines: [Chart.Line(name: "operations", pieces: [points])],
             xTicks: timeTicks(seconds), xName: "seconds since the start", yName: "1/s", hasLogarithmicY: false
         )
+    }
+
+    private static func sizeCharts(_ result: LoadResult) -> String {
+        let charts: [(title: String, kinds: [SizeSample.Kind])] = [
+            ("Memory of the largest member", [.resident, .anonymous]),
+            ("Database of the largest member", [.database, .inUse]),
+        ]
+        return charts.map { title, kinds in
+            let lines = kinds.compactMap { kind -> Chart.Line? in
+                let points = result.sizes.compactMap { sample in
+                    sample.bytes[kind].map { (x: sample.seconds, y: Double($0) / 1_048_576) }
+                }
+                return points.isEmpty ? nil : Chart.Line(name: kind.title, pieces: [points])
+            }
+            let chart = Chart(
+                title: title, lines: lines, xTicks: timeTicks(result.timeline.seconds),
+                xName: "seconds since the start", yName: "MiB", hasLogarithmicY: false)
+            return lines.isEmpty ? "" : chart.svg
+        }.joined()
     }
 
     private static func timeTicks(_ seconds: [Timeline.Second]) -> [Chart.Tick] {

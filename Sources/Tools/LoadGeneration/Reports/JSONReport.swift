@@ -20,6 +20,7 @@ package enum JSONReport {
             }
             json.errors("errors", result.errors)
             json.timeline(result.timeline)
+            if !result.sizes.isEmpty { json.sizes(result.sizes) }
             if let pace = result.pace {
                 json.object("rate") { json in
                     json.decimal("asked", pace.asked)
@@ -88,6 +89,17 @@ extension JSONWriter {
                 json.milliseconds("median", second.median)
                 json.milliseconds("p99", second.p99)
                 json.milliseconds("slowest", second.slowest)
+            }
+        }
+    }
+
+    fileprivate mutating func sizes(_ samples: [SizeSample]) {
+        array("sizes", samples) { json, sample in
+            json.object { json in
+                json.decimal("seconds", sample.seconds)
+                for kind in SizeSample.Kind.allCases {
+                    if let bytes = sample.bytes[kind] { json.number(kind.rawValue + "Bytes", bytes) }
+                }
             }
         }
     }

@@ -64,7 +64,21 @@ package struct TextReport {
 
     private func ending(_ result: LoadResult) -> String {
         (hasSamples ? samples(result.timeline) : "") + errors(result.errors) + pace(result)
-            + use(result)
+            + sizes(result.sizes) + use(result)
+    }
+
+    /// The largest sizes in each third of the run, by which it shows whether they settle.
+    private func sizes(_ samples: [SizeSample]) -> String {
+        guard samples.count >= 3 else { return "" }
+        let thirds = (0..<3).map { samples[$0 * samples.count / 3..<($0 + 1) * samples.count / 3] }
+        var text = "\nLargest member in the first, middle and last third:\n"
+        for kind in SizeSample.Kind.allCases where samples.contains(where: { $0.bytes[kind] != nil }) {
+            let largest = thirds.map { third in
+                third.compactMap { $0.bytes[kind] }.max().map { NumberText.fixed(Double($0) / 1048576, 1) }
+            }
+            text += "  \(kind.title):\t\(largest.map { $0 ?? "-" }.joined(separator: ", ")) MiB\n"
+        }
+        return text
     }
 
     /// What is not in etcd's report either: an open loop that fell behind.

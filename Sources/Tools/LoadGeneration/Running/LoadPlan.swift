@@ -19,6 +19,9 @@ package struct LoadPlan {
     package var rate: Double?
     /// When each operation is meant to begin, in nanoseconds from the first; in place of `rate`.
     package var times: [Int64]?
+    /// Whether a request whose connection is lost or refused is sent again, for up to 5 s of its operation.
+    /// The workload's requests must be safe to repeat.
+    package var reconnects = false
     /// What gets the clients another token where theirs is refused.
     package var renewal: TokenRenewal?
     /// Told of every request as it begins: nanoseconds of the monotonic clock, method and message.

@@ -259,7 +259,7 @@ package final class LoadRun: GRPCResponseHandler {
         if phase == .over { return }
         let client = call.tag
         let isFine = status.code == .ok || clients[client].following == .satisfied
-        if !isFine, renewsToken(client, status) { return }
+        if !isFine, renewsToken(client, status) || reconnects(client, status) { return }
         goOn(client, status, isFine: isFine)
     }
 
@@ -295,6 +295,17 @@ package final class LoadRun: GRPCResponseHandler {
             guard isRenewed else { return goOn(client, status, isFine: false) }
             let method = clients[client].method
             if clients[client].following == .open { follow(method, client) } else { ask(method, client) }
+        }
+        return true
+    }
+
+    /// Sends the client's request again a little later if no member has answered it.
+    private func reconnects(_ client: Int, _ status: GRPCStatus) -> Bool {
+        guard plan.reconnects, status.code == .unavailable, !status.message.hasPrefix("etcdserver:"),
+            MonotonicTime.now() < MonotonicTime(nanoseconds: clients[client].began) + .seconds(5)
+        else { return false }
+        loop.schedule(after: .milliseconds(10)) { [self] in
+            if phase != .over { ask(clients[client].method, client) }
         }
         return true
     }

@@ -69,6 +69,13 @@ package final class LoadSession {
         loop.stop()
     }
 
+    /// Asks an endpoint for a page, beside whatever runs. `done` is not called if that fails.
+    func page(_ path: String, of endpoint: Endpoint, security: TLSContext?, done: @escaping (WebPage) -> Void)
+    {
+        let fetch = PageFetch(endpoint, path) { if case .success(let page) = $0 { done(page) } }
+        fetch.begin(connector, loop, endpoint.security == .plain ? nil : security, nil, .seconds(2))
+    }
+
     /// One request outside any load, waited for.
     package func ask<Request: Message, Response: Message>(
         _ channel: Channel, _ method: EtcdAPI.Method, _ request: Request

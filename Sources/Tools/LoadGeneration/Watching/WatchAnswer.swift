@@ -9,12 +9,13 @@ struct WatchAnswer {
     private(set) var events = 0
     private var compacted: Int64 = 0
     private var reason: Range<Int>?
+    private var lastEvent: Range<Int>?
 
     init(_ bytes: borrowing RawSpan) {
         var cursor = WireCursor()
         while let field = try? cursor.next(in: bytes) {
             switch (field.number, field.value) {
-            case (11, _): events += 1
+            case (11, .bytes(let range)): (events, lastEvent) = (events + 1, range)
             case (2, .varint(let number)): watcher = Int64(bitPattern: number)
             case (3, .varint(let number)): isCreated = number != 0
             case (4, .varint(let number)): isCancelled = number != 0
@@ -23,6 +24,12 @@ struct WatchAnswer {
             default: break
             }
         }
+    }
+
+    /// The mod revision of the last event; nil if there is none.
+    func lastRevision(_ bytes: borrowing RawSpan) -> Int64? {
+        guard let lastEvent, let event = try? Fields(decoding: bytes, at: lastEvent) else { return nil }
+        return event.message(2)?.number(3)
     }
 
     /// Why it is cancelled. The reason is the text of an error where etcd has one; a text without a code

@@ -93,27 +93,9 @@ package final class KubernetesWorkload: Workload {
     }
 
     private func writeTransaction(_ operation: Operation, _ request: inout [UInt8]) {
-        let name = registry.name(operation.object)
-        let known = operation.kind == .create ? 0 : revisions[operation.object]
-        var compare: [UInt8] = []
-        compare.appendField(2, 2 as UInt64)  // target MOD; result EQUAL is 0
-        compare.appendField(3, always: name)
-        compare.appendField(6, always: UInt64(bitPattern: known))
-        request.appendField(1, always: compare)
-        var inner: [UInt8] = []
-        inner.appendField(1, always: name)
-        var success: [UInt8] = []
-        if operation.kind == .delete {
-            success.appendField(3, always: inner)  // RequestOp.request_delete_range
-        } else {
-            var put = inner
-            put.appendField(2, always: Array(values.draw()))
-            success.appendField(2, always: put)
-        }
-        request.appendField(2, always: success)
-        var failure: [UInt8] = []
-        failure.appendField(1, always: inner)  // RequestOp.request_range: what is there instead
-        request.appendField(3, always: failure)
+        GuardedWrite.request(
+            registry.name(operation.object), operation.kind == .delete ? nil : values.draw(),
+            ifAt: operation.kind == .create ? 0 : revisions[operation.object], into: &request)
     }
 
     package func answer(_ client: Int, _ bytes: borrowing RawSpan) {
@@ -125,17 +107,10 @@ package final class KubernetesWorkload: Workload {
     }
 
     private func readTransaction(_ client: Int, _ bytes: borrowing RawSpan) {
-        guard let fields = try? Fields(decoding: bytes) else { return }
+        guard let write = GuardedWrite(response: bytes) else { return }
         let operation = operations[client]
-        operations[client].hasSucceeded = fields.number(2) != 0
-        if operations[client].hasSucceeded {
-            let revision = fields.message(1)?.number(3) ?? 0
-            revisions[operation.object] = operation.kind == .delete ? 0 : revision
-        } else {
-            // The branch of the failure answers one range; the key may be gone.
-            let pair = fields.message(3)?.message(1)?.message(2)
-            revisions[operation.object] = pair?.number(3) ?? 0
-        }
+        operations[client].hasSucceeded = write.hasSucceeded
+        revisions[operation.object] = write.hasSucceeded && operation.kind == .delete ? 0 : write.revision
     }
 
     package func proceed(_ client: Int, _ request: inout [UInt8]) -> Step {

@@ -1,0 +1,176 @@
+"""Members that are restarted or replaced while the load goes on, and the most nodes that three members carry."""
+
+import dataclasses
+import re
+import shutil
+import time
+import types
+from collections.abc import Callable
+
+import grpc
+
+from lasting import LASTING_FLAGS, Load, compacted
+from loads import Report, benchmark, benchmark_text, started
+from rows import Sheet, ours_at_most
+from run import Options
+
+# The imports above have put the folder of the acceptance tests on the path.
+# isort: split
+from clusters import Cluster, Member
+from rpc import message
+from servers import eventually
+
+AWAY_SECONDS = 8
+# A member that is not back by then counts with this time.
+RETURN_SECONDS_MAX = 600
+NODES, PODS = 100_000, 200_000
+P99_MAX_MILLISECONDS = 100
+
+
+@dataclasses.dataclass
+class Return:
+    seconds: float
+    snapshots: float
+    # Of the load before the member has left, and from then until it is back.
+    before: Report
+    during: Report
+
+
+def revision(member: Member) -> int:
+    """0 while the member does not serve."""
+    client = member.client()
+    try:
+        return int(client.kv("Range", message("RangeRequest")(key=b"\0", serializable=True), timeout=2).header.revision)
+    except grpc.RpcError:
+        return 0
+    finally:
+        client.close()
+
+
+def snapshots_received(member: Member) -> float:
+    """Since its start. A member that does not serve yet may not tell, and has at least begun one."""
+    try:
+        page = member.get("/metrics")[1]
+    except OSError:
+        return 1
+    return sum(map(float, re.findall(r"^etcd_network_snapshot_receive_success\S* (\S+)$", page, re.MULTILINE)))
+
+
+def seconds_until_back(member: Member, other: Member, rate: float) -> float:
+    """Starts the member, and waits until it serves and is less than a second behind the other."""
+    began = time.monotonic()
+    member.start(wait=False)
+    while time.monotonic() < began + RETURN_SECONDS_MAX:
+        if (own := revision(member)) and revision(other) - own < rate:
+            break
+        time.sleep(0.1)
+    return time.monotonic() - began
+
+
+def stay_away(options: Options, cluster: Cluster, member: Member) -> None:
+    time.sleep(options.seconds(AWAY_SECONDS))
+
+
+def replace(options: Options, cluster: Cluster, member: Member) -> None:
+    leader = cluster.leader()
+    # Each change is refused until the members that stay have been connected for 5 s.
+    eventually(lambda: leader.etcdctl("member", "remove", cluster.ids()[member.name])[0] == 0)
+    shutil.rmtree(member.data)
+    eventually(lambda: leader.etcdctl("member", "add", member.name, f"--peer-urls={member.peer_url}")[0] == 0)
+    member.state = "existing"
+
+
+def returns(
+    options: Options, gigabytes: int, leave: Callable[[Options, Cluster, Member], None]
+) -> tuple[dict[str, list[Return]], str]:
+    """What a stopped follower costs that does `leave` before its start, for each program; and the load."""
+    load = Load(1000, 10_000, gigabytes * 100_000, 30).scaled(options)
+    lasting = load.lasting(2 * RETURN_SECONDS_MAX)
+
+    def measure(binary: str) -> Return:
+        with Cluster(*LASTING_FLAGS, binary=binary) as cluster:
+            load.fill(cluster.leader())
+            leader, follower = cluster.leader(), cluster.followers()[0]
+            with compacted(leader, load.period):
+                before = benchmark(leader, *load.lasting(options.seconds(30)))
+                with started(leader, *lasting) as during:
+                    follower.stop(seconds=120)
+                    leave(options, cluster, follower)
+                    seconds = seconds_until_back(follower, leader, load.rate)
+            return Return(seconds, snapshots_received(follower), before, during[0])
+
+    return options.samples(options.binaries(), measure, rounds_max=1), benchmark_text(*lasting)
+
+
+def away(options: Options, sheet: Sheet) -> None:
+    for gigabytes in (1, 3):
+        rounds, command = returns(options, gigabytes, stay_away)
+        title = f"a follower that was away for {AWAY_SECONDS} s, {gigabytes} GB"
+        sheet.add(f"{title}: back after", "s", rounds, "seconds", command, ours_at_most(8))
+        sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(0))
+
+
+def replaced(options: Options, sheet: Sheet) -> None:
+    for gigabytes in (3, 10):
+        rounds, command = returns(options, gigabytes, replace)
+        title = f"a follower that was replaced, {gigabytes} GB"
+        sheet.add(f"{title}: back after", "s", rounds, "seconds", command)
+        sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(1))
+        sheet.add(
+            f"{title}: p99 meanwhile ÷ before", "", rounds,
+            lambda each: each.during.microseconds("99") / each.before.microseconds("99"), command, ours_at_most(2))
+
+
+def all_members(cluster: Cluster) -> types.SimpleNamespace:
+    """Stands for a server of which `benchmark` gets every endpoint."""
+    return types.SimpleNamespace(endpoint=cluster.endpoints, process=cluster.members[0].process)
+
+
+def rolling_restart(options: Options, sheet: Sheet) -> None:
+    nodes, pods = options.count(NODES), options.count(PODS)
+    profile = ["nodes", "--nodes", nodes, "--pods", pods, "--duration", "2h"]
+
+    def measure(binary: str) -> types.SimpleNamespace:
+        with Cluster(*LASTING_FLAGS, binary=binary) as cluster:
+            members, seconds = cluster.members, 0.0
+            with started(all_members(cluster), *profile) as reports:
+                eventually(lambda: revision(members[0]) > 2 * nodes + pods + nodes // 10, seconds=1800)
+                for member, other in zip(members, members[1:] + members):
+                    time.sleep(options.seconds(15))
+                    member.stop(seconds=120)
+                    seconds = max(seconds, seconds_until_back(member, other, nodes / 10))
+                time.sleep(options.seconds(15))
+            report = reports[0]
+            return types.SimpleNamespace(
+                failed=report.json["failed"], snapshots=sum(map(snapshots_received, members)), seconds=seconds,
+                p99=report.microseconds("99"))
+
+    rounds = options.samples(options.binaries(), measure, rounds_max=1)
+    title, command = f"rolling restart under {nodes:,} nodes and {pods:,} Pods", benchmark_text(*profile)
+    sheet.add(f"{title}: failed calls", "", rounds, "failed", command, ours_at_most(0))
+    sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(0))
+    sheet.add(f"{title}: the slowest member is back after", "s", rounds, "seconds", command)
+    sheet.add(f"{title}: p99 of node leases", "us", rounds, "p99", command)
+
+
+def most_nodes(options: Options, sheet: Sheet) -> None:
+    period = options.seconds(120)
+
+    def profile(nodes: object) -> list[object]:
+        return [
+            "nodes", "--nodes", nodes, "--pods", options.count(PODS), "--compact-interval", f"{period}s",
+            "--duration", f"{2 * period}s"]
+
+    def measure(binary: str) -> int:
+        carried = 0
+        for nodes in (options.count(12_500 << doublings) for doublings in range(8)):
+            with Cluster(*LASTING_FLAGS, binary=binary) as cluster:
+                report = benchmark(all_members(cluster), *profile(nodes))
+            if report.json["failed"] or report.json["unsent"] or report.microseconds("99") > P99_MAX_MILLISECONDS * 1e3:
+                break
+            carried = nodes
+        return carried
+
+    sheet.add(
+        f"the most nodes whose leases have a p99 under {P99_MAX_MILLISECONDS} ms, doubled from 12,500", "",
+        options.samples(options.binaries(), measure, rounds_max=1), float, benchmark_text(*profile("N")))
