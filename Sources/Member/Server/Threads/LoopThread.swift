@@ -19,6 +19,8 @@ final class LoopThread {
 
     private enum Phase {
         case serving
+        /// Clients were told to go elsewhere. Calls that they had sent by then are served until the deadline.
+        case leaving(deadline: MonotonicTime)
         /// New calls are refused, and those in flight may finish until the deadline.
         case draining(deadline: MonotonicTime)
         /// All calls are ended, and their last bytes are sent.
@@ -29,6 +31,9 @@ final class LoopThread {
     private static let tickInterval = MemberSettings.expiryInterval
     /// The same while the member stops and waits for this loop.
     private static let endingTickInterval: Duration = .milliseconds(20)
+    /// How long calls may still arrive that were sent before their client has seen the GOAWAY. etcd's client
+    /// does not repeat a write that was refused.
+    private static let leavingTime: Duration = .milliseconds(100)
     /// How long the last bytes of ended streams may take.
     private static let closingTime: Duration = .seconds(1)
 
@@ -65,6 +70,10 @@ final class LoopThread {
         var interval = Self.endingTickInterval
         switch phase {
         case .serving: interval = Self.tickInterval
+        case .leaving(let deadline):
+            guard listeners.isIdle || loop.now >= deadline else { break }
+            services.drain()
+            phase = .draining(deadline: deadline + (grace - Self.leavingTime))
         case .draining(let deadline):
             guard services.isDrained || loop.now >= deadline else { break }
             services.shutdown()
@@ -115,9 +124,8 @@ final class LoopThread {
         case .restored: break
         case .serve: open()
         case .drain:
-            services.drain()
             listeners.drain(grace: grace + Self.closingTime)
-            phase = .draining(deadline: loop.now + grace)
+            phase = .leaving(deadline: loop.now + Self.leavingTime)
         }
     }
 }
