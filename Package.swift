@@ -283,7 +283,7 @@ let package = Package(
             "MemberCoreTests",
             [
                 "MemberCore", "Simulation", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "Telemetry",
+                "Telemetry", "Transfer",
             ]),
         tests(
             "ServerTests",

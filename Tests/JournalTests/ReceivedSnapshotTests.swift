@@ -54,7 +54,7 @@ import Testing
         let blocks = try ArrivingBlocks(of: file.path, on: disk)
         for start in stride(from: 0, to: bytes.count, by: pieceSize) {
             try file.append(Array(bytes[start...].prefix(pieceSize)))
-            blocks.verify(upTo: file.size)
+            blocks.verify(upTo: file.size) { _, _, _ in }
         }
         #expect(try withExtendedLifetime(file) { try blocks.endsWithTheirFooter() })
     }

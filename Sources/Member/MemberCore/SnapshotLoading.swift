@@ -37,9 +37,14 @@ extension BulkLoad {
 
 extension ReceivedState {
     /// Reads the state of a received snapshot file, which can then replace the one in `environment`.
+    /// `loaded` is the path of a database that was made of the file while it arrived.
     static func read(
-        _ path: String, on disk: any Disk, _ metadata: SnapshotMetadata, beside environment: Environment
+        _ path: String, loaded: String? = nil, on disk: any Disk, _ metadata: SnapshotMetadata,
+        beside environment: Environment
     ) throws(SnapshotLoadError) -> ReceivedState {
+        if let loaded, let state = try? read(Successor(of: environment, at: loaded), metadata: metadata) {
+            return state
+        }
         var load: BulkLoad
         do throws(BackendError) { load = try BulkLoad(replacing: environment.path) } catch {
             throw .backend(error)

@@ -6,6 +6,7 @@ import Net
 import Raft
 import TLS
 import Telemetry
+import Transfer
 
 /// Raft's messages and snapshots between this member and the others, over HTTP/1.1 (docs/protocol/peers.md).
 ///
@@ -38,11 +39,12 @@ package final class PeerTransport {
     private var isClosed = false
 
     /// `pages` answers every path that is not below /raft. Accepted and dialled connections draw on
-    /// `budget`. `host` is held weakly. Received snapshots go to `snapshots`. `security` is what this member
-    /// shows to others, and expects of them, at https URLs.
+    /// `budget`. `host` is held weakly. Received snapshots go to `snapshots`, their databases to `loaded`.
+    /// `security` is what this member shows to others, and expects of them, at https URLs.
     package init(
         loop: EventLoop, identity: PeerIdentity, settings: PeerSettings, snapshots: SnapshotDirectory,
-        pages: any WebApplication, budget: ConnectionBudget, security: TLSIdentity? = nil,
+        loaded: LoadedSnapshot = LoadedSnapshot(), pages: any WebApplication, budget: ConnectionBudget,
+        security: TLSIdentity? = nil,
         metrics: NetworkMetrics, host: any PeerHost,
         logger: Logger
     ) {
@@ -54,7 +56,7 @@ package final class PeerTransport {
         let events = TransferEvents(loop: loop)
         peers = PeerTable(context)
         sender = SnapshotSender(context, events)
-        receiver = SnapshotReceiver(context, events, snapshots)
+        receiver = SnapshotReceiver(context, events, snapshots, loaded)
         var limits = HTTPLimits()
         limits.webBodyBytesMax = settings.envelopeBytesMax
         limits.idleTimeout = settings.readTimeout + settings.latencyAllowance

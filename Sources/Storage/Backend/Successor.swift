@@ -8,7 +8,7 @@ package struct Successor: ~Copyable {
     private var isPlaced = false
 
     /// Takes over the file at `path`; it is removed when it cannot be opened.
-    init(of environment: Environment, at path: String) throws(BackendError) {
+    package init(of environment: Environment, at path: String) throws(BackendError) {
         self.path = path
         do throws(BackendError) {
             generation = try environment.openGeneration(path)

@@ -20,8 +20,8 @@ final class ArrivingBlocks {
 
     deinit { disk.close(file) }
 
-    /// Reads the blocks that lie whole within the first `size` bytes.
-    func verify(upTo size: UInt64) {
+    /// Reads the blocks that lie whole within the first `size` bytes, and shows their records to `visit`.
+    func verify(upTo size: UInt64, _ visit: (String, borrowing RawSpan, borrowing RawSpan) -> Void) {
         guard !hasFailed else { return }
         do {
             if blocks == nil { try readHeader(upTo: size) }
@@ -31,7 +31,10 @@ final class ArrivingBlocks {
                 let raw = try blocks.nextExpanded()
             {
                 var items = ItemReader(raw)
-                while try items.next() { seen.recordCount += 1 }
+                while try items.next() {
+                    seen.recordCount += 1
+                    items.withRecord { [bucket = items.bucket] key, value in visit(bucket, key, value) }
+                }
                 unsafe digest.update(raw.span.bytes)
                 seen.blockCount += 1
                 seen.rawSize += UInt64(raw.count)

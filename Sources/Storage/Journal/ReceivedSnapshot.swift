@@ -21,9 +21,15 @@ package struct ReceivedSnapshot: ~Copyable {
         self.file = file
     }
 
-    package mutating func append(_ bytes: [UInt8]) throws(JournalError) {
+    /// `visit` gets the records of the blocks that are whole now. They count only once `finish` has succeeded
+    /// and has found as many.
+    package mutating func append(
+        _ bytes: [UInt8],
+        visit: (_ bucket: String, _ key: borrowing RawSpan, _ value: borrowing RawSpan) -> Void = { _, _, _ in
+        }
+    ) throws(JournalError) {
         try file.append(bytes)
-        blocks.verify(upTo: file.size)
+        blocks.verify(upTo: file.size, visit)
     }
 
     /// Completes the file: returns when it is verified by its digest and on disk under its own name. Throws

@@ -3,6 +3,7 @@ import MVCC
 import Raft
 import Replication
 import Store
+import Transfer
 
 /// The work of the apply thread: applies committed entries to the state machine, and tells the event loops
 /// the answers and the new revision.
@@ -18,6 +19,7 @@ package struct ApplyWorker: ~Copyable {
     private let status: MemberStatus
     private let electionTimeout: Duration
     private let snapshots: SnapshotDirectory
+    private let loaded: LoadedSnapshot
     /// The results of the last committed entries, for the driver's metrics and log.
     package private(set) var results = ApplyResults()
     private var batches: [AppliedBatch]
@@ -33,8 +35,10 @@ package struct ApplyWorker: ~Copyable {
     package private(set) var isStopping = false
 
     package init(
-        _ settings: MemberSettings, machine: StateMachine, status: MemberStatus, snapshots: SnapshotDirectory
+        _ settings: MemberSettings, machine: StateMachine, status: MemberStatus, snapshots: SnapshotDirectory,
+        loaded: LoadedSnapshot = LoadedSnapshot()
     ) {
+        self.loaded = loaded
         self.machine = machine
         localID = settings.localID
         self.status = status
@@ -124,7 +128,8 @@ package struct ApplyWorker: ~Copyable {
         let path = snapshots.path(of: metadata.id)
         do throws(SnapshotLoadError) {
             let received = try ReceivedState.read(
-                path, on: snapshots.disk, metadata, beside: machine.keyspace.environment)
+                path, loaded: loaded.take(metadata.id), on: snapshots.disk, metadata,
+                beside: machine.keyspace.environment)
             do throws(StoredState.LoadError) { try machine.restore(received) } catch { throw .state(error) }
         } catch {
             throw .snapshotNotInstalled(path: path, error)
@@ -182,6 +187,7 @@ package struct ApplyWorker: ~Copyable {
             outbox.send(.answers(takeBatch(of: loop, applied: applied), loop: loop))
         }
         guard let index = reached.take() else { return }
+        loaded.discard(through: index)
         tellReplica(index, into: &outbox)
         outbox.send(.flushLater)
     }

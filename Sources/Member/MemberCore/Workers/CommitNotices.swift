@@ -64,7 +64,7 @@ struct CommitNotices {
     private mutating func take(_ message: Message) -> Bool {
         switch message.payload {
         case .append(let append) where append.entries.isEmpty && append.previous != .zero:
-            // An append at the beginning of the log is a question, and no other one follows before its answer.
+            // An append at the beginning of the log is a question, and no other follows before its answer.
             let place = place(of: message.to)
             followers[place].held = message
             return true

@@ -235,12 +235,17 @@ final class Member: Sendable {
 
     private func settings(lastSnapshot: LogIndex) -> MemberSettings {
         let consensus = configuration.consensus
+        let memoryBytes = ControlGroup.own.memoryBytes ?? .max
+        var nodeLimits = Node.Limits()
+        nodeLimits.unappliedBytesMax = min(nodeLimits.unappliedBytesMax, memoryBytes / 8)
         let node = Node.Settings(
             id: localID, electionTicks: UInt64(consensus.electionTicks),
-            isPreVoting: consensus.preVote, quietTicks: 2, seed: UInt64.random(in: .min ... .max))
+            isPreVoting: consensus.preVote, quietTicks: 2, seed: UInt64.random(in: .min ... .max),
+            limits: nodeLimits)
         var limits = Replica.Limits(
             tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
+        limits.spareBytesMax = min(limits.spareBytesMax, memoryBytes / 8)
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
         let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
@@ -280,7 +285,7 @@ final class Member: Sendable {
             ApplyDriver(
                 ApplyWorker(
                     settings, machine: machine, status: links.status,
-                    snapshots: SnapshotDirectory(directory.snapshots)),
+                    snapshots: SnapshotDirectory(directory.snapshots), loaded: links.loadedSnapshot),
                 switchboard: links.switchboard, status: links.status, fail: fail,
                 metrics: ApplyMetrics(
                     telemetry.metrics, telemetry.applied,

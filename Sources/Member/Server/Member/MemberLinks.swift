@@ -2,6 +2,7 @@ import MVCC
 import MemberCore
 import Raft
 import Store
+import Transfer
 
 /// How a thread of a member reaches the others: their mailboxes, and the values that they publish.
 struct MemberLinks: Sendable {
@@ -9,6 +10,7 @@ struct MemberLinks: Sendable {
     let guests: GuestTurns
     let status = MemberStatus()
     let sizes: BackendSizes
+    let loadedSnapshot = LoadedSnapshot()
     let engine: EngineLink
     /// The source of request ids. An id names the thread that gets the answer.
     let boot: RequestIDs.Boot

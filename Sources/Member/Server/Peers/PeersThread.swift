@@ -68,8 +68,8 @@ final class PeersThread {
             settings: PeerSettings(configuration),
             snapshots: SnapshotDirectory(
                 snapshots,
-                disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots, areReceived: true)), pages: pages,
-            budget: budget,
+                disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots, areReceived: true)),
+            loaded: links.loadedSnapshot, pages: pages, budget: budget,
             security: security.calling?.identity,
             metrics: telemetry.metrics.network,
             host: mail, logger: telemetry.logger)

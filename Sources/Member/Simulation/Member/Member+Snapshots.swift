@@ -113,7 +113,7 @@ extension Member {
             guard convert(stream, tree) else { return false }
         } else {
             // The program was swapped after the sender had asked, which has broken the connection.
-            guard etcdVersion == nil, (try? store(stream)) != nil else { return false }
+            guard etcdVersion == nil, (try? store(stream, running)) != nil else { return false }
         }
         tell(.message(stream.message), in: running)
         if cluster.phase == .wild, !cluster.scenario.isOrderly, chance.happens(150) {
@@ -122,10 +122,12 @@ extension Member {
         return true
     }
 
-    private func store(_ stream: SnapshotStream) throws(JournalError) {
-        var file = try ReceivedSnapshot(in: snapshots, number: 0)
+    private func store(_ stream: SnapshotStream, _ running: Running) throws(JournalError) {
+        running.receivedCount += 1
+        let file = try IncomingSnapshot(
+            in: snapshots, number: 0, database: directory.database + ".new.\(running.receivedCount)")
         try file.append(stream.bytes)
-        _ = try file.finish(position: stream.metadata.id)
+        try file.finish(position: stream.metadata.id, into: running.loadedSnapshot)
     }
 
     /// Stores a snapshot of etcd's form, which has no digest. Now and then it is cut, and must be refused.

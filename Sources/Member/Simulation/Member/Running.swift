@@ -7,6 +7,7 @@ import Raft
 import Replication
 import Store
 import Telemetry
+import Transfer
 
 /// The memory of a running member, which a crash loses.
 ///
@@ -51,6 +52,8 @@ final class Running {
     var draft: SnapshotWriter?
     var draftCost = SnapshotCost()
     var isDrafting = false
+    let loadedSnapshot = LoadedSnapshot()
+    var receivedCount = 0
     var archive: (queue: ArchiveQueue, archiver: Archiver)?
 
     // Clients, and requests of its own.
@@ -79,7 +82,7 @@ final class Running {
         }
         applyWorker = ApplyWorker(
             settings, machine: machine, status: status,
-            snapshots: member.snapshots)
+            snapshots: member.snapshots, loaded: loadedSnapshot)
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
             logger: Member.logger)

@@ -16,13 +16,18 @@ final class SnapshotReceiver {
     private let context: PeerContext
     private let events: TransferEvents
     private let directory: SnapshotDirectory
+    private let loaded: LoadedSnapshot
     private var downloads: [UInt64: SnapshotDownload] = [:]
     private var lastWarning: MonotonicTime?
 
     /// etcd tries again ten times a second, so its refusals are logged at most once in this time.
     private static let warningPause: Duration = .seconds(1)
 
-    init(_ context: PeerContext, _ events: TransferEvents, _ directory: SnapshotDirectory) {
+    init(
+        _ context: PeerContext, _ events: TransferEvents, _ directory: SnapshotDirectory,
+        _ loaded: LoadedSnapshot
+    ) {
+        self.loaded = loaded
         self.context = context
         self.events = events
         self.directory = directory
@@ -44,7 +49,7 @@ final class SnapshotReceiver {
             return nil
         }
         let form: SnapshotForm = request.header(PeerHeaders.snapshotFormat) == nil ? .etcd : .own
-        let download = SnapshotDownload(form, from: sender, responder, context, events, directory) {
+        let download = SnapshotDownload(form, from: sender, responder, context, events, directory, loaded) {
             [weak self] download, refusal in
             self?.downloads[download.number] = nil
             if let refusal { self?.warn(of: refusal, download) }
@@ -94,6 +99,7 @@ final class SnapshotDownload: WebBodyReceiver {
     private let context: PeerContext
     private let events: TransferEvents
     private let directory: SnapshotDirectory
+    private let loaded: LoadedSnapshot
     private let start: MonotonicTime
     /// Gets the reason if the snapshot was refused.
     private let over: (SnapshotDownload, String?) -> Void
@@ -110,7 +116,7 @@ final class SnapshotDownload: WebBodyReceiver {
 
     init(
         _ form: SnapshotForm, from sender: MemberID?, _ responder: WebResponder, _ context: PeerContext,
-        _ events: TransferEvents, _ directory: SnapshotDirectory,
+        _ events: TransferEvents, _ directory: SnapshotDirectory, _ loaded: LoadedSnapshot,
         _ over: @escaping (SnapshotDownload, String?) -> Void
     ) {
         self.form = form
@@ -119,6 +125,7 @@ final class SnapshotDownload: WebBodyReceiver {
         self.context = context
         self.events = events
         self.directory = directory
+        self.loaded = loaded
         self.over = over
         number = events.nextNumber()
         start = context.loop.now
@@ -158,9 +165,9 @@ final class SnapshotDownload: WebBodyReceiver {
             let pipe = try events.pipe(number, capacity: Self.pipeBytes)
             self.pipe = pipe
             try events.start(number, woken: { [weak self] in self?.responder?.resumeBody() }) {
-                [directory, number, form, tree = envelope.tree] in
+                [directory, loaded, number, form, tree = envelope.tree] in
                 switch form {
-                case .own: Self.store(pipe, directory, number, metadata.id)
+                case .own: Self.store(pipe, directory, number, metadata.id, loaded)
                 case .etcd: Self.convert(pipe, directory, number, metadata, tree: tree)
                 }
             } finished: { [weak self] failure in
@@ -171,18 +178,20 @@ final class SnapshotDownload: WebBodyReceiver {
         }
     }
 
-    /// The work of the thread: it writes and verifies everything. Returns the reason if that fails.
+    /// The work of the thread: it writes, verifies and loads everything. Returns the reason if that fails.
     private static func store(
-        _ pipe: BytePipe, _ directory: SnapshotDirectory, _ number: UInt64, _ position: EntryID
+        _ pipe: BytePipe, _ directory: SnapshotDirectory, _ number: UInt64, _ position: EntryID,
+        _ loaded: LoadedSnapshot
     ) -> String? {
         do throws(JournalError) {
-            var file = try ReceivedSnapshot(in: directory, number: number)
+            let database = directory.temporaryPath(of: "loaded-\(number).db")
+            let file = try IncomingSnapshot(in: directory, number: number, database: database)
             while true {
                 switch pipe.readFromThread() {
                 case .bytes(let piece): try file.append(piece)
                 case .cancelled: return "cancelled"
                 case .ended:
-                    _ = try file.finish(position: position)
+                    try file.finish(position: position, into: loaded)
                     return nil
                 }
             }

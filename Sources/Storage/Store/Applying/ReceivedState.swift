@@ -24,7 +24,18 @@ package struct ReceivedState: ~Copyable {
     package static func read(
         _ load: consuming BulkLoad, metadata: SnapshotMetadata, beside environment: Environment
     ) throws(StoredState.LoadError) -> ReceivedState {
-        let keys = try keys(of: load, beside: environment)
+        let successor: Successor
+        do throws(BackendError) { successor = try load.finish(beside: environment) } catch {
+            throw .backend(error)
+        }
+        return try read(successor, metadata: metadata)
+    }
+
+    /// The same for a file that is complete already.
+    package static func read(
+        _ successor: consuming Successor, metadata: SnapshotMetadata
+    ) throws(StoredState.LoadError) -> ReceivedState {
+        let keys = try keys(of: successor)
         let state = try state(of: keys)
         let id = EntryID(term: state.consistentTerm, index: state.consistentIndex)
         guard id == metadata.id else { throw .position(id) }
@@ -32,12 +43,8 @@ package struct ReceivedState: ~Copyable {
     }
 
     private static func keys(
-        of load: consuming BulkLoad, beside environment: Environment
+        of successor: consuming Successor
     ) throws(StoredState.LoadError) -> KeyspaceReplacement {
-        let successor: Successor
-        do throws(BackendError) { successor = try load.finish(beside: environment) } catch {
-            throw .backend(error)
-        }
         do throws(MVCCError) { return try KeyspaceReplacement(successor) } catch { throw .keys(error) }
     }
 
