@@ -44,10 +44,9 @@ def test_a_follower_that_was_away_gets_entries_from_the_wal_and_no_snapshot(prog
         put_at_once(leader, 1200)
         away.start()
         cluster.assert_equal_hashes()
-        assert len(set(each.status().header.revision for each in cluster.members)) == 1
+        assert len({each.status().header.revision for each in cluster.members}) == 1
         assert leader.logged(FROM_THE_WAL)
-        assert "etcd_network_snapshot_send" not in "".join(
-            line for line in leader.get("/metrics")[1].splitlines() if not line.startswith("#"))
+        assert "snapshot sent" not in leader.log_text()
 
 
 @EITHER

@@ -111,13 +111,13 @@ import Testing
             return try DurableLog.segmentNames(in: "/wal", disk: disk)[0].firstIndex.rawValue
         }
         #expect(try oldest() == 4)
-        // Five segments are kept beyond the locked ones for the first claim, and two for the second.
+        // Four segments are kept beyond the locked ones for the first claim, and one for the second.
         log.claims = [LogIndex(5), LogIndex(14)]
-        disk.report(freeBytes: 10 * 1024)
+        disk.report(freeBytes: 8 * 1024)
         #expect(try oldest() == 4)
-        disk.report(freeBytes: 9 * 1024)
+        disk.report(freeBytes: 7 * 1024)
         #expect(try oldest() == 13)
         log.claims = [LogIndex(5)]
-        #expect(try oldest() == 19)
+        #expect(try oldest() == 16)
     }
 }
