@@ -45,7 +45,7 @@ def test_the_load_goes_on_at_another_member_when_one_stops():
         eventually(lambda: follower.status().header.revision > 410)
         follower.stop()
         report = json.loads(load.communicate(timeout=60)[0])
-        assert (report["errors"], report["operations"][0]["count"]) == ([], 100)
+        assert (report["errors"], report["succeeded"]) == ([], 104)
 
 
 @pytest.mark.parametrize("flags", [
