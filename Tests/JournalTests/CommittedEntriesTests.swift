@@ -99,6 +99,25 @@ import Testing
         #expect(result == .entries(entries(8...9, term: 2), previous: id(7, 2)))
     }
 
+    /// The empty entry of a new leader reads as a hard state, and the entry that it has replaced would stand.
+    @Test func `a flipped bit in the kind of a record does not make a replaced entry pass`() throws {
+        var log = try created()
+        try log.save([1, 2, 3].map { Entry(id: id($0), data: [7]) }, hardState: nil, mustSync: true)
+        try log.save([3, 4].map { Entry(id: id($0, 2), data: []) }, hardState: nil, mustSync: true)
+        try log.close()
+        var records = try LogReader(in: "/wal", disk: disk)
+        var offsets: [UInt64] = []
+        while let record = try records.next() { offsets.append(record.offset) }
+        // The kind lies behind the length word and its own tag.
+        let (file, place) = (try disk.open(records.path, .readWrite), Int(offsets[offsets.count - 2]) + 9)
+        var bytes = try contents(records.path, on: disk)
+        bytes[place] ^= 1
+        try unsafe disk.write(file, at: 0, bytes.span.bytes)
+        var reader = try reader(from: 1)
+        let result = try? read(&reader, after: 1, through: id(4, 2))
+        #expect(bytes[place] == 3 && result == nil)
+    }
+
     @Test func `claimed segments are neither removed nor used again while the disk can spare them`() throws {
         var log = try created()
         log.segmentsMax = 2

@@ -8,6 +8,8 @@ import Wire
 /// The reader never goes beyond that entry, and so never depends on a write that is under way.
 package struct CommittedEntries: ~Copyable {
     private var reader: LogReader
+    /// The checksum of a record does not cover its kind, so a flipped bit there is found only by this.
+    private var audit = LogAudit()
     private let metadata: LogMetadata
     /// The entries before `next` that were not returned yet, behind the one that was returned last.
     private var committed: [Entry] = []
@@ -15,8 +17,6 @@ package struct CommittedEntries: ~Copyable {
     /// The entries from `next` on, which a later record may still replace.
     private var pending: [Entry] = []
     private var next: LogIndex
-    /// The commit index of the last hard state that was read.
-    private var commit = LogIndex(0)
 
     /// Begins at `index`, which must be above 0. Throws `.noSegment` if its segment is gone.
     package init(
@@ -68,17 +68,17 @@ package struct CommittedEntries: ~Copyable {
             }
             return content
         }
+        guard let content else { throw .malformed(path: reader.path, offset: record.offset, .encoding) }
+        try audit.take(content, at: record, path: reader.path)
         switch content {
-        case nil: throw .malformed(path: reader.path, offset: record.offset, .encoding)
-        case .checksum: break
+        case .checksum, .state: break
         case .metadata(let found):
             guard found == metadata else { throw .metadataConflict(path: reader.path, offset: record.offset) }
-        case .state(let state): commit = state.commit
         case .snapshot(let snapshot): return take(snapshot: snapshot.id)
         case .entry(let id, let kind, _):
             // A hard state counts only from here, because etcd before 3.4 writes that of a received
             // snapshot before the record which shows that the earlier entries are replaced.
-            confirm(through: commit)
+            confirm(through: audit.state.commit)
             guard id.index <= next + UInt64(pending.count) else { return LogIndex(id.index.rawValue - 1) }
             pending.removeLast(pending.count - Int(max(id.index, next) - next))
             if id.index >= next { pending.append(Entry(id: id, kind: kind, data: data)) }
