@@ -64,6 +64,8 @@ struct DiskDamage {
         }
         if member.running != nil { member.cluster.startLater(member) }
         let flushed = member.flushedIndex
+        // A write that the kill interrupts is not marked as synced, and may be lost unnoticed.
+        let isWriting = member.running.map { $0.replicaWorker.isWriteDue || !$0.journaling.isEmpty } == true
         member.die(chance.pick([.stopped, .killed] + (part == .logZeroed ? [] : [.powerless])))
         // Without an entry in the database, a lost log would leave no trace.
         guard flushed > LogIndex(0) else { return }
@@ -76,7 +78,7 @@ struct DiskDamage {
         guard part != .state else { return }
         let before = try? LogOutline(of: member.directory.wal, disk: member.disk)
         damageLog(part, of: member, proven: part == .everything ? LogIndex(0) : flushed)
-        if part == .logZeroed, let before,
+        if part == .logZeroed, !isWriting, let before,
             let after = try? LogOutline(of: before.directory, disk: member.disk)
         {
             member.cluster.referee.expect(
