@@ -35,6 +35,9 @@ extension Cluster {
             let running = members[to].running
         {
             hasArrived = members[to].receive(stream, running)
+            if hasArrived, let verdict = catchUp.verdict(on: stream, at: running.boot, scenario, phase) {
+                referee.fail(verdict)
+            }
         }
         guard isAwaited else { return true }
         queue.add(

@@ -122,6 +122,7 @@ final class Member: Sendable {
         let needsFile = booted.isHealing ? false : booted.lastSnapshot > LogIndex(0)
         let snapshotsMax = Int(configuration.consensus.snapshotsMax)
         let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
+        try startCatchUp(booted.metadata)
         let journaler = journaler(of: booted.intoLog())
         let replicaWorker = SharedWorker(
             ReplicaDriver(
@@ -162,6 +163,15 @@ final class Member: Sendable {
             try threads.start("traces") { [telemetry] in tracer.export(telemetry.logger) }
         }
         try startHousekeeping(published)
+    }
+
+    private func startCatchUp(_ metadata: LogMetadata) throws {
+        try threads.start("catch-up") { [directory, links, telemetry] in
+            let worker = CatchUpWorker(
+                directory: directory.wal, metadata: metadata, disk: SystemDisk(), logger: telemetry.logger)
+            var thread = CatchUpThread(worker: worker, switchboard: links.switchboard)
+            thread.run()
+        }
     }
 
     private func journaler(of log: consuming DurableLog) -> Journaler {
@@ -225,13 +235,17 @@ final class Member: Sendable {
 
     private func settings(lastSnapshot: LogIndex) -> MemberSettings {
         let consensus = configuration.consensus
+        let memoryBytes = ControlGroup.own.memoryBytes ?? .max
+        var nodeLimits = Node.Limits()
+        nodeLimits.unappliedBytesMax = min(nodeLimits.unappliedBytesMax, memoryBytes / 8)
         let node = Node.Settings(
             id: localID, electionTicks: UInt64(consensus.electionTicks),
-            isPreVoting: consensus.preVote, quietTicks: 2, seed: UInt64.random(in: .min ... .max))
+            isPreVoting: consensus.preVote, quietTicks: 2, seed: UInt64.random(in: .min ... .max),
+            limits: nodeLimits)
         var limits = Replica.Limits(
             tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
-        limits.heldBytesMax = min(limits.heldBytesMax, (ControlGroup.own.memoryBytes ?? .max) / 4)
+        limits.spareBytesMax = min(limits.spareBytesMax, memoryBytes / 8)
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
         let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
@@ -271,7 +285,7 @@ final class Member: Sendable {
             ApplyDriver(
                 ApplyWorker(
                     settings, machine: machine, status: links.status,
-                    snapshots: SnapshotDirectory(directory.snapshots)),
+                    snapshots: SnapshotDirectory(directory.snapshots), loaded: links.loadedSnapshot),
                 switchboard: links.switchboard, status: links.status, fail: fail,
                 metrics: ApplyMetrics(
                     telemetry.metrics, telemetry.applied,
@@ -348,6 +362,8 @@ final class Member: Sendable {
         }
         links.switchboard.deliver(.stop, to: links.switchboard.peers)
         threads.join("peers")
+        links.switchboard.deliver(.stop, to: links.switchboard.catchUp)
+        threads.join("catch-up")
         for (name, queue) in links.switchboard.pools {
             for index in queue.bells.indices { threads.join("\(name)-\(index)") }
         }

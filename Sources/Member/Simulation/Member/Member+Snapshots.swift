@@ -79,6 +79,7 @@ extension Member {
                 + (tree == nil ? "" : " in etcd's form"))
         let stream = SnapshotStream(
             sender: running.boot, message: message, metadata: metadata, bytes: bytes, tree: tree)
+        stream.isOfCalm = cluster.phase == .calm
         plan(.snapshotArrives(stream), in: chance.skewed(1_000, cluster.scenario.streamTime))
     }
 
@@ -112,7 +113,7 @@ extension Member {
             guard convert(stream, tree) else { return false }
         } else {
             // The program was swapped after the sender had asked, which has broken the connection.
-            guard etcdVersion == nil, (try? store(stream)) != nil else { return false }
+            guard etcdVersion == nil, (try? store(stream, running)) != nil else { return false }
         }
         tell(.message(stream.message), in: running)
         if cluster.phase == .wild, !cluster.scenario.isOrderly, chance.happens(150) {
@@ -121,10 +122,12 @@ extension Member {
         return true
     }
 
-    private func store(_ stream: SnapshotStream) throws(JournalError) {
-        var file = try ReceivedSnapshot(in: snapshots, number: 0)
+    private func store(_ stream: SnapshotStream, _ running: Running) throws(JournalError) {
+        running.receivedCount += 1
+        let file = try IncomingSnapshot(
+            in: snapshots, number: 0, database: directory.database + ".new.\(running.receivedCount)")
         try file.append(stream.bytes)
-        _ = try file.finish(position: stream.metadata.id)
+        try file.finish(position: stream.metadata.id, into: running.loadedSnapshot)
     }
 
     /// Stores a snapshot of etcd's form, which has no digest. Now and then it is cut, and must be refused.
@@ -158,6 +161,8 @@ final class SnapshotStream {
     let tree: [UInt8]?
     /// True when the sender has given the transfer up, although all its bytes are under way.
     var isGivenUp = false
+    /// True if it was sent after the faults had ended.
+    var isOfCalm = false
 
     init(sender: BootID, message: Message, metadata: SnapshotMetadata, bytes: [UInt8], tree: [UInt8]?) {
         self.tree = tree

@@ -7,6 +7,7 @@ import Raft
 import Replication
 import Store
 import Telemetry
+import Transfer
 
 /// The memory of a running member, which a crash loses.
 ///
@@ -34,6 +35,7 @@ final class Running {
     var journalWorker = JournalWorker()
     /// The disk is working on the first of them.
     var journaling: [JournalInput] = []
+    var catchUpWorker: CatchUpWorker
 
     var applyWorker: ApplyWorker
     var applying: [ApplyInput] = []
@@ -50,6 +52,8 @@ final class Running {
     var draft: SnapshotWriter?
     var draftCost = SnapshotCost()
     var isDrafting = false
+    let loadedSnapshot = LoadedSnapshot()
+    var receivedCount = 0
     var archive: (queue: ArchiveQueue, archiver: Archiver)?
 
     // Clients, and requests of its own.
@@ -83,11 +87,14 @@ final class Running {
         }
         applyWorker = ApplyWorker(
             settings, machine: machine, status: status,
-            snapshots: member.snapshots)
+            snapshots: member.snapshots, loaded: loadedSnapshot)
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
             logger: Member.logger)
         snapshotWorker.history = { [membership = store.membership] in membership.history }
+        catchUpWorker = CatchUpWorker(
+            directory: member.directory.wal, metadata: booted.metadata, disk: member.disk,
+            logger: Member.logger)
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
         journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
             try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
