@@ -63,7 +63,7 @@ import Testing
         #expect(member.watcherCount == 0)
     }
 
-    @Test func `cancelled locks leave in their turns, and a new call does not overtake that`() throws {
+    @Test func `cancelled locks leave in their turns, and a new call keeps its key`() throws {
         let member = try TestMember { $0.serving.proposalsMax = 2 }
         try grant(member, 1, 2, 3, 4, 5, 6, 7, 8, 9)
         let streams = try (1...9).map { try lock(member, lease: $0) }
@@ -79,6 +79,66 @@ import Testing
         member.serve([other], passes: 5)
         #expect(try (1...9).filter { try member.get("mutex/\($0)").count == 1 } == [9])
         #expect(other.answered == 1 && member.scheduler.reservations[.log] == 0)
+    }
+
+    /// A LockRequest has the same first two fields as this request.
+    private func ask(_ member: TestMember, _ method: EtcdAPI.Method, lease: Int64) throws -> UInt32 {
+        let stream = member.open(method)
+        try member.send(stream, CampaignRequest.with { ($0.name, $0.lease) = (data("m"), lease) }, end: true)
+        return stream
+    }
+
+    /// The other member's entries are simulated by holding back those of this one.
+    @Test(arguments: [EtcdAPI.Method.lock, .campaign], [true, false])
+    func `a late departure leaves the key by which a repeated call has won`(
+        method: EtcdAPI.Method, hasWaited: Bool
+    ) throws {
+        let member = try TestMember()
+        try grant(member, 1, 2, 3)
+        if hasWaited { _ = try ask(member, method, lease: 3) }
+        member.isStalled = !hasWaited
+        let first = try ask(member, method, lease: 1)
+        member.isStalled = true
+        member.reset(first)
+        let departure = hasWaited ? member.engine.take(\.entries) : []
+        let second = try ask(member, method, lease: 1)
+        member.isStalled = false
+        try member.call(.unlock, UnlockRequest.with { $0.key = data("m/3") }, as: UnlockResponse.self)
+        member.engine.state.withLock { $0.entries += departure }
+        let rival = try ask(member, method, lease: 2)
+        #expect(member.status(second)?.code == 0 && member.status(rival) == nil)
+    }
+
+    @Test(arguments: [EtcdAPI.Method.lock, .campaign])
+    func `a call that is cancelled takes the lock from no other call of its lease`(method: EtcdAPI.Method)
+        throws
+    {
+        let member = try TestMember()
+        try grant(member, 1, 2, 3)
+        _ = try ask(member, method, lease: 3)
+        let (first, second) = (try ask(member, method, lease: 1), try ask(member, method, lease: 1))
+        member.isStalled = true
+        member.reset(second)
+        let departure = member.engine.take(\.entries)
+        member.isStalled = false
+        try member.call(.unlock, UnlockRequest.with { $0.key = data("m/3") }, as: UnlockResponse.self)
+        member.engine.state.withLock { $0.entries += departure }
+        member.isStalled = true
+        member.reset(try ask(member, method, lease: 1))
+        member.isStalled = false
+        let rival = try ask(member, method, lease: 2)
+        #expect(member.status(first)?.code == 0 && member.status(rival) == nil)
+    }
+
+    @Test func `a candidate whose lease has ended while it waited does not win`() throws {
+        let member = try TestMember()
+        try grant(member, 1, 2)
+        let streams = try [1, 2].map { try ask(member, .campaign, lease: $0) }
+        for id: Int64 in [2, 1] {
+            try member.call(
+                .leaseRevoke, LeaseRevokeRequest.with { $0.id = id }, as: LeaseRevokeResponse.self)
+        }
+        #expect(member.status(streams[1]) == Failure(code: 2, text: "election: not leader"))
     }
 
     @Test func `a lock whose session expired while it waited says so`() throws {

@@ -18,8 +18,6 @@ final class ConcurrencyService {
     let leases: LeaseService
     /// The calls that are under way, by their ids.
     var open: [UInt64: any InnerCall] = [:]
-    /// The keys whose `Departure` waits for a place in the log, each with the calls that go on after that.
-    var departures: [Data: [() -> Void]] = [:]
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,

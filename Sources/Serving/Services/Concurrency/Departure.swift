@@ -1,47 +1,37 @@
 import EtcdAPI
-import FoundationEssentials
 import HTTP
 import Scheduling
-import SwiftProtobuf
 
-/// Deletes the key of a Lock or Campaign that has ended while it stood in its queue.
+/// Proposes the Txn that deletes the key of a Lock or Campaign which has ended while it stood in its queue.
 ///
-/// The entry takes its turn among those of the call's connection, also when that is closed. A new call with
-/// the same key waits until the entry is proposed. Otherwise it could get the lock by a key that is deleted
-/// next.
+/// The entry takes its turn among those of the call's connection, also when that is closed. If it is lost,
+/// or the member stops first, the key ends with its lease.
 final class Departure: ScheduledTask {
-    private let service: ConcurrencyService
-    private let key: Data
+    private let requests: EngineRequests
+    private let transaction: [UInt8]
     /// Its `Waiter` keeps both until the entry is answered.
     private let memory: Reservation
     private var place: Reservation?
 
-    init(_ service: ConcurrencyService, key: Data, of call: GRPCCall) {
-        self.service = service
-        self.key = key
-        memory = call.reserveRequest(bytes: key.count)
+    init(_ requests: EngineRequests, _ transaction: [UInt8], of call: GRPCCall) {
+        self.requests = requests
+        self.transaction = transaction
+        memory = call.reserveRequest(bytes: transaction.count)
     }
 
     func start(for share: Share) {
-        guard service.departures[key] == nil else { return }
-        let cost = share.scheduler.limits.countedCost(ofEntry: key.count)
+        let cost = share.scheduler.limits.countedCost(ofEntry: transaction.count)
         if share.admits(cost, of: .log) { return propose(in: Reservation(cost, of: .log, for: share)) }
-        service.departures[key] = []
         share.scheduler.submit(self, for: share, needing: cost, of: .log)
     }
 
     func resume(_ turn: inout Turn) -> Bool {
         propose(in: turn.grant.take())
-        for join in service.departures.removeValue(forKey: key) ?? [] { join() }
         return false
     }
 
-    /// The key then ends with its lease, like those of the calls that are open when the member stops.
-    func drop(isStopping: Bool) { service.departures[key] = nil }
-
     private func propose(in place: consuming Reservation?) {
         self.place = place
-        _ = service.requests.propose(
-            .deleteRange, DeleteRangeRequest.with { $0.key = key }.encoded, .departure(self))
+        _ = requests.propose(.txn, transaction, .departure(self))
     }
 }

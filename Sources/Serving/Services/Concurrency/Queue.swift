@@ -46,18 +46,23 @@ struct Queue {
 }
 
 extension TxnRequest {
-    /// `if create_revision(key) == revision then success else failure`.
-    init(
-        if key: Data, wasCreatedAt revision: Int64, then success: [RequestOp], else failure: [RequestOp] = []
-    ) {
+    /// `if create_revision(key) == revision then success`.
+    init(if key: Data, wasCreatedAt revision: Int64, then success: [RequestOp]) {
         self.init()
         compare = [.with { ($0.key, $0.target, $0.createRevision) = (key, .create, revision) }]
-        (self.success, self.failure) = (success, failure)
+        self.success = success
     }
 }
 
 extension RequestOp {
-    static func get(_ key: Data) -> RequestOp { .with { $0.requestRange.key = key } }
+    static func getRevisions(_ key: Data) -> RequestOp {
+        .with { $0.requestRange = .with { ($0.key, $0.keysOnly) = (key, true) } }
+    }
+
+    /// Writes a key again with the value and the lease that it has.
+    static func touch(_ key: Data) -> RequestOp {
+        .with { $0.requestPut = .with { ($0.key, $0.ignoreValue, $0.ignoreLease) = (key, true, true) } }
+    }
 
     static func put(_ key: Data, _ value: Data, lease: Int64) -> RequestOp {
         .with { $0.requestPut = .with { ($0.key, $0.value, $0.lease) = (key, value, lease) } }

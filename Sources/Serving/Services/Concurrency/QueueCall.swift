@@ -8,13 +8,18 @@ import SwiftProtobuf
 
 /// Lock.Lock and Election.Campaign: a place in the queue of a prefix, until everybody before is gone.
 ///
-///     granting ──▶ joining ──▶ finding ◀──▶ watching(the one before)
-///      (lease 0)      │           │
-///                     │           ▼
-///     proclaiming ◀───┘         over
+///     granting ──▶ joining ◀──▶ finding ◀──▶ watching(the one before)
+///      (lease 0)      └──▶ over ◀──┘
 ///
 /// The queue's order is that of create revisions. Each waits for the newest key before its own only, so
 /// that one departure wakes one waiter. See docs/protocol/leases.md.
+///
+/// Calls with the same lease share one key, on whichever member they are. These rules keep the `Departure`
+/// of one from deleting the key by which another holds the lock:
+/// 1. Every call writes the key, also one that exists. etcd does not, and so cannot tell the calls apart.
+/// 2. A call deletes the key only if its own write is the last one.
+/// 3. A call succeeds only if its own write is the last one when the key is first in the queue.
+/// 4. A call that finds the key first in the queue never deletes it, because the lock may be held already.
 final class QueueCall: InnerCall {
     /// Seconds of the lease granted to a request without one.
     static let sessionTTL: Int64 = 60
@@ -22,8 +27,6 @@ final class QueueCall: InnerCall {
     private enum State {
         case granting
         case joining
-        /// The key was there already with another value.
-        case proclaiming
         /// Waiting for a read point.
         case finding
         case watching(WatcherID)
@@ -35,12 +38,13 @@ final class QueueCall: InnerCall {
     private let method: Method
     private let name: Data
     private let queue: Queue
-    private let value: Data
+    /// Nil once it is proposed, so that a call that waits in the queue does not hold it.
+    private var value: Data?
     private var lease: Int64
     private var key = Data()
-    /// The create revision of `key`; 0 before it is in the queue.
+    /// The create revision of `key`; 0 before it is in the queue. Until that is read, it is `joinRevision`.
     private var ownRevision: Int64 = 0
-    /// Campaign answers with the header of its first transaction.
+    /// The revision at which this call has written `key`. Campaign answers with it.
     private var joinRevision: Int64 = 0
     private var state = State.granting
 
@@ -63,20 +67,13 @@ final class QueueCall: InnerCall {
     }
 
     private func join() {
-        state = .joining
-        key = queue.key(lease: lease)
-        let request = TxnRequest(
-            if: key, wasCreatedAt: 0, then: [.put(key, value, lease: lease), queue.getOldest],
-            else: [.get(key), queue.getOldest])
+        (state, key) = (.joining, queue.key(lease: lease))
+        let write = value.take().map { RequestOp.put(key, $0, lease: lease) } ?? .touch(key)
+        let request = TxnRequest.with { $0.success = [write, .getRevisions(key), queue.getOldest] }.encoded
         let room = service.context.limits.serving.writeAnswerBytes
-        service.requests.reserveAnswer(for: call, method, bytes: room, holding: value.count, refused: failed)
-        {
-            [self] in
-            let propose = { [self] in
-                if call.isOpen { service.requests.propose(.txn, request.encoded, for: self) }
-            }
-            if service.departures[key] == nil { propose() } else { service.departures[key]?.append(propose) }
-        }
+        service.requests.reserveAnswer(
+            for: call, method, bytes: room, holding: request.count, refused: failed
+        ) { [self] in service.requests.propose(.txn, request, for: self) }
     }
 
     // Answers.
@@ -85,48 +82,34 @@ final class QueueCall: InnerCall {
 
     func replied(_ outcome: Outcome) {
         switch (state, outcome) {
+        case (.joining, .failure(.keyNotFound)): lostKey()
         case (_, .failure(let error)): failed(GRPCStatus(error))
         case (.granting, .leaseGrant(_, let id, _)):
             lease = id
             join()
-        case (_, .txn(let revision, let response)): answered(response, revision: revision, deferred: nil)
-        case (_, .deferred(let answer)): answered(answer.outline, revision: answer.revision, deferred: answer)
+        case (_, .deferred(let answer)): wroteKey(answer)
+        case (_, .txn): fatalError("The Ranges of a Txn were answered by the apply thread.")
         default: break
         }
     }
 
-    /// Takes the answer to a Txn. With `deferred` its Ranges are not read yet.
-    private func answered(_ response: [UInt8], revision: Int64, deferred: DeferredAnswer?) {
-        guard let answer = try? TxnResponse(serializedBytes: response) else { return failed(.readFailed) }
-        switch state {
-        case .joining:
-            joinRevision = revision
-            // From now on the key is removed if the call ends.
-            if answer.succeeded { ownRevision = revision }
-            guard let deferred else { fatalError("The Ranges of a Txn were answered by the apply thread.") }
-            let reader = AnswerReader(deferred, service.readContext(for: call), header: service.kv.header)
-            return service.collect(reader, for: self, call) { [self] in joined($0) }
-        case .proclaiming: if answer.succeeded { find() } else { failed(.electionNotLeader) }
-        // Cancelled while the key was on its way into the queue.
-        case .over: if answer.succeeded, ownRevision == 0 { leave() }
-        case .granting, .finding, .watching: break
+    private func wroteKey(_ answer: DeferredAnswer) {
+        (ownRevision, joinRevision) = (answer.revision, answer.revision)
+        guard case .joining = state else {
+            // The call has ended while the key was on its way into the queue.
+            answer.release()
+            return leave()
         }
-        deferred?.release()
-    }
-
-    private func joined(_ answer: TxnResponse) {
-        let (own, oldest) = (
-            answer.responses[0].responseRange.kvs.first, answer.responses[1].responseRange.kvs.first
-        )
-        ownRevision = own?.createRevision ?? joinRevision
-        if method == .campaign, !answer.succeeded, own?.value != value {
-            state = .proclaiming
-            let request = TxnRequest(
-                if: key, wasCreatedAt: ownRevision, then: [.put(key, value, lease: lease)])
-            return service.requests.propose(.txn, request.encoded, for: self)
+        let reader = AnswerReader(answer, service.readContext(for: call), header: service.kv.header)
+        service.collect(reader, for: self, call) { [self] (answer: TxnResponse) in
+            let (own, oldest) = (answer.responses[1].responseRange, answer.responses[2].responseRange)
+            ownRevision = own.kvs.first?.createRevision ?? joinRevision
+            if oldest.kvs.first?.createRevision == ownRevision {
+                succeed(revision: joinRevision)
+            } else {
+                find()
+            }
         }
-        if method == .lock, oldest?.createRevision == ownRevision { return succeed(revision: joinRevision) }
-        find()
     }
 
     private func find() {
@@ -148,12 +131,18 @@ final class QueueCall: InnerCall {
 
     /// Nobody is before us, if we are still there ourselves.
     private func isFirst() {
-        if method == .campaign { return succeed(revision: joinRevision) }
         var query = RangeQuery(key: Array(key))
         query.keysOnly = true
         service.findPair(query, for: self, call, method) { [self] own, revision in
-            if own == nil { failed(.sessionExpired) } else { succeed(revision: revision) }
+            guard let own else { return lostKey() }
+            guard own.modRevision == joinRevision else { return join() }
+            succeed(revision: method == .lock ? revision : joinRevision)
         }
+    }
+
+    private func lostKey() {
+        ownRevision = 0
+        failed(method == .lock ? .sessionExpired : .electionNotLeader)
     }
 
     func changed(revision: Int64, events: WatchEvents) { service.watches.wakeLater(self) }
@@ -181,18 +170,16 @@ final class QueueCall: InnerCall {
 
     func failed(_ status: GRPCStatus) {
         if case .over = state { return }
-        let isQueued = ownRevision != 0
         close()
-        if isQueued { leave() }
+        leave()
         service.responder.finish(call, method, status.asInnerClientError)
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {}
 
     func cancelled(_ call: GRPCCall) {
-        let isQueued = ownRevision != 0
         close()
-        if isQueued { leave() }
+        leave()
         service.responder.cancelled(call, method)
     }
 
@@ -211,6 +198,11 @@ final class QueueCall: InnerCall {
         if case .watching(let watcher) = state { service.watches.watchers.end(watcher) }
     }
 
-    /// Takes the own key out of the queue; nobody waits for it.
-    private func leave() { Departure(service, key: key, of: call).start(for: call.share) }
+    /// Takes the key out of the queue, unless another call has written it since. Nobody waits for that.
+    private func leave() {
+        guard ownRevision != 0 else { return }
+        var request = TxnRequest(if: key, wasCreatedAt: ownRevision, then: [.delete(key)])
+        request.compare.append(.with { ($0.key, $0.target, $0.modRevision) = (key, .mod, joinRevision) })
+        Departure(service.requests, request.encoded, of: call).start(for: call.share)
+    }
 }
