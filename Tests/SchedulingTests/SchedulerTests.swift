@@ -33,7 +33,7 @@ private final class Probe: ScheduledTask {
 
     init() {
         var limits = ServingLimits()
-        (limits.budgetBytes, limits.clientFloorBytes, limits.connectionFloorBytes) = (1600, 100, 10)
+        (limits.budgetBytes, limits.clientFloorBytes, limits.connectionFloorBytes) = (4272, 100, 10)
         limits.proposalsMax = 4
         let (scheduler, client) = (Scheduler(limits), ClientShare(number: 1))
         self.scheduler = scheduler
@@ -76,10 +76,16 @@ private final class Probe: ScheduledTask {
         var wakes = 0
         scheduler.wake = { wakes += 1 }
         scheduler.run()
-        #expect(huge.turns == 0 && last.turns == 0 && !many[1].admits(1, of: .largeRequests))
+        #expect(huge.turns == 0 && last.turns == 0 && !many[1].admits(11, of: .largeRequests))
+        #expect(many[1].admits(10, of: .largeRequests))
         first.grant = nil
         scheduler.run()
         #expect(huge.turns == 1 && last.turns == 0 && wakes == 1)
+    }
+
+    @Test func `the rooms add up to the budget`() {
+        let limits = ServingLimits()
+        #expect(Resource.allCases.map(limits.room).reduce(0, +) == limits.budgetBytes)
     }
 
     @Test func `a paused log holds back the entries with a cost, and no others`() {

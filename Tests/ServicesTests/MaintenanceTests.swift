@@ -110,7 +110,7 @@ import Testing
     }
 
     @Test func `a backup begins when its memory is reserved`() throws {
-        let member = try TestMember { $0.serving.budgetBytes = 3 * SnapshotStream.workingBytes }
+        let member = try TestMember { $0.serving.budgetBytes = 8 * SnapshotStream.workingBytes }
         let streams = try (0..<5).map { _ in try member.post(.snapshot, SnapshotRequest()) }
         member.run()
         #expect(member.engine.take(\.operations).count == 3)

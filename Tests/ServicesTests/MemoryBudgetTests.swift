@@ -10,7 +10,7 @@ import Testing
 @testable import Services
 
 @Suite struct `A member that gets more than it can answer` {
-    private static let budget = 1 << 20
+    private static let budget = 2 << 20
     private static let window = Int(HTTPLimits().windowBytes)
     private let member: TestMember
     private let careless: TestConnection
@@ -34,7 +34,7 @@ import Testing
         member.isStalled = false
         peak = max(peak, member.serve([careless]) { careless.statuses.count == 200 })
         #expect(careless.answered == 200)
-        #expect(peak <= Self.budget / 2 + Self.window)
+        #expect(peak <= Self.budget / 4 + Self.window)
         #expect(member.scheduler.held.bytes == 0 && careless.server.partialBytes == 0)
     }
 
@@ -96,6 +96,31 @@ import Testing
         #expect(careless.answered == 10 && member.scheduler.held.bytes == 0)
     }
 
+    @Test func `leaves a slow upload only the room for what has arrived`() {
+        careless.put(bytes: 500_000)
+        for _ in 0..<10 {
+            careless.exchange(reading: 2000)
+            member.advance(.milliseconds(50))
+        }
+        #expect((20_000..<40_000).contains(member.scheduler.held[.largeRequests]))
+        modest.put(bytes: 400_000)
+        member.serve([modest], passes: 20)
+        #expect(modest.answered == 1)
+        member.serve([careless]) { careless.statuses.count == 1 }
+        #expect(careless.answered == 1 && member.scheduler.held.bytes == 0)
+    }
+
+    @Test(arguments: [(10, 4000), (200_000, 100)])
+    func `holds back reads that wait for a ReadIndex`(size: Int, count: Int) {
+        member.isStalled = true
+        careless.call(.range, RangeRequest.with { $0.key = Data(count: size) }, times: count)
+        for _ in 0..<100 { careless.exchange(reading: size < 100 ? 4096 : 64 * 1024) }
+        #expect(member.services.requests.reads.count < count / 5)
+        member.isStalled = false
+        member.serve([careless]) { careless.statuses.count == count }
+        #expect(careless.answered == count && member.scheduler.held.bytes == 0)
+    }
+
     @Test func `restores the windows when nothing waits any more`() {
         careless.put(bytes: 200_000, times: 10)
         member.serve([careless]) { careless.statuses.count == 10 }
@@ -111,7 +136,7 @@ import Testing
         member.isStalled = true
         let calls = careless.put(bytes: 200_000, times: 20) + careless.put(bytes: 10, times: 100)
         member.serve([careless], passes: 40)
-        #expect(member.scheduler.held.bytes > Self.budget / 2)
+        #expect(member.scheduler.held.bytes > Self.budget / 4)
         if isCancelled { for call in calls { call.cancel() } } else { careless.server.closed() }
         member.isStalled = false
         member.serve([careless], passes: 40)
@@ -152,10 +177,10 @@ import Testing
                 times: 10)
         }
         member.serve([careless], passes: 3)
-        #expect(proposed == before + 2)
+        #expect(proposed == before + 4)
         modest.put(bytes: 10)
         modest.exchange()
-        #expect(proposed == before + 3)
+        #expect(proposed == before + 5)
         member.isStalled = false
         member.serve([careless, modest]) { careless.statuses.count == 10 }
         #expect(careless.answered == 10 && modest.answered == 1)
@@ -181,7 +206,7 @@ import Testing
         careless.exchange(reading: .max)
         modest.put(bytes: 10, times: 5)
         modest.exchange()
-        #expect(member.scheduler.held.bytes > 2 * Self.budget && careless.isPaused)
+        #expect(member.scheduler.held.bytes > Self.budget && careless.isPaused)
         member.isStalled = false
         member.serve([careless, modest]) { careless.statuses.count == 4000 }
         #expect(careless.answered == 4000 && modest.answered == 5)
@@ -189,11 +214,11 @@ import Testing
 
     @Test func `times out what is queued, and takes writes again afterwards`() {
         member.isStalled = true
-        careless.put(bytes: 10, times: 900)
+        careless.put(bytes: 10, times: 250)
         member.serve([careless], passes: 1)
         member.advance(.seconds(8))
         member.serve([careless], passes: 1)
-        #expect(careless.statuses.count == 900 && !careless.isPaused && member.scheduler.held.bytes == 0)
+        #expect(careless.statuses.count == 250 && !careless.isPaused && member.scheduler.held.bytes == 0)
         member.isStalled = false
         modest.put(bytes: 10)
         member.serve([modest], passes: 2)
@@ -221,7 +246,7 @@ import Testing
     func `makes short answers only as fast as their client reads`(method: EtcdAPI.Method) {
         // All four take these bytes as their request.
         let request = PutRequest.with { $0.key = data("k") }
-        let fitting = Self.budget / ServingLimits().shortAnswerBytes
+        let fitting = member.scheduler.limits.room(for: .shortAnswers) / ServingLimits().shortAnswerBytes
         careless.readsAnswers = false
         careless.call(method, request, times: fitting)
         member.serve([careless], passes: 30)
@@ -253,7 +278,7 @@ import Testing
         careless.readsAnswers = false
         careless.call(.txn, request, times: 200)
         member.serve([careless], passes: 30)
-        #expect(careless.server.unsentBytes < Self.budget + 20_000)
+        #expect(careless.server.unsentBytes < Self.budget / 2 + 20_000)
         careless.readsAnswers = true
         member.serve([careless]) { careless.statuses.count == 200 }
         #expect(careless.answered == 200 && member.scheduler.held.bytes == 0)
@@ -282,7 +307,7 @@ import Testing
         }
         modest.call(method, request)
         member.serve(many + [modest], passes: 5)
-        #expect(modest.answered == 1 && many.reduce(0) { $0 + $1.server.unsentBytes } < 2 * Self.budget)
+        #expect(modest.answered == 1 && many.reduce(0) { $0 + $1.server.unsentBytes } < Self.budget)
         for connection in many { connection.readsAnswers = true }
         member.serve(many) { many.allSatisfy { $0.statuses.count == 40 } }
         #expect(many.allSatisfy { $0.answered == 40 } && member.scheduler.held.bytes == 0)
@@ -296,7 +321,7 @@ import Testing
         careless.call(.range, request, times: 300)
         modest.call(.range, request, times: 5)
         member.serve([careless, modest], passes: 3)
-        #expect(modest.answered == 5 && careless.server.unsentBytes < Self.budget + 100_000)
+        #expect(modest.answered == 5 && careless.server.unsentBytes < Self.budget / 2 + 100_000)
         careless.readsAnswers = true
         member.serve([careless]) { careless.statuses.count == 300 }
         #expect(careless.answered == 300 && member.scheduler.held.bytes == 0)

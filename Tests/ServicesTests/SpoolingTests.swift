@@ -77,7 +77,10 @@ import Testing
         let space = Space(fault)
         let member = try TestMember(window: 1000, spool: space)
         let readsAll = try beginAnswer(method, at: member)
-        #expect(member.keyspace.isCompactionHeldBack == [.full, .fillsUp, .unwritable].contains(fault))
+        let isSpooled = fault == .none || fault == .unreadable
+        // The watcher is also behind with the revision after its response.
+        if method == .watch, isSpooled { member.advance(.seconds(2)) }
+        #expect(member.keyspace.isCompactionHeldBack == !isSpooled)
         #expect(readsAll() == (fault != .unreadable))
         #expect(!member.keyspace.isCompactionHeldBack && !space.isInUse)
     }

@@ -292,15 +292,15 @@ private final class TestStream {
         #expect(member.scheduler.isEmpty && member.scheduler.held.bytes == 0)
     }
 
-    @Test(arguments: [150, 600])
+    @Test(arguments: [330, 600])
     func `small events pass a full budget while their own room lasts, and all come`(count: Int) throws {
-        let member = try TestMember(window: 1024) { $0.serving.budgetBytes = 1 << 20 }
+        let member = try TestMember(window: 1024) { $0.serving.budgetBytes = 8 << 20 }
         let streams = (0..<count).map { _ in TestStream(member) }
         for stream in streams { try stream.create("k") }
         for _ in 0..<3 { try member.put("k", String(repeating: "v", count: 10_000)) }
-        #expect(member.scheduler.held[.answers] < 2_200_000)
-        #expect(member.scheduler.isEmpty == (count == 150))
-        if count == 150 {
+        #expect(member.scheduler.held[.answers] < 3_900_000)
+        #expect(member.scheduler.isEmpty == (count == 330))
+        if count == 330 {
             member.allow(streams[0].id, 1 << 20)
             #expect(try member.responses(streams[0].id, WatchResponse.self).flatMap(\.events).count == 3)
         }

@@ -28,10 +28,10 @@ import Testing
 }
 
 @Suite struct LongPathTests {
-    /// Every fourth seed is crowded. About ten of them are needed.
+    /// Every fourth seed is crowded. Small events pass a full budget mostly in the others.
     @Test func `the runs take every long path of the services`() throws {
         var missing = Set(LongPath.allCases)
-        for seed in stride(from: 4 as UInt64, through: 200, by: 4) where !missing.isEmpty {
+        for seed in 4...400 as ClosedRange<UInt64> where seed % 4 < 2 && !missing.isEmpty {
             missing.subtract(try Runs.run(seed: seed).longPaths)
         }
         #expect(missing == [])

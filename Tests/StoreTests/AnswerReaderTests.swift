@@ -67,6 +67,51 @@ import Testing
         }
     }
 
+    /// Drains all messages in pieces, and makes the reader release its pairs between some of them.
+    private func drainWithPauses(_ reader: any MessageReader) throws -> [UInt8] {
+        var (random, all, unsent) = (Seeded(seed: 9), [UInt8](), 0)
+        repeat {
+            while reader.messageSize == nil { _ = try reader.advance(workMax: .max) }
+            unsent = reader.messageSize ?? 0
+            while unsent > 0 {
+                if random.one(in: 3) { reader.releasePairs() }
+                while reader.readyBytes == 0 { _ = try reader.advance(workMax: 1 + random.below(2000)) }
+                let piece = try reader.drain(upTo: 1 + random.below(all.count < 20 ? 5 : 30_000))
+                (all, unsent) = (all + piece, unsent - piece.count)
+            }
+        } while !reader.isLastMessage
+        return all
+    }
+
+    @Test(arguments: [8000, Int.max])
+    func `a reader that releases its pairs goes on with the same bytes`(memory: Int) throws {
+        let machine = try filled()
+        let (context, header) = (machine.reads.reduced(to: memory), { (_: Int64) in bytes("a header") })
+        let edits: [(inout RangeQuery) -> Void] = [
+            { _ in }, { $0.keysOnly = true }, { $0.limit = 700 }, { $0.rangeEnd = bytes("a") },
+            { ($0.sortTarget, $0.limit) = (.mod, 600) },
+        ]
+        var makers: [() throws -> any MessageReader] = []
+        for edit in edits {
+            makers.append { try AnswerReader(query(edit), context, header: header) }
+            makers.append { try ChunkReader(query(edit), context, targetBytes: 20_000, header: header) }
+        }
+        let all = RequestOp.with {
+            $0.requestRange = .with { ($0.key, $0.rangeEnd) = (Data("k".utf8), Data("l".utf8)) }
+        }
+        let one = RequestOp.with { $0.requestRange.key = Data("a".utf8) }
+        let request: [UInt8] = try TxnRequest.with {
+            $0.success = [one, all, .with { $0.requestTxn.success = [one, all] }, one]
+        }.serializedBytes()
+        let transaction = try unsafe Transaction(decoding: request.span.bytes)
+        let reading = ReadOnlyTransaction(transaction, request: request, isLong: true)
+        makers.append { AnswerReader(reading, context, header: header) }
+        for (number, make) in makers.enumerated() {
+            let isEqual = try drainWithPauses(make()) == machine.drain(make())
+            #expect(isEqual, "\(number)")
+        }
+    }
+
     @Test(arguments: [RangeQuery.SortTarget.key, .version, .create, .mod, .value])
     func `sorts are stable, with any limit and however little room there is`(target: RangeQuery.SortTarget)
         throws

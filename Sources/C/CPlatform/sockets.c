@@ -16,6 +16,7 @@
 #include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -336,6 +337,10 @@ int64_t platform_write(int descriptor, const void *bytes, size_t count) {
     return result < 0 ? -errno : result;
 }
 
+int platform_unacknowledged_bytes(int descriptor) {
+    int count = 0;
+    return ioctl(descriptor, TIOCOUTQ, &count) < 0 ? -errno : count;
+}
 int platform_shutdown_write(int descriptor) { return answer(shutdown(descriptor, SHUT_WR)); }
 
 void platform_close(int descriptor) { close(descriptor); }

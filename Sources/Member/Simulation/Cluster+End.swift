@@ -45,6 +45,7 @@ extension Cluster {
         for call in carelessClients.compactMap({ $0.openCall ?? $0.openNeighbour }) {
             referee.fail("a careless client reads, and its call never ends: \(call.operation)")
         }
+        for text in scriptedClients.compactMap(\.unfinished) { referee.fail(text) }
         for watcher in watchers {
             guard let revision = watcher.awaitedRevision(in: referee.model) else { continue }
             referee.fail("watcher \(watcher.number) has not seen everything; it waits for \(revision)")

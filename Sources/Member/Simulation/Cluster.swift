@@ -26,6 +26,7 @@ final class Cluster {
     var clients: [Client] = []
     var watchers: [Watching] = []
     var carelessClients: [CarelessClient] = []
+    var scriptedClients: [any ScriptedClient] = []
     /// The connections whose clients have not ended them yet.
     var connections: [ClientConnection] = []
     var tormentor: Tormentor
@@ -57,7 +58,8 @@ final class Cluster {
         directory = try ScratchDirectory()
         var chance = Chance(seed: scenario.seed ^ 0x5151_5151_5151_5151)
         referee = Referee(
-            keys: scenario.keys, minimumTTL: scenario.minimumTTL,
+            keys: serving.hasScriptedClients ? Key.locks.upperBound : scenario.keys,
+            minimumTTL: scenario.minimumTTL,
             leases: LeaseChecker(skewPermille: 2 * scenario.skewPermille))
         network = Network(scenario, chance: chance.fork())
         tormentor = Tormentor(scenario, chance: chance.fork())
@@ -111,6 +113,7 @@ final class Cluster {
             carelessClients.append(CarelessClient(number: number, scenario: scenario, chance: chance.fork()))
             queue.add(.carelessClientActs(number), at: Moment(2_000_000))
         }
+        inviteScriptedClients(&chance)
     }
 
     private func plan() {
@@ -284,6 +287,7 @@ final class Cluster {
             member.snapshotSent(to: to, hasArrived: hasArrived, running)
         case .callEnds(let call): return call.finish()
         case .carelessClientActs(let client): carelessClients[client].act(in: self)
+        case .scriptedClientActs(let client): client.act()
         case .clientActs(let client): return clients[client].act(in: self)
         case .clientLooks(let client): return clients[client].look(in: self)
         case .watcherActs(let watcher): return watchers[watcher].act(in: self)

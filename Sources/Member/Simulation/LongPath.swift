@@ -19,4 +19,6 @@ package enum LongPath: CaseIterable, Sendable {
     case revisionIsSentInParts
     case revisionIsSentInFragments
     case watcherIsCompacted
+    case lockIsWon
+    case lockIsRepeated
 }

@@ -14,6 +14,8 @@ struct ServingScenario {
     /// The longest time that an event loop takes to wake up, in microseconds.
     var passTime: UInt64
     var carelessClients = 0
+    /// Whether there are a `DependentClient` and some of `Contender`.
+    var hasScriptedClients = false
     /// Nil leaves these two as the daemon has them.
     var patience: NeededRevisions.Patience?
     var previousBytesMax: Int?
@@ -28,6 +30,7 @@ struct ServingScenario {
         limits.heartbeatInterval = .microseconds(scenario.tick)
         if scenario.incidents.isEmpty, !scenario.chasesLeaders {
             carelessClients = scenario.isCrowded ? 3 : chance.below(2)
+            hasScriptedClients = carelessClients > 0
         }
         let share = scenario.isCrowded ? 1_000 : 500
         if chance.happens(share) { drawMemory(&chance) }
@@ -37,9 +40,8 @@ struct ServingScenario {
     }
 
     private mutating func drawMemory(_ chance: inout Chance) {
-        limits.serving.budgetBytes = chance.pick([1_000, 3_000, 10_000])
+        limits.serving.budgetBytes = chance.pick([3_000, 8_000, 27_000])
         limits.serving.unreservedRequestBytesMax = chance.pick([30, 300])
-        limits.serving.connectionAnswerBytesMax = chance.pick([2_000, 20_000])
         limits.serving.connectionFloorBytes = chance.pick([1, 200])
         limits.serving.clientFloorBytes = chance.pick([200, 1_000])
         limits.serving.streamFloorBytes = min(1_024, 2 * limits.serving.clientFloorBytes)

@@ -47,6 +47,8 @@ package final class GRPCCall: HTTP2Stream {
     var shortAnswerMemory: Reservation?
     /// If true, its client may leave a `MessageSource` unread for longer than `HTTPLimits.stallTimeout`.
     package var mayStall = false
+    /// Nil until somebody asks for `lastRead`.
+    var progress: SocketProgress?
     /// Nil unless messages wait for the handler.
     var backlog: InputBacklog?
     /// True while its messages wait because the connection had too much unread when the call began.

@@ -50,6 +50,8 @@ final class GRPCInnerOrigin {
     let ownAccount: ClientAccount?
     /// The memory of the queued answers.
     var unread: Reservation?
+    /// The connection over which the reader passes the answer on.
+    var host: (any SessionHost)?
 
     init(
         peer: SocketAddress, commonName: [UInt8]?, reader: any GRPCReplyReader,
@@ -82,18 +84,20 @@ package final class GRPCInnerCalls {
     }
 
     /// Opens a call. `route` is a place of `GRPCRoutes`; of `metadata` only the configured keys are kept.
-    /// The call may have ended when it is returned. `reader` is held until `letGo`. `account` is that of
-    /// a connection that carries many such calls at once.
+    /// The call may have ended when it is returned. `reader` is held until `letGo`. `responder` is where
+    /// the answer goes.
     package func open(
         route: Int, metadata: [(key: String, value: [UInt8])], peer: SocketAddress,
-        commonName: [UInt8]? = nil, account: ClientAccount? = nil, reader: any GRPCReplyReader
+        commonName: [UInt8]? = nil, responder: WebResponder? = nil, reader: any GRPCReplyReader
     ) -> GRPCCall {
         var block = MetadataBlock(keys: configuration.metadataKeys)
         for (key, value) in metadata { block.append(key, value) }
         if count == .max { (number, count) = (HTTP2ServerSession.drawNumber(), 0) }
         count += 1
         let origin = GRPCInnerOrigin(
-            peer: peer, commonName: commonName, reader: reader, account: account, application.clients)
+            peer: peer, commonName: commonName, reader: reader, account: responder?.account,
+            application.clients)
+        origin.host = responder?.host
         let call = GRPCCall(origin, id: number << 32 | UInt64(count), route: route, metadata: block)
         application.opened(call)
         return call

@@ -54,7 +54,7 @@ final class HTTP1Session: WebCarrier {
     private let limits: HTTPLimits
     private let application: any WebApplication
     private let peer: SocketAddress
-    private var host: (any SessionHost)?
+    private(set) var host: (any SessionHost)?
     private var parser: HTTP1Parser
     private var state = State.reading
     /// The form of the next answer, which depends on the request.

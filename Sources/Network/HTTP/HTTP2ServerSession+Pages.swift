@@ -88,6 +88,8 @@ final class HTTP2Page: WebCarrier {
         respond(WebResponse(status: 413, body: Array("413 Request Entity Too Large".utf8)))
     }
 
+    var host: (any SessionHost)? { session?.host }
+
     func pauseBody() { call?.isInputPaused = true }
 
     func resumeBody() {

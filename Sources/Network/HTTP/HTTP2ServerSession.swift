@@ -337,7 +337,8 @@ import Synchronization
     /// keeps a view of the database open. Otherwise returns when that time ends.
     private func cutOff(_ call: GRPCCall, _ now: MonotonicTime) -> MonotonicTime? {
         guard call.outbound.sourceCount > 0, !call.mayStall else { return nil }
-        if call.outbound.readyCount == 0 { call.lastProgress = now }  // the client waits for the server
+        // The client waits for the server.
+        if call.outbound.readyCount == 0, call.sendWindow > 0 { call.lastProgress = now }
         // The client would take more of this stream, which waits for its turn among many.
         if call.sendWindow > 0 { call.lastProgress = max(call.lastProgress, lastProgress) }
         let deadline = call.lastProgress + limits.stallTimeout

@@ -206,7 +206,8 @@ extension HTTP2Session {
     private func finishData() {
         let half = Int(limits.windowBytes) / 2
         if receivedBytes >= half {
-            appendWindowUpdate(0, receivedBytes)
+            if withheldBytes == nil { appendWindowUpdate(0, receivedBytes) }
+            withheldBytes? += receivedBytes
             receivedBytes = 0
         }
         guard let stream = input.dataStream.take(), stream.isListed else { return }

@@ -98,7 +98,8 @@ extension HTTP2Session {
             let window = min(sendWindow, stream.sendWindow)
             let room = min(HTTP2FrameHead.payloadBytesMax, output.room - HTTP2FrameHead.size)
             let ready = stream.outbound.readyCount
-            guard ready > 0 else { return awaitSource(of: stream) }
+            // A source is asked for more only when its client can take that.
+            guard ready > 0 else { return stream.sendWindow > 0 ? awaitSource(of: stream) : () }
             let count = min(ready, window, room)
             guard count > 0 else { return wait(stream) }
             let isLast = count == available && stream.isOutputWhole

@@ -48,6 +48,8 @@ import Net
     final var decoder = HeaderDecoder()
     /// The bytes of DATA received since the last WINDOW_UPDATE for the connection.
     final var receivedBytes = 0
+    /// While this is not nil, the window of the connection is not given back, and the number adds up.
+    final var withheldBytes: Int?
     /// The window that a new stream has for bytes of this side.
     final var initialSendWindow = 65_535
     /// The window that a stream has for bytes of the other side.

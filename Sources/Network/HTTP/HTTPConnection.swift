@@ -29,6 +29,8 @@ final class HTTPConnection: ByteMachine, SessionHost {
     private var isPausedBySession = false
     /// The reason of the end if the session has none.
     private var endReason = EndReason.connectionLost
+    /// All streams ask in the same pass, and one system call serves them.
+    private var lastDelivery: (time: MonotonicTime, bytes: (sent: Int, arrived: Int))?
 
     init(server: HTTPServer, connection: Connection) {
         self.server = server
@@ -184,6 +186,11 @@ final class HTTPConnection: ByteMachine, SessionHost {
     func requestFlush() { connection.requestFlush() }
     func closeWhenFlushed() { connection.closeWhenFlushed() }
     func close() { connection.close() }
+
+    var delivery: (sent: Int, arrived: Int)? {
+        if lastDelivery?.time != now { lastDelivery = (now, connection.delivery) }
+        return lastDelivery?.bytes
+    }
 
     func pauseReading() {
         isPausedBySession = true

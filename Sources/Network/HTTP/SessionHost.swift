@@ -11,6 +11,8 @@ package protocol SessionHost: AnyObject {
     var peerCommonName: [UInt8]? { get }
     /// The address of this end of the connection. Reading it is a system call.
     var localAddress: SocketAddress? { get }
+    /// As `Connection.delivery`; nil without a socket.
+    var delivery: (sent: Int, arrived: Int)? { get }
     /// Makes the connection call `produce` at the end of this pass. It does not call the session before that.
     func requestFlush()
     /// Stops reading from the peer until `resumeReading`.
@@ -29,4 +31,5 @@ extension SessionHost {
     package func readClock() -> MonotonicTime { now }
     package var peerCommonName: [UInt8]? { nil }
     package var localAddress: SocketAddress? { nil }
+    package var delivery: (sent: Int, arrived: Int)? { nil }
 }

@@ -8,6 +8,8 @@ package protocol WebCarrier: AnyObject {
     var observer: (any WebClientObserver)? { get set }
     /// The account of the connection, if that carries many requests at once.
     var account: ClientAccount? { get }
+    /// The connection, while it is open.
+    var host: (any SessionHost)? { get }
     func respond(_ response: WebResponse)
     /// Begins an answer whose body comes from `source`. Closes `source` at once if the client has
     /// disconnected.
@@ -27,6 +29,7 @@ package protocol WebCarrier: AnyObject {
 
 extension WebCarrier {
     package var account: ClientAccount? { nil }
+    package var host: (any SessionHost)? { nil }
     package func upgrade(
         _ head: WebResponse, _ source: any WebStreamSource, _ receiver: any WebBodyReceiver
     ) -> Bool { false }
@@ -45,6 +48,7 @@ package final class WebResponder {
     package init(_ carrier: any WebCarrier) { self.carrier = carrier }
 
     package var account: ClientAccount? { carrier?.account }
+    package var host: (any SessionHost)? { carrier?.host }
 
     /// Answers the request. Does nothing if the client has disconnected.
     package func respond(_ response: WebResponse) {
@@ -104,6 +108,8 @@ package final class WebStream {
     private weak var carrier: (any WebCarrier)?
 
     init(_ carrier: any WebCarrier) { self.carrier = carrier }
+
+    package var host: (any SessionHost)? { carrier?.host }
 
     /// Makes the connection ask the source for more at the end of this pass.
     package func requestFlush() { carrier?.requestFlush() }

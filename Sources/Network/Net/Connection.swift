@@ -62,6 +62,8 @@ package final class Connection: ReadinessHandler {
     private var isCloseDeferred = false
     private var unwrittenStart = 0
     private var unwritten: [UInt8] = []
+    /// All output so far, with what is not written yet.
+    private var outputBytes = 0
 
     package let peer: SocketAddress
     /// The time at which bytes were received last. It shows which connections are half-open.
@@ -138,6 +140,12 @@ package final class Connection: ReadinessHandler {
 
     /// True while the kernel accepts no more output.
     package var isBlocked: Bool { unwrittenStart < unwritten.count }
+
+    /// How much output there has been, and how much of it has reached the peer. Reading it is a system call.
+    package var delivery: (sent: Int, arrived: Int) {
+        let waiting = unwritten.count - unwrittenStart + (descriptor?.unacknowledgedBytes ?? 0)
+        return (outputBytes, outputBytes - waiting)
+    }
 
     /// Makes the loop ask the machine for output at the end of this pass.
     package func requestFlush() {
@@ -302,6 +310,7 @@ package final class Connection: ReadinessHandler {
             close()
             return false
         }
+        outputBytes += bytes.count
         let taken = written ?? 0
         if taken == bytes.count { return true }
         unsafe unwritten.append(contentsOf: bytes[taken...])

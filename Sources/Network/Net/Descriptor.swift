@@ -29,6 +29,9 @@ package struct Descriptor: ~Copyable, Sendable {
         return try outcome("write", count)
     }
 
+    /// The written bytes of a socket that its peer has not acknowledged.
+    var unacknowledgedBytes: Int { Int(max(0, platform_unacknowledged_bytes(number))) }
+
     private func outcome(_ call: String, _ count: Int64) throws(NetError) -> Int? {
         if count >= 0 { return Int(count) }
         let errno = Int32(truncatingIfNeeded: -count)

@@ -22,11 +22,10 @@ package enum Resource: Int, CaseIterable, Sendable {
 
     // No task waits for the following ones. These bytes have arrived, and are limited by reading no more.
 
-    /// Bytes of the other requests, while they wait for the log or a background thread.
+    /// Bytes of the other requests, while they wait for the log, a ReadIndex or a background thread.
     case smallRequests
-    /// What large requests have sent with the window that they had before they were held back.
-    case earlyBytes
-    /// Bytes of requests that wait for room for their answers.
+    /// Bytes of requests that wait for room: whole ones for that of their answers, and the beginnings of
+    /// large ones for that of their rest.
     case waitingRequests
 
     /// Whether a connection gives it back when its client reads.
@@ -35,20 +34,19 @@ package enum Resource: Int, CaseIterable, Sendable {
 
 /// A number for each resource.
 package struct Tally: Sendable {
-    private var numbers = InlineArray<10, Int>(repeating: 0)
+    private var numbers = InlineArray<9, Int>(repeating: 0)
 
     package internal(set) subscript(resource: Resource) -> Int {
         get { numbers[resource.rawValue] }
         set { numbers[resource.rawValue] = newValue }
     }
 
-    /// The requests that are being received, or wait for the log or a background thread.
+    /// The requests that are being received, or wait for something that ends without their client.
     package var requestBytes: Int { self[.smallRequests] + self[.largeRequests] }
 
     /// The sum over the resources that are memory.
     package var bytes: Int {
-        self[.answers] + self[.largeRequests] + self[.smallRequests] + self[.earlyBytes]
-            + self[.waitingRequests] + self[.shortAnswers]
+        requestBytes + self[.waitingRequests] + self[.answers] + self[.shortAnswers]
     }
 }
 

@@ -7,6 +7,8 @@ package protocol ScheduledTask: AnyObject {
     var isAbandoned: Bool { get }
     /// While false, its lane is passed over. It is asked again at the next tick at the latest.
     var isReady: Bool { get }
+    /// True if it waits to send events of a watch, which its client may leave unread for any time.
+    var sendsEvents: Bool { get }
     /// Does work of at most about `ServingLimits.turnCost`. Returns true for another turn, and false when
     /// the task has ended or waits for something else, after which it may be submitted again.
     func resume(_ turn: inout Turn) -> Bool
@@ -17,6 +19,7 @@ package protocol ScheduledTask: AnyObject {
 extension ScheduledTask {
     package var isAbandoned: Bool { false }
     package var isReady: Bool { true }
+    package var sendsEvents: Bool { false }
     package func drop(isStopping: Bool) {}
 }
 

@@ -45,8 +45,8 @@ package final class Scheduler {
     /// Whether `run` has something to do.
     package var isDue: Bool { due != 0 }
     package var isEmpty: Bool { queues.allSatisfy(\.isEmpty) }
-    /// The part of the budget that no answer holds. The floors can make it negative.
-    package var freeAnswerBytes: Int { limits.budgetBytes - held[.answers] }
+    /// The part of their room that no answer holds. The floors can make it negative.
+    package var freeAnswerBytes: Int { limits.room(for: .answers) - held[.answers] }
 
     /// Queues a task until it is its turn and `amount` of the resource is free.
     package func submit(
@@ -54,8 +54,9 @@ package final class Scheduler {
     ) {
         invariant(resource.rawValue < queues.count, "No task can wait for \(resource).")
         invariant(share.scheduler === self, "A task was submitted for a connection of another event loop.")
-        // Jobs that hold requests must not stand behind one that waits for its client to read.
-        let part = resource == .worker && amount > 0 ? -share.number : share.number
+        // These wait until their client reads other streams, so nothing else may stand behind them.
+        let isApart = resource == .worker && amount > 0 || task.sendsEvents
+        let part = isApart ? -share.number : share.number
         queues[resource.rawValue].append(
             Entry(task: task, share: share, amount: amount), to: Lane(client: share.client.number, part: part)
         )
@@ -120,7 +121,8 @@ package final class Scheduler {
     private func isReady(_ entry: Entry, _ resource: Resource) -> Bool {
         if resource == .log, isLogPaused, entry.amount > 0 { return false }
         let memory = resource == .worker && entry.amount > 0 ? .answers : resource
-        return entry.share.hasRoom(for: entry.amount, of: memory) && entry.task.isReady
+        let passesEvents = memory == .answers && entry.share.holdsOnlyEvents && !entry.task.sendsEvents
+        return (passesEvents || entry.share.hasRoom(for: entry.amount, of: memory)) && entry.task.isReady
     }
 
     /// Whether the loop has so much free. Any amount fits while nothing is held.
@@ -129,9 +131,9 @@ package final class Scheduler {
         case .log:
             reservations[.log] < limits.proposalsMax
                 && (amount == 0 || held[.log] < limits.proposedCostMax && !isLogPaused)
-        case .largeRequests: held[resource] == 0 || held[resource] + amount <= limits.budgetBytes / 2
+        case .largeRequests: held[resource] == 0 || held[resource] + amount <= limits.room(for: resource)
         case .worker: reservations[.worker] == 0
-        case .answers, .shortAnswers, .smallEvents, .time, .smallRequests, .earlyBytes, .waitingRequests: true
+        case .answers, .shortAnswers, .smallEvents, .time, .smallRequests, .waitingRequests: true
         }
     }
 
@@ -155,8 +157,6 @@ package final class Scheduler {
         queues[resource.rawValue].removeFirst(of: lane)
         entry.share.waiting[resource] -= 1
         waiting[resource] -= 1
-        // A connection gets no large requests while many of its requests wait here.
-        if resource.isFreedByReading, entry.share.waiting[.largeRequests] > 0 { review(.largeRequests) }
     }
 
     /// Drops all tasks, because the member stops. One whose answer is partly sent may submit itself again.

@@ -12,18 +12,15 @@ package struct ServingLimits: Sendable {
 
     // Memory.
 
-    /// This loop's part of --max-inflight-bytes. Each of the three kinds of answers may take all of it. Large
-    /// requests may take half as much, and so may the others.
+    /// This loop's part of --max-inflight-bytes, which `room(for:)` divides.
     package var budgetBytes = 64 << 20
     /// A larger request is received only when its memory is reserved. Others have arrived before anything is
     /// known of them.
     package var unreservedRequestBytesMax = 16 << 10
     /// The requests of one client that wait for room for their answers. Further ones are refused.
     package var waitingBytesMax = 64 << 20
-    /// A connection with more unread and reserved answers gets no further ones, however much is free.
-    package var connectionAnswerBytesMax = 32 << 20
-    /// A client or a connection that holds less gets its next answer although the budget is used up. So
-    /// those that do not read cannot stop those that do.
+    /// A client or a connection that holds less gets its next answer although the room is used up, and a
+    /// connection also sends requests up to its floor. So those that are slow cannot stop the others.
     package var clientFloorBytes = 1 << 20
     package var connectionFloorBytes = 64 << 10
     /// A stream may always have so much unread. That is about what the stream itself takes.
@@ -62,6 +59,17 @@ package struct ServingLimits: Sendable {
     package var sharedEventBytesMin = 16 << 10
 
     package init() {}
+
+    /// The part of the budget for a resource that is memory. The parts add up to the budget.
+    package func room(for resource: Resource) -> Int {
+        switch resource {
+        case .answers: budgetBytes / 8 * 3
+        case .largeRequests: budgetBytes / 4
+        case .smallRequests, .waitingRequests: budgetBytes / 8
+        case .shortAnswers, .smallEvents: budgetBytes / 16
+        case .log, .worker, .time: 0
+        }
+    }
 
     /// The amount of `Resource.log` for an entry of this `Cost`.
     package func countedCost(ofEntry cost: Int) -> Int { cost > uncountedEntryCostMax ? cost : 0 }

@@ -17,6 +17,8 @@ package final class Share {
     package private(set) var reservations = Tally()
     /// The number of its tasks in each queue.
     package internal(set) var waiting = Tally()
+    /// The part of its `answers` that watch streams held at the last tick, while memory is short.
+    package var eventBytes = 0
 
     package init(_ scheduler: Scheduler, number: Int, client: ClientShare) {
         invariant(number > 0, "A connection has the number \(number), which is not positive.")
@@ -38,6 +40,9 @@ package final class Share {
 
     /// Whether the amount may be reserved at once, without a task. That must not overtake earlier tasks.
     package func admits(_ amount: Int, of resource: Resource) -> Bool {
+        if resource == .largeRequests, held[resource] + amount <= scheduler.limits.connectionFloorBytes {
+            return true
+        }
         let passesOthers = resource.isFreedByReading || resource == .log && amount == 0
         return (passesOthers ? waiting[resource] : scheduler.waiting[resource]) == 0
             && scheduler.hasRoom(for: amount, of: resource)
@@ -49,17 +54,18 @@ package final class Share {
         guard resource.isFreedByReading else { return true }
         if resource == .answers { return hasRoom(forAnswer: amount) }
         return held[resource] < scheduler.limits.connectionFloorBytes
-            || scheduler.held[resource] + amount <= scheduler.limits.budgetBytes
+            || scheduler.held[resource] + amount <= scheduler.limits.room(for: resource)
             || resource == .smallEvents && hasRoom(forAnswer: amount)
     }
 
     /// Whether the connection may hold so many bytes of answers more. If not, its client has to read first.
     package func hasRoom(forAnswer bytes: Int) -> Bool {
-        let own = held[.answers]
-        if own < scheduler.limits.connectionFloorBytes { return true }
-        if own > scheduler.limits.connectionAnswerBytesMax { return false }
-        return bytes <= scheduler.freeAnswerBytes || client.held[.answers] < scheduler.limits.clientFloorBytes
+        held[.answers] < scheduler.limits.connectionFloorBytes || bytes <= scheduler.freeAnswerBytes
+            || client.held[.answers] < scheduler.limits.clientFloorBytes
     }
+
+    /// Whether it is below its floor but for events. Its client may need another answer before it reads them.
+    var holdsOnlyEvents: Bool { held[.answers] - eventBytes < scheduler.limits.connectionFloorBytes }
 
     func add(_ amount: Int, reservations count: Int, of resource: Resource) {
         held[resource] += amount

@@ -136,7 +136,7 @@ final class StreamExchange: GRPCReplyReader, WebBodyReceiver, AnswerSource, WebC
         if call != nil || isOver { return call }
         let call = gateway.calls.open(
             route: question.route.route, metadata: question.metadata, peer: question.peer,
-            commonName: question.commonName, account: responder?.account, reader: self)
+            commonName: question.commonName, responder: responder, reader: self)
         self.call = call
         if let timeout = question.timeout, call.outcome == nil {
             timer = gateway.loop.schedule(at: .now() + timeout) { call.expire() }

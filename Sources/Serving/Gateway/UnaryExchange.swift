@@ -47,7 +47,7 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
         responder?.observe(self)
         let call = gateway.calls.open(
             route: question.route.route, metadata: question.metadata, peer: question.peer,
-            commonName: question.commonName, account: responder?.account, reader: self)
+            commonName: question.commonName, responder: responder, reader: self)
         if responder == nil { return nil }
         self.call = call
         if let timeout = question.timeout {

@@ -188,6 +188,8 @@ final class WebSocket: WebCarrier, WebStreamSource, WebBodyReceiver {
         connection?.requestFlush()
     }
 
+    var host: (any SessionHost)? { connection?.host }
+
     func requestFlush() { connection?.requestFlush() }
 
     func finishStream() {

@@ -40,7 +40,7 @@ extension LoopServices {
                 if case .deferred(let answer) = reply.outcome { answer.release() }
                 continue
             }
-            waiter.caller?.releaseEntry()
+            waiter.caller?.releaseRequest()
             responder.answering.ready.nanoseconds = reply.committed
             answer(waiter, reply.outcome)
         }
@@ -120,6 +120,7 @@ extension LoopServices {
             responder.clients.chargeWatches(until: context.clock())
         }
         requests.launchReads()
+        kv.releaseIdleReads()
         kv.endOfPass()
         return requests.scheduler.isDue || watches.watchers.haveWork || requests.reads.hasGathered
     }
@@ -150,6 +151,7 @@ extension LoopServices {
     /// Evaluates a read whose read point is reached, unless its call has ended.
     private func perform(_ read: PendingRead, isAdmitted: Bool = false) {
         if let (call, method) = read.call {
+            call.releaseRequest()
             guard call.isOpen else { return }
             let room = requests.scheduler.limits.readAnswerBytes
             if !isAdmitted, !call.admitsAnswer(bytes: room), let size = read.listingBytes {

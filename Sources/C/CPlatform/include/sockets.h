@@ -81,6 +81,8 @@ int platform_connect_loopback(uint16_t port);
 int64_t platform_read(int descriptor, void *bytes, size_t count);
 /// MSG_NOSIGNAL: a closed peer is -EPIPE, never SIGPIPE.
 int64_t platform_write(int descriptor, const void *bytes, size_t count);
+/// The written bytes that the peer has not acknowledged.
+int platform_unacknowledged_bytes(int descriptor);
 int platform_shutdown_write(int descriptor);
 void platform_close(int descriptor);
 void platform_remove_file(const char *path);

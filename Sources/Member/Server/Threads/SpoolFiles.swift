@@ -8,12 +8,14 @@ import Synchronization
 /// The daemon's `SpoolSpace`. All answers share a few files without names, so that a crash leaves nothing
 /// behind. A file is filled once, and freed when no answer needs a piece of it.
 ///
-/// The event loops write to the page cache. A thread for each file sends that to the disk as the `DiskPacer`
-/// allows, because the kernel would write it all at once while the log waits.
+/// A thread for each file writes its pieces, because even a write to the page cache may wait for the disk. It
+/// sends them on as the `DiskPacer` allows, because the kernel would write all at once while the WAL waits.
 final class SpoolFiles: SpoolSpace {
     private static let fileBytes = 256 << 20
     private static let filesMax = 8
     private static let cachedBytesMax = 64 << 20
+    private static let unwrittenBytesMax = 8 << 20
+    private static let idlePause = Duration.milliseconds(10)
     private static let stepBytes = 1 << 20
     private static let pauseAfterFailure = Duration.seconds(10)
 
@@ -24,6 +26,8 @@ final class SpoolFiles: SpoolSpace {
         let size = Atomic(0)
         /// After a failed sync the kernel may have dropped its pages.
         let hasFailed = Atomic(false)
+        /// The pieces that are still in memory, by their offsets. One that cannot be written stays here.
+        let unwritten = Mutex<[Int: [UInt8]]>([:])
 
         init(_ handle: OpenFile) { self.handle = handle }
     }
@@ -33,7 +37,21 @@ final class SpoolFiles: SpoolSpace {
         weak var current: File?
         /// For the descriptor of each file, the bytes that have not been sent to the disk.
         var cachedBytes: [Int32: Int] = [:]
+        /// The same for the bytes that are still in memory.
+        var unwrittenBytes: [Int32: Int] = [:]
         var nextAttempt = MonotonicTime.now()
+    }
+
+    /// How far the thread of a file is.
+    private struct Progress {
+        var written = 0
+        var sent = 0
+        var nextSending = MonotonicTime.now()
+        var isStuck = false
+
+        var pause: Duration {
+            written - sent < stepBytes ? idlePause : min(idlePause, max(.zero, nextSending - .now()))
+        }
     }
 
     private let directory: String
@@ -46,17 +64,20 @@ final class SpoolFiles: SpoolSpace {
     var hasRoom: Bool {
         state.withLock { state in
             (state.current != nil || state.cachedBytes.count < Self.filesMax)
+                && state.unwrittenBytes.values.reduce(0, +) < Self.unwrittenBytesMax
                 && state.cachedBytes.values.reduce(0, +) < Self.cachedBytesMax && .now() >= state.nextAttempt
         } && disk.canSpare(UInt64(Self.fileBytes), at: directory)
     }
 
     func store(_ bytes: [UInt8]) -> Stored? {
+        // It would have the same offset as the next piece.
+        if bytes.isEmpty { return { _ in [] } }
         do {
             let (file, offset) = try allot(bytes.count)
-            // The span ends with the call.
-            try unsafe disk.write(file.handle, at: UInt64(offset), bytes.span.bytes)
+            file.unwritten.withLock { $0[offset] = bytes }
             return { [disk] range in
                 defer { extendLifetime(file) }
+                if let piece = file.unwritten.withLock({ $0[offset] }) { return Array(piece[range]) }
                 var bytes: [UInt8] = []
                 try? disk.read(
                     file.handle, at: UInt64(offset + range.lowerBound), count: range.count, into: &bytes)
@@ -74,6 +95,7 @@ final class SpoolFiles: SpoolSpace {
             let (offset, end) = file.size.add(count, ordering: .relaxed)
             state.current = end < Self.fileBytes ? file : nil
             state.cachedBytes[file.handle.descriptor, default: 0] += count
+            state.unwrittenBytes[file.handle.descriptor, default: 0] += count
             return (file, offset)
         }
     }
@@ -85,9 +107,9 @@ final class SpoolFiles: SpoolSpace {
         let file = File(handle)
         do {
             try Thread(name: "spool") { [self, weak file] in
-                var offset = 0
-                while let pause = file.map({ writeBack($0, from: &offset) }) { Thread.pause(for: pause) }
-                state.withLock { $0.cachedBytes[descriptor] = nil }
+                var progress = Progress()
+                while file.map({ work(on: $0, &progress) }) != nil { Thread.pause(for: progress.pause) }
+                state.withLock { ($0.cachedBytes[descriptor], $0.unwrittenBytes[descriptor]) = (nil, nil) }
                 disk.close(handle)
             }.detach()
         } catch {
@@ -97,15 +119,28 @@ final class SpoolFiles: SpoolSpace {
         return file
     }
 
-    /// Sends the next bytes of a file to the disk, and returns the pause after that.
-    private func writeBack(_ file: File, from offset: inout Int) -> Duration {
-        guard file.size.load(ordering: .relaxed) - offset >= Self.stepBytes else { return .milliseconds(50) }
-        do { try disk.writeBack(file.handle, offset: UInt64(offset), size: UInt64(Self.stepBytes)) } catch {
+    private func work(on file: File, _ progress: inout Progress) {
+        while !progress.isStuck, let piece = file.unwritten.withLock({ $0[progress.written] }) {
+            // The span ends with the call.
+            do { try unsafe disk.write(file.handle, at: UInt64(progress.written), piece.span.bytes) } catch {
+                progress.isStuck = true
+                return noteFailure(error)
+            }
+            file.unwritten.withLock { $0[progress.written] = nil }
+            state.withLock { $0.unwrittenBytes[file.handle.descriptor]? -= piece.count }
+            progress.written += piece.count
+        }
+        guard progress.written - progress.sent >= Self.stepBytes, .now() >= progress.nextSending else {
+            return
+        }
+        do {
+            try disk.writeBack(file.handle, offset: UInt64(progress.sent), size: UInt64(Self.stepBytes))
+        } catch {
             if !file.hasFailed.exchange(true, ordering: .relaxed) { noteFailure(error) }
         }
-        offset += Self.stepBytes
+        progress.sent += Self.stepBytes
         state.withLock { $0.cachedBytes[file.handle.descriptor]? -= Self.stepBytes }
-        return disk.pacer.withTime { $0.pause(of: .spool, .awaited, at: $1) }
+        progress.nextSending = .now() + disk.pacer.withTime { $0.pause(of: .spool, .awaited, at: $1) }
     }
 
     private func noteFailure(_ error: any Error) {

@@ -143,6 +143,9 @@ struct Model {
         for case .put(let put) in steps where put.lease != 0 && ttls[put.lease] == nil {
             return .refused(.leaseNotFound)
         }
+        for case .touch(let key) in steps where previous(of: key, at: revision) == nil {
+            return .refused(.keyNotFound)
+        }
         let before = (revision, changes.count)
         revision += 1
         var inner: [Answer.Inner] = []
@@ -156,6 +159,10 @@ struct Model {
             case .delete(let span, let wantsPrevious):
                 let deleted = delete(span, to: revision)
                 inner.append(.deleted(count: deleted.count, previous: wantsPrevious ? deleted : []))
+            case .touch(let key):
+                let old = state(of: key, at: revision)
+                write(Operation.Put(key: key, value: old.value, lease: old.lease))
+                inner.append(.put(previous: nil))
             }
         }
         if changes.count == before.1 { revision = before.0 }

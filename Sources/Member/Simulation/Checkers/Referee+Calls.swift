@@ -40,7 +40,10 @@ extension Referee {
 
     func proposedForClient(_ id: UInt64, _ data: [UInt8]) {
         guard let request = Self.request(in: data), let calls = writes[request] else {
-            return fail("request \(id) is proposed, which no client has sent")
+            guard let operation = Self.request(in: data).flatMap(Operation.init(ofLock:)) else {
+                return fail("request \(id) is proposed, which no client has sent")
+            }
+            return proposed(id, operation, call: nil)
         }
         spend(calls)
         calls.proposals.append(id)

@@ -23,6 +23,7 @@ final class Referee {
     var model: Model
     var leases: LeaseChecker
     var calls = CallChecker()
+    var lockHolders: [Int] = []
     var proposals: [UInt64: Proposal] = [:]
     /// The writes that clients have sent.
     var writes: [EqualCalls.Request: EqualCalls] = [:]
@@ -91,6 +92,7 @@ final class Referee {
         if let last = log.last { expect(entry.term >= last.term, "terms fall at \(entry.index.rawValue)") }
         log.append(entry)
         execute(entry)
+        checkLock()
         digests.append(model.digest)
         past.states.append((now, model.digest))
     }

@@ -20,8 +20,11 @@ struct ServiceChecker {
         cluster.referee.expect(
             scheduler.reservations[.log] <= limits.serving.proposalsMax,
             "member \(member.place) has proposed \(scheduler.reservations[.log]) entries at once")
-        if scheduler.held[.answers] > limits.serving.budgetBytes { cluster.count(.budgetIsUsedUp) }
-        let answer = limits.serving.readAnswerBytes + Self.pairBytesMax
+        let room = limits.serving.room(for: .answers)
+        if scheduler.held[.answers] > room { cluster.count(.budgetIsUsedUp) }
+        // A read that has given its memory back needs as much as before.
+        let resumed = limits.reads.workingBytes <= room ? limits.reads.workingBytes : 0
+        let answer = max(limits.serving.readAnswerBytes, resumed) + Self.pairBytesMax
         check(.answers, of: member, loop) { limits.serving.clientFloorBytes + answer + $0.uncontrolledBytes }
         let floor = limits.serving.connectionFloorBytes
         check(.shortAnswers, of: member, loop) { _ in floor + 4 * limits.serving.shortAnswerBytes }
@@ -31,7 +34,7 @@ struct ServiceChecker {
     private func check(
         _ resource: Resource, of member: Member, _ loop: SimulatedLoop, allowance: (ClientConnection) -> Int
     ) {
-        let budget = loop.scheduler.limits.budgetBytes
+        let budget = loop.scheduler.limits.room(for: resource)
         guard loop.scheduler.held[resource] > budget else { return }
         let counted = loop.connections.reduce(0) { $0 + max(0, ($1.held?[resource] ?? 0) - allowance($1)) }
         cluster.referee.expect(
@@ -61,13 +64,14 @@ struct ServiceChecker {
     func verdict(on answer: Answer, to call: Call) -> String? {
         guard call.operation.isSerializable || call.isCutOff,
             let connection = call.connection, connection.isOpen,
-            max(connection.slowUntil, connection.member.disturbedUntil) < call.began
+            max(connection.slowUntil, connection.heldBackUntil, connection.member.disturbedUntil) < call.began
         else { return nil }
         let waited = cluster.now - call.began
         if call.isAlone, call.operation.isSerializable, waited > 200_000 + 2 * cluster.scenario.tick {
             return "reads, and waits \(waited / 1000) ms for other clients"
         }
         guard answer == .unknown || answer == .dropped else { return nil }
+        if call.isCutOff, call.whenReceived != nil { return nil }
         if answer == .dropped, !call.isAlone, cluster.serving.refusesWaitingCalls { return nil }
         // The member's clock may be fast.
         let time = Duration.microseconds(waited * 11 / 10)

@@ -9,6 +9,8 @@ final class Call: GRPCResponseHandler {
     let began: Moment
     /// False if it may have to wait behind other calls of its client.
     var isAlone = true
+    /// Called with each message. A call that has it may keep the member waiting.
+    var whenReceived: ((GRPCClientCall) -> Void)?
     private let caller: String
     private unowned let cluster: Cluster
     private let horizon: CallChecker.Horizon
@@ -65,7 +67,10 @@ final class Call: GRPCResponseHandler {
         send(over: connection) { _ in connection?.close() }
     }
 
-    func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) { messages.append(bytes.copied()) }
+    func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) {
+        messages.append(bytes.copied())
+        whenReceived?(call)
+    }
 
     func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
         // After any other end the member may still hold them for a moment.

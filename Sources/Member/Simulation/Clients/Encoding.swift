@@ -149,6 +149,7 @@ extension Operation.Txn.Step {
         case .put(let put): bytes.appendField(2, always: put.encoded)
         case .delete(let span, let wantsPrevious):
             bytes.appendField(3, always: span.deletion(wantsPrevious: wantsPrevious))
+        case .touch: fatalError("No client of a run sends a Put without a value.")
         }
         return bytes
     }

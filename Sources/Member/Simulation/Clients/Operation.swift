@@ -76,6 +76,8 @@ enum Operation {
             case range(Query)
             case put(Put)
             case delete(KeySpan, wantsPrevious: Bool)
+            /// A Put that keeps the value and the lease. Only Lock and Campaign make it.
+            case touch(key: Int)
 
             var query: Query? { if case .range(let query) = self { query } else { nil } }
         }
@@ -147,13 +149,33 @@ struct Pair: Equatable {
 
 /// Keys are numbered; this is their form on the wire.
 enum Key {
-    static func bytes(_ key: Int) -> [UInt8] {
-        [UInt8(ascii: "k"), UInt8(ascii: "0") + UInt8(key / 10), UInt8(ascii: "0") + UInt8(key % 10)]
+    static let contenders = 3
+    /// The keys of the one lock or election, which come after all others. Each has a lease of its own.
+    static let locks = 32..<32 + contenders * leasesOfContender
+    static let lockName = Array("l".utf8)
+    private static let leasesOfContender = 32
+    /// No other client has such a lease, and all have equally many digits.
+    private static let firstLease = 0x7000_0000
+
+    static func keys(ofContender number: Int) -> Range<Int> {
+        locks.dropFirst(number * leasesOfContender).prefix(leasesOfContender)
     }
 
-    /// Nil for bytes that are no key of the workload.
+    static func lease(of key: Int) -> Int64 { Int64(firstLease + key) }
+
+    static func bytes(_ key: Int) -> [UInt8] {
+        if locks.contains(key) { return lockName + "/\(String(lease(of: key), radix: 16))".utf8 }
+        return [UInt8(ascii: "k"), UInt8(ascii: "0") + UInt8(key / 10), UInt8(ascii: "0") + UInt8(key % 10)]
+    }
+
+    /// Nil for bytes that are no key of a client.
     static func number(_ bytes: some Collection<UInt8>) -> Int? {
         let digits = Array(bytes)
+        if digits.starts(with: lockName) {
+            return Int(String(decoding: digits.dropFirst(2), as: UTF8.self), radix: 16).map {
+                $0 - firstLease
+            }
+        }
         guard digits.count == 3, digits[0] == UInt8(ascii: "k") else { return nil }
         return Int(digits[1] - UInt8(ascii: "0")) * 10 + Int(digits[2] - UInt8(ascii: "0"))
     }

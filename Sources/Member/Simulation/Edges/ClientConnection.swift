@@ -15,6 +15,7 @@ final class ClientConnection {
         var notify: () -> Void = {}
         var wantsFlush = false
         var isPaused = false
+        var resumed = Moment.start
         var isClosed = false
         var timer: MonotonicTime?
         var incoming: [UInt8] = []
@@ -34,7 +35,7 @@ final class ClientConnection {
         }
 
         func resumeReading() {
-            isPaused = false
+            (isPaused, resumed) = (false, member.cluster.now)
             notify()
         }
 
@@ -109,6 +110,8 @@ final class ClientConnection {
     }
 
     var cluster: Cluster { member.cluster }
+    /// The last time at which the member has left it unread, because of its own other requests.
+    var heldBackUntil: Moment { serverSocket.isPaused ? cluster.now : serverSocket.resumed }
     var isOpen: Bool { server != nil && !clientSocket.isClosed }
 
     // The client's end.

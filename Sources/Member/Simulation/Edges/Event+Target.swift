@@ -15,7 +15,7 @@ extension Event {
         case .message(let message): cluster.member(message.to)?.place
         case .snapshotArrives(let stream): cluster.member(stream.message.to)?.place
         case .worked(let boot, _): boot.member
-        case .transfer, .carelessClientActs: nil
+        case .transfer, .carelessClientActs, .scriptedClientActs: nil
         case .callEnds, .clientActs, .clientLooks, .watcherActs, .torment, .chase, .operatorActs, .crash,
             .start, .damage, .leaderHangs, .leaderHung, .phase, .administratorActs:
             nil

@@ -48,6 +48,8 @@ enum Event {
     case callEnds(Call)
     /// A careless client begins calls or gives them up.
     case carelessClientActs(Int)
+    /// A client whose calls depend on each other has a turn.
+    case scriptedClientActs(any ScriptedClient)
     /// The client begins its next call.
     case clientActs(Int)
     /// The client checks whether its call takes too long.

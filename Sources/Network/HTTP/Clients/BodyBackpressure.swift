@@ -15,7 +15,7 @@ final class BodyBackpressure {
     private unowned let connection: HTTPConnection
     private var claim: RequestClaim?
     private var heldBytes = 0
-    private var silentTicks = 0
+    private var pace = UploadPace()
     /// True while it is in `ClientLedger.bodies`.
     private var isFollowed = false
 
@@ -33,7 +33,9 @@ final class BodyBackpressure {
             if isWaiting { connection.resumeBody() }
             claim.take()?.end()
         }
-        (heldBytes, silentTicks) = (bodies.heldBytes, 0)
+        pace.add(max(0, bodies.heldBytes - heldBytes))
+        heldBytes = bodies.heldBytes
+        claim?.count(arrived: heldBytes)
         guard claim == nil, heldBytes > account.ledger.unreservedBytesMax else { return }
         if !isFollowed { account.ledger.bodies.append(self) }
         isFollowed = true
@@ -48,8 +50,9 @@ final class BodyBackpressure {
     /// Ends the claim of a silent client, which queues again with its next bytes. Returns false if no more
     /// ticks are needed.
     func tick() -> Bool {
-        if claim?.state == .reserved { silentTicks += 1 }
-        if silentTicks > RequestClaim.silentTicksMax { claim.take()?.end() }
+        pace.tick()
+        claim?.tick(pace)
+        if claim?.state == .lapsed { claim.take()?.end() }
         isFollowed = claim != nil
         return isFollowed
     }

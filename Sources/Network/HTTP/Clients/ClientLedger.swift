@@ -137,23 +137,24 @@ package final class ClientLedger {
 /// Drives the scheduler, and the connections that it holds back.
 extension ClientLedger {
     var unreservedBytesMax: Int { scheduler.limits.unreservedRequestBytesMax }
-    private var halfBudget: Int { scheduler.limits.budgetBytes / 2 }
 
-    /// True while connections whose entries queue are not read.
-    var isFullOfRequests: Bool {
-        scheduler.held[.smallRequests] >= halfBudget || scheduler.held[.largeRequests] > halfBudget
+    private func exceeds(_ resource: Resource, times factor: Int = 1) -> Bool {
+        scheduler.held[resource] > factor * scheduler.limits.room(for: resource)
     }
 
-    /// True while that also holds in the middle of a large message.
-    var isOverfullOfRequests: Bool { scheduler.held[.smallRequests] >= scheduler.limits.budgetBytes }
+    /// True while connections with many requests under way are not read.
+    var isFullOfRequests: Bool { exceeds(.smallRequests) || exceeds(.largeRequests) }
 
-    /// True while flow control is not enough, because many connections have used their first window.
-    var isCrowded: Bool { scheduler.held[.earlyBytes] > halfBudget }
+    /// True while that also holds in the middle of a large message.
+    var isOverfullOfRequests: Bool { exceeds(.smallRequests, times: 2) }
+
+    /// True while connections whose requests wait for room may send no more.
+    var isCrowded: Bool { exceeds(.waitingRequests) }
 
     /// Runs the tasks that can go on, and lets connections be read again. Has to be called in every pass.
     package func endOfPass(clock: () -> MonotonicTime) {
         scheduler.run { accounts[$0.number]?.charge(until: clock()) }
-        for session in sessions where session.memory.isPaused { session.pauseOrResume() }
+        for session in sessions where session.isHeldBack { session.pauseOrResume() }
     }
 
     /// Lets reservations lapse, and restores windows. Has to be called about every 100 ms.

@@ -11,11 +11,30 @@ extension GRPCCall {
         return account.share
     }
 
-    /// When the client last took bytes from the connection. Nil if it has closed the window of this call,
-    /// which then does not merely wait behind others.
-    package var progressAhead: MonotonicTime? {
-        isInner || sendWindow > 0 ? account?.session?.lastProgress : nil
+    /// When its client was last seen to read this answer, or others that it waits behind. The socket's buffer
+    /// may hold many seconds of a slow client's reading, so this has to be asked at every tick.
+    package func lastRead() -> MonotonicTime? {
+        let session = account?.session
+        let ofConnection = isWindowClosed ? nil : session?.lastProgress
+        guard let host = session?.host ?? inner?.host, let delivery = host.delivery else {
+            return ofConnection
+        }
+        let progress = progress ?? SocketProgress(arrived: delivery.arrived)
+        self.progress = progress
+        progress.update(delivery, queuedBytes: isWindowClosed ? queuedBytes : nil, now: host.now)
+        return progress.time.map { max($0, ofConnection ?? $0) } ?? ofConnection
     }
+
+    /// Whether its client takes nothing of this stream now, whatever it does with the others.
+    package var isWindowClosed: Bool { !isInner && sendWindow <= 0 }
+
+    /// Whether a message of this size can leave without its client reading this stream.
+    package func fitsWindow(messageOf size: Int) -> Bool {
+        isInner || queuedBytes + OutboundMessages.prefixBytes + size <= sendWindow
+    }
+
+    /// What it holds of `Resource.answers`.
+    package var heldAnswerBytes: Int { outbound.heldBytes + (answerMemory?.amount ?? 0) }
 
     /// Queues a task in the lane of this call's connection.
     package func schedule(_ task: any ScheduledTask, needing amount: Int = 0, of resource: Resource = .time) {
@@ -29,6 +48,12 @@ extension GRPCCall {
         // A body that comes whole in one read is not held back.
         if isInner, let ledger = account?.ledger, ledger.isFullOfRequests { ledger.loop?.readsLittle = true }
         return Reservation(bytes + Self.callBytes, of: isLarge ? .largeRequests : .smallRequests, for: share)
+    }
+
+    /// Counts a request that waits until its client has read other answers. A connection may have 100,000
+    /// calls open, and small ones must not be refused for that, so only their tasks are added.
+    package func reserveWaiting(bytes: Int) -> Reservation {
+        Reservation(bytes + Self.callBytes / 2, of: .waitingRequests, for: share)
     }
 
     /// Whether an answer may be begun at once. In the same step it has to be sent, or reserved.

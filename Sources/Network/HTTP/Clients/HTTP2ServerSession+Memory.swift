@@ -5,8 +5,9 @@ import Scheduling
 struct SessionMemory {
     /// The streams whose claims are reserved or lapsed.
     var promised: [HTTP2Stream] = []
-    /// The ticks since bytes of a promised message came, and since a message waited.
-    var silentTicks = 0
+    /// Of the promised messages.
+    var pace = UploadPace()
+    /// The ticks since a message waited.
     var calmTicks = 0
     var isPaused = false
     /// True while it is in `ClientLedger.sessions`.
@@ -22,9 +23,11 @@ struct SessionMemory {
 ///
 /// Nothing here waits for something that waits itself:
 /// 1. A connection that was promised memory for a message is read until that message is whole, unless it
-///    waits only for its own entries.
-/// 2. An entry ends by its answer or its timeout, whatever its connection does.
-/// 3. A reservation lapses when its client sends nothing.
+///    waits only for its own requests.
+/// 2. A request that is under way ends by its answer or its timeout, whatever its connection does.
+/// 3. A reservation shrinks when its client sends little.
+/// 4. A connection whose requests wait until its client has read answers is still read, because that takes
+///    its WINDOW_UPDATEs. It only gets no window for further requests.
 extension HTTP2ServerSession {
     /// The window of a stream while its connection is held back.
     static let smallWindowBytes = 1024
@@ -37,15 +40,9 @@ extension HTTP2ServerSession {
     private var hasWaitingMessages: Bool { account?.share.waiting[.largeRequests] ?? 0 > 0 }
 
     /// Whether the client has to read before it may send more large messages, however much memory is free.
-    private var hasMuchUnread: Bool {
-        guard let share = account?.share else { return false }
-        return unsentBytes > share.scheduler.limits.connectionAnswerBytesMax || hasManyWaitingForRoom(share)
-    }
+    private var hasMuchUnread: Bool { unsentBytes > limits.unsentBytesMax / 2 }
 
-    private func hasManyWaitingForRoom(_ share: Share) -> Bool {
-        share.waiting[.answers] + share.waiting[.shortAnswers] > 0
-            && share.client.held[.waitingRequests] > share.scheduler.limits.waitingBytesMax / 4
-    }
+    var isHeldBack: Bool { memory.isPaused || withheldBytes != nil }
 
     private func follow() {
         if !memory.isFollowed { account?.ledger.sessions.append(self) }
@@ -68,26 +65,32 @@ extension HTTP2ServerSession {
             let claim = RequestClaim(size: size, for: account.share)
             stream.claim = claim
             follow()
-            if mayPromise(size), claim.reserveAtOnce() { return promise(stream) }
-            claim.wait(
-                until: { [self] in mayPromise(size) && !yieldsToSibling(size) },
-                then: { [self] in
-                    promise(stream)
-                    requestFlush()
-                })
-            memory.calmTicks = 0
-            if !hasSmallWindows { setWindows(Self.smallWindowBytes) }
+            if mayPromise(size), claim.reserveAtOnce() { promise(stream) } else { wait(stream, for: claim) }
         }
-        stream.claim?.count(earlyBytes: held - Self.smallWindowBytes)
-        if !stream.holdsInput { memory.silentTicks = 0 }
+        guard let claim = stream.claim else { return }
+        if !stream.holdsInput { memory.pace.add(max(0, held - claim.arrivedBytes)) }
+        claim.count(arrived: held, uncounted: Self.smallWindowBytes)
     }
 
-    /// A client that has stopped would otherwise collect windows for all its messages, one lapse after
-    /// another.
+    private func wait(_ stream: HTTP2Stream, for claim: RequestClaim) {
+        claim.wait(
+            until: { [self, size = claim.size] in mayPromise(size) && !yieldsToSibling(size) },
+            then: { [self] in
+                promise(stream)
+                requestFlush()
+            })
+        memory.calmTicks = 0
+        if !hasSmallWindows { setWindows(Self.smallWindowBytes) }
+    }
+
+    /// A connection is promised a quarter of the room, and more as fast as its bytes arrive.
     private func mayPromise(_ size: Int) -> Bool {
-        guard let budget = account?.ledger.scheduler.limits.budgetBytes, !hasMuchUnread else { return false }
+        guard let room = account?.ledger.scheduler.limits.room(for: .largeRequests), !hasMuchUnread else {
+            return false
+        }
         let promised = memory.promised.reduce(0) { $0 + ($1.claim?.size ?? 0) }
-        return promised == 0 || promised + size <= min(budget, limits.partialBytesMax) / 2
+        let allowed = min(room / 4 + memory.pace.recentBytes, room, limits.partialBytesMax / 2)
+        return promised == 0 || promised + size <= allowed
     }
 
     /// While memory is crowded, a client's connection with the most early bytes goes first, because any other
@@ -98,14 +101,14 @@ extension HTTP2ServerSession {
             guard let share = other.account?.share, share.client === account.share.client else {
                 return false
             }
-            return share.held[.earlyBytes] > account.share.held[.earlyBytes] && other.mayPromise(size)
+            return share.held[.waitingRequests] > account.share.held[.waitingRequests]
+                && other.hasWaitingMessages && other.mayPromise(size)
                 && other.memory.promised.first?.claim?.state != .lapsed
         }
     }
 
     private func promise(_ stream: HTTP2Stream) {
         stream.assembler.reserveWhole()
-        if memory.promised.isEmpty { memory.silentTicks = 0 }
         memory.promised.append(stream)
         openWindowForRest(of: stream)
     }
@@ -149,14 +152,16 @@ extension HTTP2ServerSession {
     func pauseOrResume() {
         guard let account else { return }
         let (share, ledger) = (account.share, account.ledger)
-        let waitsForEntries =
-            share.waiting[.log] > 0 || share.waiting[.shortAnswers] > 0 && share.reservations[.log] > 0
-        // What waits for its client to read needs the window updates, unless entries make room by themselves.
+        let floor = share.scheduler.limits.connectionFloorBytes
+        let awaitsAnswers =
+            share.waiting[.answers] + share.waiting[.shortAnswers] + share.waiting[.worker] > 0
+        withholdWindow(awaitsAnswers && share.held[.waitingRequests] > floor && ledger.isCrowded)
+        let hasManyUnderWay = share.waiting[.log] > 0 || share.held.requestBytes > floor
         let isHeavy =
             hasWaitingMessages && ledger.isCrowded && !hasMuchUnread
-            || waitsForEntries && ledger.isFullOfRequests
-            || hasManyWaitingForRoom(share) && share.waiting[.log] + share.reservations[.log] > 0
-        let mustPause = isHeavy && memory.promised.isEmpty || waitsForEntries && ledger.isOverfullOfRequests
+            || hasManyUnderWay && (ledger.isFullOfRequests || withheldBytes != nil)
+        let hasManySmall = share.waiting[.log] > 0 || share.held[.smallRequests] > floor
+        let mustPause = isHeavy && memory.promised.isEmpty || hasManySmall && ledger.isOverfullOfRequests
         guard mustPause != memory.isPaused else { return }
         memory.isPaused = mustPause
         guard mustPause else { return host?.resumeReading() ?? () }
@@ -165,13 +170,25 @@ extension HTTP2ServerSession {
         follow()
     }
 
+    private func withholdWindow(_ mustWithhold: Bool) {
+        if mustWithhold, withheldBytes == nil {
+            withheldBytes = 0
+            follow()
+        } else if !mustWithhold, let bytes = withheldBytes.take(), bytes > 0, !isTerminated {
+            // A client that has ignored the window has used all the rest.
+            appendWindowUpdate(0, min(bytes, Int(limits.windowBytes)))
+            requestFlush()
+        }
+    }
+
     /// `stalledBytes` sums up what clients have sent of messages that they do not finish. Beyond the limit
     /// for one connection such calls are ended.
     func tickMemory(stalledBytes: inout Int) {
-        if !memory.isPaused { memory.silentTicks += 1 }
+        if !memory.isPaused { memory.pace.tick() }
         memory.calmTicks = hasWaitingMessages ? 0 : memory.calmTicks + 1
-        for stream in memory.promised where memory.silentTicks > RequestClaim.silentTicksMax {
-            stream.claim?.lapse()
+        for stream in memory.promised where !memory.isPaused {
+            stream.claim?.tick(memory.pace)
+            guard stream.claim?.state == .lapsed else { continue }
             stalledBytes += unfinished(stream).held
             if stream.isOpen, stalledBytes > limits.partialBytesMax {
                 call(stream).page?.refuseBody() ?? stream.abort(.tooManyUnfinishedBytes)
@@ -182,7 +199,7 @@ extension HTTP2ServerSession {
             setWindows(Int(limits.windowBytes))
         }
         memory.isFollowed =
-            isListening && (hasSmallWindows || memory.isPaused) || !memory.promised.isEmpty
+            isListening && (hasSmallWindows || isHeldBack) || !memory.promised.isEmpty
             || hasWaitingMessages
     }
 }

@@ -3,18 +3,19 @@ import Scheduling
 
 /// The memory for one large request while it is received.
 ///
-///     waiting ──its turn──▶ reserved ──its client sends nothing──▶ lapsed
+///     waiting ──its turn──▶ reserved ◀──whether its client sends──▶ lapsed
 ///     any state ──the request is whole, or dropped──▶ ended
+///
+/// The whole size is reserved for a few ticks, in which most requests arrive. After that it keeps only what
+/// has arrived and what is about to, so that a slow client does not hold the room of others.
 final class RequestClaim: ScheduledTask {
     enum State { case waiting, reserved, lapsed, ended }
-
-    /// A reservation lapses after so many ticks without a byte, so that others get the memory.
-    static let silentTicksMax = 3
 
     let size: Int
     private(set) var state = State.waiting
     private let share: Share
-    /// What has come too early while it waits, and then the whole size.
+    private(set) var arrivedBytes = 0
+    private var reservedTicks = 0
     private var memory: Reservation?
     private var receiver: (isReady: () -> Bool, begin: () -> Void)?
 
@@ -35,18 +36,23 @@ final class RequestClaim: ScheduledTask {
     func wait(until isReady: @escaping () -> Bool = { true }, then begin: @escaping () -> Void) {
         invariant(state == .waiting && receiver == nil, "A request has claimed its memory twice.")
         receiver = (isReady, begin)
-        memory = Reservation(0, of: .earlyBytes, for: share)
+        memory = Reservation(0, of: .waitingRequests, for: share)
         share.scheduler.submit(self, for: share, needing: size, of: .largeRequests)
     }
 
-    func count(earlyBytes: Int) {
-        if state == .waiting { memory?.resize(to: max(0, earlyBytes)) }
+    /// Has to be called with the bytes so far. While it waits, the first `uncounted` are left out.
+    func count(arrived bytes: Int, uncounted: Int = 0) {
+        arrivedBytes = bytes
+        if state == .waiting { memory?.resize(to: max(0, bytes - uncounted)) }
     }
 
-    func lapse() {
-        invariant(state == .reserved || state == .lapsed, "A claim has lapsed while it was \(state).")
-        state = .lapsed
-        memory = nil
+    /// Fits the reservation to the pace of its connection. Has to be called at every tick.
+    func tick(_ pace: UploadPace) {
+        guard state == .reserved || state == .lapsed else { return }
+        reservedTicks += 1
+        guard reservedTicks > UploadPace.ticks else { return }
+        state = pace.hasStopped ? .lapsed : .reserved
+        memory?.resize(to: pace.hasStopped ? 0 : min(size, arrivedBytes + pace.recentBytes))
     }
 
     func end() {

@@ -9,6 +9,8 @@ import Wire
 struct Login: Sendable {
     var name: [UInt8]
     var password: [UInt8]
+
+    var byteCount: Int { name.count + password.count }
 }
 
 /// What the pools of threads do. Passwords take long on purpose, so they have a pool apart from the jobs.
@@ -69,15 +71,16 @@ enum PasswordWaiter {
         }
     }
 
-    /// Clients take turns, and so do the user names that one client asks for: before its login a client is
-    /// known by its address only, which it may share with others.
-    var lane: Lane {
+    var login: Login {
         switch self {
-        case .userAdd(let call, let login, _), .userChangePassword(let call, let login),
-            .authenticate(let call, let login, _):
-            Lane(client: call.account?.name.hashValue ?? 0, part: login.name.hashValue)
+        case .userAdd(_, let login, _), .userChangePassword(_, let login), .authenticate(_, let login, _):
+            login
         }
     }
+
+    /// Clients take turns, and so do the user names that one client asks for: before its login a client is
+    /// known by its address only, which it may share with others.
+    var lane: Lane { Lane(client: call.0.account?.name.hashValue ?? 0, part: login.name.hashValue) }
 }
 
 /// Authenticate, and the two calls that set a password. The log contains no password unless a member runs
@@ -168,7 +171,9 @@ extension AuthService {
     // The worker.
 
     private func start(_ work: SlowWork, for waiter: PasswordWaiter) {
-        let id = requests.drawID()
+        let (id, call, size) = (requests.drawID(), waiter.call.0, waiter.login.byteCount)
+        // Logins of an ordinary size are limited by their number, so that they hold back no other request.
+        if size > 1024 { call.requestMemory = call.reserveRequest(bytes: size) }
         passwords.insert(waiter, id: id, deadline: requests.deadline)
         context.engine.work(id, work, in: waiter.lane)
     }
@@ -177,6 +182,7 @@ extension AuthService {
     func worked(_ id: UInt64, _ result: SlowResult) {
         guard let waiter = passwords.remove(id) else { return }
         let (call, method) = waiter.call
+        call.releaseRequest()
         guard call.isOpen else { return }
         responder.refreshTerm()
         switch (waiter, result) {
@@ -197,6 +203,7 @@ extension AuthService {
     /// Ends a call that gets no result from the password threads.
     private func fail(_ waiter: PasswordWaiter, _ status: GRPCStatus) {
         let (call, method) = waiter.call
+        call.releaseRequest()
         responder.finish(call, method, status)
     }
 

@@ -39,7 +39,9 @@ final class ConcurrencyService {
     }
 
     private func start(_ call: GRPCCall, _ method: Method, _ bytes: [UInt8]) throws {
-        func single(_ step: SingleStepCall.Step) { SingleStepCall(self, call, method, step).start() }
+        func single(_ step: SingleStepCall.Step) {
+            SingleStepCall(self, call, method, step, size: bytes.count).start()
+        }
         switch method {
         case .lock:
             let lock = try LockRequest(serializedBytes: bytes)

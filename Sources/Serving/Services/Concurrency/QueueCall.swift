@@ -40,6 +40,8 @@ final class QueueCall: InnerCall {
     private let queue: Queue
     /// Nil once it is proposed, so that a call that waits in the queue does not hold it.
     private var value: Data?
+    /// Counts the name and the value while it waits for its lease.
+    private var memory: Reservation?
     private var lease: Int64
     private var key = Data()
     /// The create revision of `key`; 0 before it is in the queue. Until that is read, it is `joinRevision`.
@@ -61,6 +63,7 @@ final class QueueCall: InnerCall {
         call.handler = self
         service.open[call.id] = self
         guard lease == 0 else { return join() }
+        memory = call.reserveRequest(bytes: name.count + (value?.count ?? 0))
         if let refusal = service.leases.proposeGrant(id: 0, ttl: Self.sessionTTL, .step(self)) {
             failed(refusal)
         }
@@ -68,6 +71,7 @@ final class QueueCall: InnerCall {
 
     private func join() {
         (state, key) = (.joining, queue.key(lease: lease))
+        memory = nil
         let write = value.take().map { RequestOp.put(key, $0, lease: lease) } ?? .touch(key)
         let request = TxnRequest.with { $0.success = [write, .getRevisions(key), queue.getOldest] }.encoded
         let room = service.context.limits.serving.writeAnswerBytes

@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import MVCC
+import Scheduling
 import Store
 import SwiftProtobuf
 
@@ -20,8 +21,11 @@ final class SingleStepCall: InnerCall {
     private let method: Method
     private let step: Step
     private var isOver = false
+    /// Counts `step` while it waits for the WAL or a ReadIndex, even if the call has ended.
+    private var memory: Reservation?
 
-    init(_ service: ConcurrencyService, _ call: GRPCCall, _ method: Method, _ step: Step) {
+    init(_ service: ConcurrencyService, _ call: GRPCCall, _ method: Method, _ step: Step, size: Int) {
+        memory = call.reserveRequest(bytes: size)
         self.service = service
         self.call = call
         self.method = method
@@ -74,6 +78,7 @@ final class SingleStepCall: InnerCall {
     }
 
     func readable() {
+        memory = nil
         guard !isOver, case .leader(let name) = step else { return }
         service.findPair(Queue(name: name).oldest, for: self, call, method) { [self] leader, revision in
             guard let leader else { return failed(.electionNoLeader) }

@@ -31,6 +31,15 @@ extension KVService {
         reader.closeView()
     }
 
+    /// Takes the memory from reads whose clients have closed their windows, if other calls wait for it.
+    func releaseIdleReads() {
+        let scheduler = requests.scheduler
+        if idleReads.isEmpty || scheduler.waiting[.answers] + scheduler.waiting[.worker] == 0 { return }
+        for read in idleReads.values { read.releaseMemory() }
+        idleReads.removeAll()
+        scheduler.review(.answers)
+    }
+
     func tick() {
         pausedReads.forEachStream(isWaiting: { $0.wantsSpool }) { $0.tick() }
     }
@@ -151,16 +160,14 @@ extension KVService {
     func evaluate(_ call: GRPCCall, _ transaction: ReadOnlyTransaction) {
         guard context.auth.isEnabled else { return read(call, transaction, checkedAt: nil) }
         let (authRevision, check) = (context.auth.revision, access.checkOfReading(call))
-        if case .decoded(let decoded) = transaction.form {
-            if let refusal = check(decoded) { return responder.finish(call, .txn, refusal) }
+        if !transaction.isLong {
+            if let refusal = check(transaction.decoded()) { return responder.finish(call, .txn, refusal) }
             return read(call, transaction, checkedAt: authRevision)
         }
         // The room for which it was admitted is kept while another thread checks the permissions.
         call.reserveAnswer(bytes: requests.scheduler.limits.readAnswerBytes)
         requests.offload(for: call, .txn, holding: transaction.request.count) {
-            let request = transaction.request
-            // The span does not outlive `request`.
-            return (try? unsafe Transaction(decoding: request.span.bytes)).flatMap(check)
+            check(transaction.decoded())
         } then: { [unowned self] refusal in
             if let refusal { return responder.finish(call, .txn, refusal) }
             call.reserveAnswer(bytes: 0)

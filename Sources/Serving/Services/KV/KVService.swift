@@ -16,6 +16,8 @@ final class KVService {
     let reads: ReadContext
     /// The reads that wait for their clients, by the ids of their calls.
     var pausedReads: [UInt64: ReadTask] = [:]
+    /// Those of them that may have to give their memory back.
+    var idleReads: [UInt64: ReadTask] = [:]
     /// The units that reads have taken in this pass without waiting for turns.
     var workOfPass = 0
 

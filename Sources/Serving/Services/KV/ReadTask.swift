@@ -9,7 +9,8 @@ import Store
 /// Drives the `MessageReader` of one call. Its first steps run at once, and most reads end there. The others
 /// take turns in the `Scheduler`, and pause whenever their client has not taken what is ready.
 ///
-/// It reserves all its working memory before the first step, so it never waits for memory. When a
+/// It reserves all its working memory before the first step. While its client has closed the window of its
+/// stream, it gives that memory to calls that wait, because the client may need their answers first. When a
 /// pressing compaction waits for it, it goes on without its client, by a `SpoolingReader`.
 final class ReadTask: ScheduledTask, MessageSource {
     enum Request {
@@ -24,6 +25,10 @@ final class ReadTask: ScheduledTask, MessageSource {
         case lookup((Result<[UInt8], ReadError>) -> Void)
     }
 
+    /// Clients take a single message as fast as they can, and making it again may mean sorting again. So only
+    /// a RangeStream gives its memory back before this time.
+    private static let idleTimeMin = Duration.seconds(1)
+
     private let service: KVService
     private let call: GRPCCall
     private let request: Request
@@ -32,6 +37,7 @@ final class ReadTask: ScheduledTask, MessageSource {
     private let requestBytes: Int
     /// Both are nil when the answer is sent, given up or failed.
     private var reader: (any MessageReader)?
+    /// Of `waitingRequests` while it keeps only its place.
     private var memory: Reservation?
     /// True while the task neither runs nor is queued.
     private var isPaused = false
@@ -77,6 +83,7 @@ final class ReadTask: ScheduledTask, MessageSource {
     }
 
     func resume(_ turn: inout Turn) -> Bool {
+        if turn.grant != nil, reader != nil { memory = turn.grant.take() }
         if isSpooling { followConnection() }
         turn.cost += step(workMax: .max) * Cost.key
         return !pauseIfBlocked()
@@ -118,14 +125,40 @@ final class ReadTask: ScheduledTask, MessageSource {
         service.pausedReads[call.id] = self
         isPaused = true
         setStalled(since: stalledSince ?? service.requests.now)
+        offerMemory()
         return true
     }
 
+    private var keepsOnlyPlace: Bool { memory?.resource == .waitingRequests }
+
+    private func offerMemory() {
+        guard isPaused, !keepsOnlyPlace, let stalledSince else { return }
+        guard method == .rangeStream || service.requests.now - stalledSince >= Self.idleTimeMin else {
+            return
+        }
+        service.idleReads[call.id] = self
+        // This makes another pass follow, also if the window is closed by the write at the end of this one.
+        if call.share.waiting[.answers] > 0 { call.share.scheduler.review(.answers) }
+    }
+
+    /// Keeps only its place in the answer, if its client takes nothing of it.
+    func releaseMemory() {
+        guard call.isWindowClosed, let reader else { return }
+        reader.releasePairs()
+        memory = call.reserveWaiting(bytes: requestBytes)
+    }
+
     private func resumeIfUnblocked() {
-        guard isPaused, reader?.canAdvance == true else { return }
+        guard isPaused, let reader, reader.canAdvance else { return }
+        endPause()
+        guard keepsOnlyPlace else { return call.schedule(self) }
+        call.schedule(self, needing: requestBytes + reader.workingBytes, of: .answers)
+    }
+
+    private func endPause() {
         isPaused = false
         service.pausedReads[call.id] = nil
-        call.schedule(self)
+        service.idleReads[call.id] = nil
     }
 
     private func setStalled(since time: MonotonicTime?) {
@@ -135,7 +168,7 @@ final class ReadTask: ScheduledTask, MessageSource {
 
     /// A client that is busy with the other answers of its connection has not stalled.
     private func followConnection() {
-        if let stalledSince, let time = call.progressAhead { setStalled(since: max(stalledSince, time)) }
+        if let stalledSince, let time = call.lastRead() { setStalled(since: max(stalledSince, time)) }
     }
 
     /// Whether `tick` may resume the task.
@@ -144,6 +177,7 @@ final class ReadTask: ScheduledTask, MessageSource {
     /// Has to be called at every tick while the task is paused.
     func tick() {
         followConnection()
+        if call.isWindowClosed { offerMemory() }
         guard wantsSpool, let reader, let stalledSince, let space = service.context.spoolSpace else { return }
         if service.requests.now - stalledSince >= service.context.keyspace.needed.patience.stalled {
             // Nothing else would ever free the spool of such a call.
@@ -174,7 +208,8 @@ final class ReadTask: ScheduledTask, MessageSource {
             return call.send(self)
         }
         finishCall {
-            if let message = reader.copiedMessage {
+            // A copy cannot be taken back, so it is queued only if it can leave by itself.
+            if call.fitsWindow(messageOf: size), let message = reader.copiedMessage {
                 end()
                 responder.respond(call, method, message)
             } else if size > Responder.messageBytesMax {
@@ -219,14 +254,18 @@ final class ReadTask: ScheduledTask, MessageSource {
     private func end() {
         reader.take()?.pin.release()
         memory = nil
-        if isPaused { service.pausedReads[call.id] = nil }
-        isPaused = false
+        if isPaused { endPause() }
     }
 
     /// After a failure `fill` is to be called, which tells of it.
     var readyBytes: Int { reader?.readyBytes ?? size }
 
-    func whenReady(_ resume: @escaping () -> Void) { becameReady = resume }
+    func whenReady(_ resume: @escaping () -> Void) {
+        becameReady = resume
+        guard keepsOnlyPlace else { return }
+        setStalled(since: nil)
+        resumeIfUnblocked()
+    }
 
     /// Returns 0 when the database fails, or when the client was so slow that some of the answer is
     /// compacted. The stream is then reset, because the size of the message was already sent.
@@ -240,6 +279,7 @@ final class ReadTask: ScheduledTask, MessageSource {
         unsent -= count
         resumeIfUnblocked()
         setStalled(since: isPaused || isSpooling && reader.readyBytes > 0 ? service.requests.now : nil)
+        offerMemory()
         return count
     }
 

@@ -52,7 +52,8 @@ final class MaintenanceService {
     }
 
     /// Whether no call waits for the maintenance thread.
-    var isIdle: Bool { operations.isEmpty }
+    /// Backups are left out, because they may wait behind one that its client does not read.
+    var isIdle: Bool { operations.values.allSatisfy { $0.1 == .snapshot } }
 
     func perform(_ operation: MaintenanceOperation, for call: GRPCCall, _ method: Method) {
         let id = requests.drawID()

@@ -159,13 +159,13 @@ private final class QueuedEntry: ScheduledTask {
 
     func drop(isStopping: Bool) {
         _ = requests.waiters.remove(id)
-        call.releaseEntry()
+        call.releaseRequest()
     }
 }
 
 extension GRPCCall {
-    /// Ends the reservations of its entry before the call itself goes, which may wait for its client to read.
-    func releaseEntry() {
+    /// Ends the reservations of its request before the call goes, which may wait for its client to read.
+    func releaseRequest() {
         requestMemory = nil
         placeInLog = nil
     }

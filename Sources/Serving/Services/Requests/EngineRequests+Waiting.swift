@@ -6,6 +6,7 @@ import Scheduling
 
 /// The rest of a call that waits for a resource.
 final class WaitingCall: ScheduledTask {
+    let sendsEvents: Bool
     private let call: GRPCCall
     private var request: Reservation?
     private let isOverdue: () -> Bool
@@ -14,12 +15,13 @@ final class WaitingCall: ScheduledTask {
 
     /// `request` is the memory that the closures hold. `refused` is also called when the call has ended.
     init(
-        _ call: GRPCCall, holding request: consuming Reservation? = nil,
+        _ call: GRPCCall, holding request: consuming Reservation? = nil, sendsEvents: Bool = false,
         isOverdue: @escaping () -> Bool = { false }, refused: @escaping (GRPCStatus) -> Void = { _ in },
         proceed: @escaping (inout Turn) -> Void
     ) {
         self.call = call
         self.request = request
+        self.sendsEvents = sendsEvents
         self.isOverdue = isOverdue
         self.refused = refused
         self.proceed = proceed
@@ -58,9 +60,6 @@ final class RunningJob {
 
 /// Lets calls wait in the `Scheduler`. A call that cannot wait is finished, or `refused` has to end it.
 extension EngineRequests {
-    /// A waiting request counts at least so much, so that cancelled calls cannot pile up.
-    private static let waitingBytesMin = 512
-
     /// Calls `then` when the call is admitted to make an answer of `bytes`. It waits for as long as its
     /// client goes on reading. `size` is the number of bytes that `then` holds.
     func awaitRoom(
@@ -74,7 +73,7 @@ extension EngineRequests {
         call.reserveAnswer(bytes: 0)
         let task = WaitingCall(
             call,
-            holding: Reservation(max(size, Self.waitingBytesMin), of: .waitingRequests, for: call.share),
+            holding: call.reserveWaiting(bytes: size),
             isOverdue: { [self, deadline] in call.account?.hasStoppedReading() == true && now >= deadline },
             refused: refused,
             proceed: { [responder] turn in
@@ -112,11 +111,6 @@ extension EngineRequests {
         then: @escaping (Value) -> Void
     ) {
         let (refused, limits) = (refusal(of: call, method, refused), scheduler.limits)
-        if call.share.waiting[.worker] > 0,
-            call.share.client.held.requestBytes >= limits.waitingBytesMax + 2 * limits.budgetBytes
-        {
-            return refused(.tooManyRequests)
-        }
         if makesAnswer { call.reserveAnswer(bytes: 0) }
         let start = { [self] (turn: inout Turn) in
             invariant(runningJob == nil, "An event loop has started a second background job.")
@@ -129,8 +123,9 @@ extension EngineRequests {
                 if call.isOpen, let value { then(value) } else { refused(.tooManyRequests) }
             }
         }
+        let request = makesAnswer ? call.reserveWaiting(bytes: size) : call.reserveRequest(bytes: size)
         call.schedule(
-            WaitingCall(call, holding: call.reserveRequest(bytes: size), refused: refused, proceed: start),
+            WaitingCall(call, holding: consume request, refused: refused, proceed: start),
             needing: makesAnswer ? limits.wholeAnswerBytes : 0, of: .worker)
     }
 

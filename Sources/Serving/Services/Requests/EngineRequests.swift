@@ -42,9 +42,11 @@ final class EngineRequests {
         deadline = now + context.limits.requestTimeout
     }
 
+    /// Calls that wait for their clients to read are left out. Jobs among those hold no `requestBytes`.
     var isEmpty: Bool {
         waiters.count == 0 && reads.count == 0 && leaderWaiters.isEmpty && runningJob == nil
-            && scheduler.waiting[.time] + scheduler.waiting[.worker] == 0
+            && scheduler.waiting[.time] == 0
+            && (scheduler.waiting[.worker] == 0 || scheduler.held.requestBytes == 0)
     }
 
     func drawID() -> UInt64 { ids.draw() }
@@ -131,7 +133,7 @@ final class EngineRequests {
 
     /// Ends a call whose proposal gets no answer.
     func fail(_ waiter: Waiter, _ status: GRPCStatus) {
-        waiter.caller?.releaseEntry()
+        waiter.caller?.releaseRequest()
         switch waiter {
         case .step(let step): step.failed(status)
         case .expiry(let lease):
@@ -151,7 +153,10 @@ final class EngineRequests {
         case .step(let step): step.failed(status)
         // The stream has its own timeout and tries again.
         case .renewals(let stream, _): stream.confirmationFailed()
-        default: if let (call, method) = read.call { responder.finish(call, method, status) }
+        default:
+            guard let (call, method) = read.call else { return }
+            call.releaseRequest()
+            responder.finish(call, method, status)
         }
     }
 }

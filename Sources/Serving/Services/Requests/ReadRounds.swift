@@ -3,6 +3,7 @@ import HTTP
 import Net
 import Raft
 import Replication
+import Scheduling
 import Store
 
 /// A read that waits until this member is known to be up to date.
@@ -29,6 +30,16 @@ enum PendingRead {
         case .range(_, let query), .rangeStream(_, let query): query.key.count + query.rangeEnd.count
         case .txn(_, let transaction): transaction.request.count
         default: nil
+        }
+    }
+
+    /// The bytes of its request that it holds.
+    var heldBytes: Int {
+        switch self {
+        case .admission(_, _, let request): request.count
+        case .authenticate(_, let login): login.byteCount
+        case .downgrade(_, let request): request.version.utf8.count
+        default: listingBytes ?? 0
         }
     }
 
@@ -83,9 +94,13 @@ struct ReadRounds {
     var count: Int { rounds.values.reduce(gathered.count) { $0 + $1.reads.count } }
     var hasGathered: Bool { !gathered.isEmpty }
 
-    /// Adds a read to the round that the end of this pass asks for.
+    /// Adds a read to the round that the end of this pass asks for. Its request counts as memory in use until
+    /// `GRPCCall.releaseRequest`.
     mutating func gather(_ read: PendingRead) {
-        read.call?.0.times.waiting = .readPoint
+        if let (call, _) = read.call {
+            call.times.waiting = .readPoint
+            call.requestMemory = call.reserveRequest(bytes: read.heldBytes)
+        }
         gathered.append(read)
     }
 

@@ -58,6 +58,10 @@ final class SpoolingReader: MessageReader {
         return work
     }
 
+    func releasePairs() {
+        if unmoved > 0 { source.releasePairs() }
+    }
+
     /// Returns 0 if the spool cannot be read.
     func drain(into buffer: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
         let count: Int

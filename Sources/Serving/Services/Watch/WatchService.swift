@@ -1,6 +1,7 @@
 import EtcdAPI
 import HTTP
 import MVCC
+import Net
 import Scheduling
 import Store
 
@@ -19,6 +20,10 @@ final class WatchService: WatchSink {
     /// True if the hub has used up its budget since the end of the last pass.
     private var isBehind = false
     private var noted: [any InnerWatch] = []
+    /// Since when a compaction waits for watchers that have fallen behind.
+    private var delayedSince: MonotonicTime?
+    /// The connections whose `Share.eventBytes` is set.
+    private var counted: [Share] = []
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
@@ -133,6 +138,34 @@ final class WatchService: WatchSink {
     func tick() {
         if watchers.hub.count > 0 { watchers.haveWork = true }
         streams.forEachStream(isWaiting: { $0.isWaiting || $0.sending != nil }) { $0.tick(self) }
+        reviewCompaction()
+        countEvents()
+    }
+
+    /// A watcher waits whenever its stream is full, also for a client that reads at full speed. So a
+    /// compaction waits for it as long as for a read that has stalled.
+    private func reviewCompaction() {
+        let delay = watchers.hub.delaysCompaction
+        delayedSince = delay.any ? delayedSince ?? requests.now : nil
+        guard let delayedSince else { return }
+        let patience = context.keyspace.needed.patience
+        if requests.now - delayedSince < (delay.pressing ? patience.stalledIfUrgent : patience.stalled) {
+            return
+        }
+        watchers.hub.stopWaiting()
+        self.delayedSince = nil
+    }
+
+    /// Tells the scheduler what the streams of each connection hold, so that its reads do not wait for that.
+    private func countEvents() {
+        for share in counted { share.eventBytes = 0 }
+        counted.removeAll()
+        guard requests.scheduler.freeAnswerBytes < context.limits.serving.wholeAnswerBytes else { return }
+        for stream in streams.values where stream.call.heldAnswerBytes > 0 {
+            let share = stream.call.share
+            if share.eventBytes == 0 { counted.append(share) }
+            share.eventBytes += stream.call.heldAnswerBytes
+        }
     }
 
     func endAll(_ status: GRPCStatus) {

@@ -63,6 +63,6 @@ extension WatchStream {
             grant = turn.grant.take()
             schedule()
         }
-        call.schedule(WaitingCall(call, proceed: proceed), needing: bytes, of: resource)
+        call.schedule(WaitingCall(call, sendsEvents: true, proceed: proceed), needing: bytes, of: resource)
     }
 }

@@ -16,7 +16,7 @@ extension WatchStream {
             sending?.pressedSince = now
             sending?.response.spool = service.context.spoolSpace.map(Spool.init)
         }
-        let stalled = now - max(lastPart, call.progressAhead ?? lastPart)
+        let stalled = now - max(lastPart, call.lastRead() ?? lastPart)
         let pressed = sending?.pressedSince.map { now - $0 }
         if !service.context.keyspace.needed.isOverdue(stalled: stalled, pressed: pressed) {
             if sending?.response.spool != nil { schedule() }

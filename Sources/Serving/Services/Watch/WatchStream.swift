@@ -139,7 +139,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         let id = creation.watchID == 0 ? drawID() : creation.watchID
         compactedIDs.remove(id)
         var options = creation.options
-        options.stream = call.id
+        (options.stream, options.isAwaited) = (call.id, true)
         options.lane = call.share.lane
         let (watcher, current) = unsafe service.watchers.begin(
             options, for: .stream(.passUnretained(self), id: id))

@@ -33,8 +33,10 @@ extension WatchHub {
         case .replaced: rejoin(floor)
         case .heavy: unsyncing = Unsyncing(cursor: Revision(main: nextRevision), through: current)
         case .seen(let last):
+            delivering = nextRevision
             nextRevision = last + 1
             deliver(into: sink)
+            delivering = .max
         }
     }
 

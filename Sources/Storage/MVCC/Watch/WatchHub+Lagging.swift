@@ -159,7 +159,7 @@ extension WatchHub {
     func settle(_ member: Admitted, through last: Int64) {
         guard member.next <= last else { return unusedTurns.append(member.turn) }
         guard case .lagging? = live(member.turn.watcher)?.progress else { return }
-        release(member.slot)
+        if details[member.slot]?.hasKeptUp != true { release(member.slot) }
         follow(member.slot, from: last + 1)
     }
 }

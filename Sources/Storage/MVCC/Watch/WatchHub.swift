@@ -50,7 +50,11 @@ package final class WatchHub {
     var index = WatcherIndex()
     /// The first revision synced watchers have not seen.
     package internal(set) var nextRevision: Int64 = 0 {
-        didSet { floor?.move(to: min(nextRevision, lowestKept)) }
+        didSet { moveFloor() }
+    }
+    /// The first revision whose events are being delivered to the synced watchers, which may refuse them.
+    var delivering = Int64.max {
+        didSet { moveFloor() }
     }
     /// Nil while there is no watcher.
     private(set) var floor: WatchFloor?
@@ -143,7 +147,8 @@ package final class WatchHub {
         let id = WatcherID(slot: slot, generation: generation)
         watchers[slot] = Watcher(
             id: id, options: options, progress: .blocked(next: first), firstRevision: first)
-        details[slot] = WatcherDetails(range: options.range, stream: options.stream, lane: options.lane)
+        details[slot] = WatcherDetails(
+            range: options.range, stream: options.stream, lane: options.lane, isAwaited: options.isAwaited)
         follow(slot, from: first)
         return (id, current)
     }
@@ -178,11 +183,27 @@ package final class WatchHub {
         if live(id) != nil { release(id.slot) }
     }
 
+    /// Whether a compaction waits for watchers that have fallen behind, and whether that one is pressing.
+    package var delaysCompaction: (any: Bool, pressing: Bool) {
+        guard lowestKept < .max else { return (false, false) }
+        return (lowestKept <= reader.compactedRevision, lowestKept <= reader.keyspace.pressingRevision)
+    }
+
+    /// Lets the compactions so far pass the watchers that have fallen behind, except in a delivery in parts.
+    package func stopWaiting() {
+        let compacted = reader.compactedRevision
+        for slot in details.indices where details[slot]?.keptFrom ?? .max <= compacted {
+            details[slot]?.hasKeptUp = false
+            if case .blocked(let next)? = watchers[slot]?.progress { block(slot, at: next) }
+        }
+    }
+
     /// Lets a watcher that is not synced and has no turn go on with the revision `next`.
     func follow(_ slot: Int, from next: Int64) {
         guard let details = details[slot] else { return }
         guard next >= unsyncing.map({ $0.through + 1 }) ?? nextRevision else { return lag(slot, from: next) }
         release(slot)
+        self.details[slot]?.hasKeptUp = details.isAwaited
         watchers[slot]?.progress = .synced
         index.insert(slot, details.range)
         syncedCount += 1
@@ -196,13 +217,19 @@ package final class WatchHub {
         turns.append((id, lane), to: lane)
     }
 
-    /// Lets a watcher wait for `resume`. A client that does not read holds no compaction back, except in the
+    /// Lets a watcher wait for `resume`. It holds a compaction back only if it has kept up so far, or in the
     /// middle of a delivery.
     func block(_ slot: Int, at next: Int64) {
+        if details[slot]?.hasKeptUp != true {
+            if heavyReads[slot]?.hasBegun != true { release(slot) }
+        } else if watchers[slot]?.progress == .synced {
+            keep(slot, from: next)
+        }
         leaveIndex(slot)
         watchers[slot]?.progress = .blocked(next: next)
-        if heavyReads[slot]?.hasBegun != true { release(slot) }
     }
+
+    private func moveFloor() { floor?.move(to: min(nextRevision, lowestKept, delivering)) }
 
     private func leaveIndex(_ slot: Int) {
         guard watchers[slot]?.progress == .synced, let range = details[slot]?.range else { return }
@@ -216,7 +243,7 @@ package final class WatchHub {
         details[slot]?.keptFrom = revision
         keptCounts[revision, default: 0] += 1
         lowestKept = min(lowestKept, revision)
-        floor?.move(to: min(nextRevision, lowestKept))
+        moveFloor()
     }
 
     func isKept(_ slot: Int) -> Bool { details[slot]?.keptFrom != nil }
@@ -227,7 +254,7 @@ package final class WatchHub {
         guard keptCounts[revision] == 0 else { return }
         keptCounts[revision] = nil
         if revision == lowestKept { lowestKept = keptCounts.keys.min() ?? .max }
-        floor?.move(to: min(nextRevision, lowestKept))
+        moveFloor()
     }
 
     /// The revision up to which all these watchers have seen everything, for the answer to a progress

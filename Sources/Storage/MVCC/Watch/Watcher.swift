@@ -25,6 +25,8 @@ package struct WatchOptions: Sendable, Equatable {
     package var wantsPrevious = false
     /// Takes part in `WatchHub.idleRevision`.
     package var notifiesProgress = false
+    /// When it falls behind, compactions wait until it has caught up, or until `WatchHub.stopWaiting`.
+    package var isAwaited = false
     /// Watchers with the same number share the room of one stream.
     package var stream: UInt64 = 0
     /// The client and the connection whose turns it shares while it lags.
@@ -42,7 +44,7 @@ package struct WatchOptions: Sendable, Equatable {
 ///        │         └──(too much work)──▶ lagging
 ///        └─────▶ lagging ─(stream full)──▶ blocked
 ///
-/// A compaction above the next revision of a lagging watcher ends it.
+/// A compaction above the next revision of a lagging watcher ends it, unless that revision is kept for it.
 ///
 /// The hub keeps the range elsewhere. The state is read for each event, and must be quick to copy.
 struct Watcher: BitwiseCopyable {
@@ -87,6 +89,9 @@ struct WatcherDetails {
     let range: KeyRange
     let stream: UInt64
     let lane: Lane
+    let isAwaited: Bool
+    /// True if it `isAwaited`, has been synced, and was not given up since.
+    var hasKeptUp = false
     /// The revision from which the floor keeps the records for it, while it is not synced.
     var keptFrom: Int64?
 }

@@ -74,8 +74,7 @@ struct AnswerBuffer {
         var written = 0
         while written < min(buffer.count, size) {
             let room = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[written...])
-            let end = drained.portions < portions.count ? portions[drained.portions].offset : bytes.count
-            let part = drained.bytes..<min(end, drained.bytes + room.count)
+            let part = nextBytes(upTo: room.count)
             if part.isEmpty {
                 written += try unsafe portions[drained.portions].pairs.drain(into: room)
                 if portions[drained.portions].pairs.count == 0 { drained.portions += 1 }
@@ -85,8 +84,35 @@ struct AnswerBuffer {
                 (drained.bytes, written) = (part.upperBound, written + part.count)
             }
         }
-        (size, isDraining) = (size - written, true)
-        if size == 0 { self = AnswerBuffer() }
+        didRemove(written)
         return written
+    }
+
+    /// Drops the first `count` bytes, or all if it has fewer.
+    mutating func skip(_ count: Int) {
+        let total = min(count, size)
+        guard total > 0 else { return }
+        var left = total
+        while left > 0 {
+            let part = nextBytes(upTo: left)
+            if part.isEmpty {
+                left -= portions[drained.portions].pairs.skip(upTo: left)
+                if portions[drained.portions].pairs.count == 0 { drained.portions += 1 }
+            } else {
+                (drained.bytes, left) = (part.upperBound, left - part.count)
+            }
+        }
+        didRemove(total)
+    }
+
+    /// The copied bytes that come before the next portion.
+    private func nextBytes(upTo count: Int) -> Range<Int> {
+        let end = drained.portions < portions.count ? portions[drained.portions].offset : bytes.count
+        return drained.bytes..<min(end, drained.bytes + count)
+    }
+
+    private mutating func didRemove(_ count: Int) {
+        (size, isDraining) = (size - count, true)
+        if size == 0 { self = AnswerBuffer() }
     }
 }

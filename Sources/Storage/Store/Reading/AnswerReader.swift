@@ -29,6 +29,15 @@ package final class AnswerReader: MessageReader {
         let mark: AnswerBuffer.Mark
     }
 
+    /// A point of the second walk up to which all was drained.
+    private struct Place {
+        let steps: TransactionSteps?
+        let range: RangeReader?
+        let made: Measure
+        let open: [OpenResponse]
+        let begunCount: Int
+    }
+
     package let pin: ReadPin
     package private(set) var listingCount = 0
     package private(set) var pairCount = 0
@@ -47,6 +56,9 @@ package final class AnswerReader: MessageReader {
     /// What the first walk has found: the responses in the order in which they begin, and the whole.
     private var measures: [Measure] = []
     private var whole: Measure?
+    /// Where `releasePairs` goes back to; nil for the start.
+    private var place: Place?
+    private var drainedCount = 0
 
     private init(
         _ listing: Listing?, _ steps: TransactionSteps?, _ pin: ReadPin, _ context: ReadContext,
@@ -103,11 +115,23 @@ package final class AnswerReader: MessageReader {
 
     package func drain(into room: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
         invariant(whole != nil, "The bytes of an answer were asked for before its size was known.")
-        return try unsafe buffer.drain(into: room)
+        let count = try unsafe buffer.drain(into: room)
+        drainedCount += count
+        return count
+    }
+
+    package func releasePairs() {
+        invariant(whole != nil, "An answer was interrupted before its size was known.")
+        guard let place else { return beginSecondWalk() }
+        (steps, range, made, open) = (place.steps, place.range, place.made, place.open)
+        (stage, begunCount, buffer) = (.remaking, place.begunCount, AnswerBuffer())
     }
 
     package func advance(workMax: Int) throws(MVCCError) -> Int {
         invariant(canAdvance, "An answer was made faster than it is sent.")
+        if stage == .remaking, buffer.size == 0, range?.sorts != true {
+            place = Place(steps: steps, range: range, made: made, open: open, begunCount: begunCount)
+        }
         var step = ReadStep(pin, context, workMax: workMax)
         if range == nil, let part = try steps?.next(&step) { try add(part) }
         if range != nil { try list(&step) }
@@ -115,6 +139,7 @@ package final class AnswerReader: MessageReader {
         if stage == .remaking {
             try verify(isAtEnd: isAtEnd)
             if isAtEnd { stage = .complete }
+            skipDrained()
             return step.work
         }
         guard pin.isIntact else { throw .compacted(pin.currentRevision) }
@@ -150,8 +175,7 @@ package final class AnswerReader: MessageReader {
         if let pairs {
             let size = try pairs.size()
             made.size += size
-            // An answer that ends here, and is kept, has no second walk to be compared with.
-            if stage != .keeping || totals == nil || listing == nil { made.checksum &+= pairs.checksum }
+            made.checksum &+= pairs.checksum
             if stage != .remaking { pairCount += pairs.count }
             if stage != .measuring { try buffer.append(pairs, size: size, context.limits) }
         }
@@ -188,16 +212,21 @@ package final class AnswerReader: MessageReader {
 
     private func endFirstWalk() {
         whole = made
-        guard stage == .measuring else {
-            invariant(buffer.size == made.size, "An answer has another size than was measured.")
-            (stage, steps) = (.complete, nil)
-            return
-        }
-        buffer.truncate(to: headerSize)
-        (stage, made, begunCount) = (.remaking, Measure(size: headerSize), 0)
+        if stage == .measuring { return beginSecondWalk() }
+        invariant(buffer.size == made.size, "An answer has another size than was measured.")
+        stage = .complete
+    }
+
+    private func beginSecondWalk() {
+        buffer.truncate(to: drainedCount < headerSize ? headerSize : 0)
+        (stage, made, open, begunCount) = (.remaking, Measure(size: headerSize), [], 0)
         steps?.rewind()
         range = listing.map { RangeReader($0, context) }
+        skipDrained()
     }
+
+    /// Drops the bytes that were made again after `releasePairs`, although the client has them.
+    private func skipDrained() { buffer.skip(drainedCount - (made.size - buffer.size)) }
 
     /// The last byte of a response is not sent unless the response is the one that was measured.
     private func verify(isAtEnd: Bool) throws(MVCCError) {

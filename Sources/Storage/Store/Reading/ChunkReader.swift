@@ -12,18 +12,31 @@ package final class ChunkReader: MessageReader {
     /// A chunk ends early at this size, for example where large values follow many small ones.
     private static let chunkBytesMax = 16 << 20
 
+    /// The pair that comes so many after the position of a reader; without one, after the start.
+    private struct Place {
+        var range: RangeReader?
+        var pairs = 0
+    }
+
     package let pin: ReadPin
     package private(set) var messageSize: Int?
     package private(set) var isLastMessage = false
     private let context: ReadContext
     private let header: [UInt8]
     private let targetBytes: Int
+    private let listing: Listing
     private var range: RangeReader
     /// The pairs of a portion that are in no chunk yet.
     private var rest: PairPortion?
     private var buffer = AnswerBuffer()
     package private(set) var pairCount = 0
     private var pairsMax: Int
+    /// The first pair that is in no chunk yet, and the first one of the present chunk.
+    private var next = Place()
+    private var start = Place()
+    private var drainedCount = 0
+    /// After `releasePairs`: the pairs that are still to be passed over, and those that the chunk lacks.
+    private var again: (skipped: Int, lacking: Int)?
 
     /// Reads the newest state. Refuses with `compacted` or `futureRevision`.
     package init(
@@ -31,43 +44,63 @@ package final class ChunkReader: MessageReader {
     ) throws(ReadError) {
         pin = try context.pin(for: query)
         (self.context, self.targetBytes, self.header) = (context, targetBytes, header(pin.currentRevision))
-        range = RangeReader(Listing(query, current: pin.currentRevision), context)
+        listing = Listing(query, current: pin.currentRevision)
+        range = RangeReader(listing, context)
         pairsMax = context.limits.firstChunkPairs
     }
 
     package var workingBytes: Int {
         let footprint = buffer.footprint + range.footprint + (rest?.selection.footprint ?? 0)
-        return max(footprint, isLastMessage ? 0 : context.limits.workingBytes)
+        return max(footprint, isLastMessage && again == nil ? 0 : context.limits.workingBytes)
     }
 
     package var listingCount: Int { 1 }
     package var copiedMessage: [UInt8]? { buffer.size == messageSize ? buffer.copy : nil }
-    package var canAdvance: Bool { messageSize == nil && !isLastMessage }
-    package var readyBytes: Int { messageSize == nil ? 0 : buffer.size }
+    package var canAdvance: Bool { again != nil || messageSize == nil && !isLastMessage }
+    package var readyBytes: Int { messageSize == nil || again != nil ? 0 : buffer.size }
 
     package func drain(into room: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
-        defer { if buffer.size == 0 { (messageSize, pairCount) = (nil, 0) } }
-        return try unsafe buffer.drain(into: room)
+        let count = try unsafe buffer.drain(into: room)
+        drainedCount += count
+        if drainedCount == messageSize { (messageSize, pairCount, drainedCount, start) = (nil, 0, 0, next) }
+        return count
+    }
+
+    package func releasePairs() {
+        invariant(messageSize != nil, "A chunk was interrupted before its size was known.")
+        (range, rest, buffer) = (start.range ?? RangeReader(listing, context), nil, AnswerBuffer())
+        (next, again) = (Place(range: start.range), (start.pairs, pairCount))
     }
 
     package func advance(workMax: Int) throws(MVCCError) -> Int {
         invariant(canAdvance, "A chunk was begun before the last one was sent.")
         var step = ReadStep(pin, context, workMax: workMax)
-        if rest == nil { rest = try range.next(&step) }
-        guard pin.isIntact else { throw .compacted(pin.currentRevision) }
-        if !isFull, let pairs = rest?.removeFirst(upTo: pairsMax - pairCount) {
-            try buffer.append(pairs, size: pairs.size(), context.limits)
-            pairCount += pairs.count
-            if rest?.count == 0 { rest = nil }
+        if rest == nil {
+            if !range.sorts { next = Place(range: range) }
+            rest = try range.next(&step)
         }
-        if rest == nil, range.isDone {
+        guard pin.isIntact else { throw .compacted(pin.currentRevision) }
+        if let skipped = again?.skipped, let pairs = take(upTo: skipped) { again?.skipped -= pairs.count }
+        if let pairs = take(upTo: again?.lacking ?? (isFull ? 0 : pairsMax - pairCount)) {
+            try buffer.append(pairs, size: pairs.size(), context.limits)
+            if again == nil { pairCount += pairs.count } else { again?.lacking -= pairs.count }
+        }
+        let isAtEnd = rest == nil && range.isDone
+        if isAtEnd {
             let (more, count) = range.totals
             buffer.insert(at: .init()) { $0 = header }
             buffer.write { $0.appendTotals(more: more, count: count) }
             isLastMessage = true
         }
-        if rest != nil || isLastMessage { endChunk() }
+        if rest != nil || isAtEnd { endChunk() }
         return step.work
+    }
+
+    private func take(upTo count: Int) -> PairPortion? {
+        guard count > 0, let pairs = rest?.removeFirst(upTo: count) else { return nil }
+        next.pairs += pairs.count
+        if rest?.count == 0 { rest = nil }
+        return pairs
     }
 
     private var isFull: Bool {
@@ -77,15 +110,19 @@ package final class ChunkReader: MessageReader {
 
     private func endChunk() {
         let size = buffer.size
+        buffer.insert(at: .init()) {
+            $0.appendBytesTag(RangeStreamResponse.Field.rangeResponse)
+            $0.appendVarint(UInt64(size))
+        }
+        if again.take() != nil {
+            invariant(buffer.size == messageSize, "A chunk was made again with another size.")
+            return buffer.skip(drainedCount)
+        }
+        messageSize = buffer.size
         if size < targetBytes / 2, pairCount == pairsMax {
             pairsMax *= 2
         } else if size > 2 * targetBytes {
             pairsMax = max(1, pairsMax / 2)
         }
-        buffer.insert(at: .init()) {
-            $0.appendBytesTag(RangeStreamResponse.Field.rangeResponse)
-            $0.appendVarint(UInt64(size))
-        }
-        messageSize = buffer.size
     }
 }

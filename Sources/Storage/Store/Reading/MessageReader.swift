@@ -24,6 +24,9 @@ package protocol MessageReader: AnyObject {
     func advance(workMax: Int) throws(MVCCError) -> Int
     /// Moves ready bytes to the start of `buffer`, and returns how many.
     func drain(into buffer: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int
+    /// Frees the pairs of the present message that are not drained, and keeps only its place. Later steps
+    /// find them again. The size of the message must be known.
+    func releasePairs()
 }
 
 extension MessageReader {

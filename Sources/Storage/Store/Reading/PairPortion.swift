@@ -96,6 +96,18 @@ struct PairPortion {
         return count
     }
 
+    /// As `drain`, but reads no record. Returns how many bytes it has passed over.
+    mutating func skip(upTo limit: Int) -> Int {
+        var skipped = 0
+        while skipped < limit, let position = positions.first {
+            let size = selection.matches[position].fieldSize
+            let count = min(limit - skipped, size - offset)
+            (skipped, offset) = (skipped + count, offset + count)
+            if offset == size { (positions, offset) = (positions.dropFirst(), 0) }
+        }
+        return skipped
+    }
+
     private func fieldSize(_ size: Int) -> Int { 1 + varintSize(UInt64(size)) + size }
 
     private func keyOnlySize(at position: Int, _ lease: Int64) -> Int {

@@ -13,6 +13,8 @@ struct RangeReader {
     }
 
     var isDone: Bool { scan.isDone && sort?.isEmpty != false }
+    /// Unless it sorts, a copy of it is a place from which reading can begin again.
+    var sorts: Bool { sort != nil }
     var footprint: Int { sort?.footprint ?? 0 }
 
     /// The fields `more` and `count`. A listing of previous pairs has neither.

@@ -1,33 +1,38 @@
-/// A valid Txn that only reads, and is answered without the log.
-package struct ReadOnlyTransaction: Sendable {
-    /// Only one with few fields is kept decoded, for the log.
-    package enum Form: Sendable {
-        case decoded(Transaction)
-        case long(text: String)
-    }
+import Wire
 
+/// A valid Txn that only reads, and is answered without the log. It is not kept decoded, which would take up
+/// to twenty times the bytes of the request while it waits.
+package struct ReadOnlyTransaction: Sendable {
     /// The TxnRequest.
     package let request: [UInt8]
-    package let form: Form
     package let isSerializable: Bool
     /// The lowest revision that a Range of either branch names.
     let oldestRevision: Int64
+    /// Set for one with so many fields that an event loop must not decode it.
+    private let longText: String?
 
     /// `transaction` is `request` decoded. It may have nested Txns only if it `isLong`.
     package init(_ transaction: Transaction, request: [UInt8], isLong: Bool) {
         self.request = request
-        form = isLong ? .long(text: RequestText.text(ofReading: transaction)) : .decoded(transaction)
+        longText = isLong ? RequestText.text(ofReading: transaction) : nil
         isSerializable = transaction.isSerializable
         oldestRevision = transaction.oldestRevision
     }
 
-    /// The request as the log shows it.
-    package var text: String {
-        switch form {
-        case .decoded(let transaction): RequestText.text(ofReading: transaction)
-        case .long(let text): text
+    package var isLong: Bool { longText != nil }
+
+    /// Decodes the request again.
+    package func decoded() -> Transaction {
+        let request = request
+        // The span does not outlive `request`.
+        guard let transaction = try? unsafe Transaction(decoding: request.span.bytes) else {
+            fatalError("A Txn that was decoded before cannot be decoded.")
         }
+        return transaction
     }
+
+    /// The request as the server's log shows it.
+    package var text: String { longText ?? RequestText.text(ofReading: decoded()) }
 }
 
 extension Transaction {

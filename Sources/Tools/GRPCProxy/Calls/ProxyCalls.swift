@@ -40,7 +40,10 @@ final class ProxyCalls: GRPCApplication {
         namespace = options.namespace.isEmpty ? nil : Namespace(Array(options.namespace.utf8))
         requestBytesMax = options.sendBytesMax
         ordersReads = options.ordersSerializableReads
-        let ledger = ClientLedger(now: members.loop.now)
+        var limits = ServingLimits()
+        // Only large requests are reserved here, and they get a quarter of it.
+        limits.budgetBytes = 128 << 20
+        let ledger = ClientLedger(limits: limits, now: members.loop.now)
         clients = ledger
         ledger.loop = members.loop
         ledger.scheduler.wake = members.loop.doorbell.ring
