@@ -18,8 +18,6 @@ final class ConcurrencyService {
     let leases: LeaseService
     /// The calls that are under way, by their ids.
     var open: [UInt64: any InnerCall] = [:]
-    /// The keys whose `Departure` waits for a place in the log, each with the calls that go on after that.
-    var departures: [Data: [() -> Void]] = [:]
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
@@ -41,7 +39,9 @@ final class ConcurrencyService {
     }
 
     private func start(_ call: GRPCCall, _ method: Method, _ bytes: [UInt8]) throws {
-        func single(_ step: SingleStepCall.Step) { SingleStepCall(self, call, method, step).start() }
+        func single(_ step: SingleStepCall.Step) {
+            SingleStepCall(self, call, method, step, size: bytes.count).start()
+        }
         switch method {
         case .lock:
             let lock = try LockRequest(serializedBytes: bytes)
