@@ -62,6 +62,7 @@ let package = Package(
         // C libraries, and the few C lines of our own.
         .systemLibrary(name: "CLMDB", providers: [.apt(["liblmdb-dev"])]),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(name: "CDeflate", providers: [.apt(["libdeflate-dev"])]),
         .systemLibrary(name: "COpenSSL", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CCrypt", providers: [.apt(["libcrypt-dev"])]),
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
@@ -93,7 +94,9 @@ let package = Package(
 
         // Components.
         module("Replication", ["Raft"]),
-        module("Journal", ["FileOwner", "Raft", "Wire", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
+        module(
+            "Journal",
+            ["FileOwner", "Raft", "Wire", "CDeflate", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
         module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
@@ -297,7 +300,7 @@ let package = Package(
         tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
         tests("ArchiveTests", ["Archive", "Journal", "Raft"]),
         tests("TerminalTests", ["Terminal", "Wire", arguments]),
-        tests("EtcdClientTests", ["EtcdClient", "EtcdAPI", "HTTP", "Net", "TLS", protobuf]),
+        tests("EtcdClientTests", ["EtcdClient", "Doctor", "EtcdAPI", "HTTP", "Net", "TLS", protobuf]),
         tests(
             "LoadGenerationTests",
             ["LoadGeneration", "EtcdClient", "HTTP", "Net", "EtcdAPI", "Raft", "Wire", protobuf]),
@@ -319,7 +322,7 @@ let folders = [
     "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy Forwarding",
     "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",
     "Support": "EtcdAPI Wire Telemetry Terminal GoFlags FileOwner Invariants",
-    "C": "CLMDB CZlib COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
+    "C": "CLMDB CZlib CDeflate COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
     "Plugins": "CommitPlugin PagesPlugin",
 ]
 for (folder, modules) in folders {
