@@ -33,7 +33,7 @@ SEEN = {
 UNLISTED = SEEN | {"one down": ["has no connection to member"], "healing": ["no leader", "has no connection"]}
 BLIND = {state: [] for state in SEEN}
 # What a busy machine and short-lived certificates add.
-NOISE = re.compile("slow disk|changes of the leader|certificate that expires")
+NOISE = re.compile("slow disk|has slowed them down|changes of the leader|certificate that expires")
 
 
 class Way(typing.NamedTuple):

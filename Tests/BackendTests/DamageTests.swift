@@ -41,18 +41,22 @@ import Testing
         let environment = try Environment(path: scratch.database)
         _ = try fill(environment)
         overwrite(environment.path, at: try place(of: bytes("value 170;"), in: environment.path), with: [0])
-        let transaction = try environment.read()
+        let records = HeldRecords(of: environment)
+        try records.open()
         var (count, sum): (Int, UInt64) = (0, 0)
-        try transaction.skimRevisions(above: nil) { _, _, checksum in
+        try records.forEach(hasValues: false, releasing: .nothing) { _, _, _, checksum in
             (count, sum) = (count + 1, sum + UInt64(checksum))
+            return true
         }
-        let totals = (try transaction.count(.key), try transaction.checksumSum(.key))
-        #expect((count, sum) == totals)
+        #expect(count == records.count && sum == records.checksumSum)
         count = 0
-        try transaction.forEachRevision(above: revision(170)) { _, _, _ in count += 1 }
+        try records.forEach(above: revision(170), releasing: .nothing) { _, _, _, _ in
+            count += 1
+            return true
+        }
         #expect(count == 9)
         do {
-            try transaction.forEachRevision(above: revision(160)) { _, _, _ in }
+            try records.forEach(above: revision(160), releasing: .nothing) { _, _, _, _ in true }
             Issue.record("the damaged value was read")
         } catch BackendError.corrupted {}
     }

@@ -86,8 +86,17 @@ import Testing
 
     @Test(arguments: [(15, 0), (16, 250), (32, 1000), (200, 4000)])
     mutating func `large entries wait longer the more the database lags`(lag: Int, expected: Int) {
-        let pause = pacer.pause(afterProposing: 8 << 20, loop: 0, of: 2, unflushedBytes: lag << 20, at: now)
+        let lanes = (0..<2).map { WriteThrottle.Lane(loop: $0, of: 2, isLarge: true) }
+        let pause = pacer.pause(afterProposing: 8 << 20, in: lanes[0], unflushedBytes: lag << 20, at: now)
         #expect(pause == .milliseconds(expected))
-        #expect(pacer.pause(afterProposing: 0, loop: 1, of: 2, unflushedBytes: lag << 20, at: now) == .zero)
+        #expect(pacer.pause(afterProposing: 0, in: lanes[1], unflushedBytes: lag << 20, at: now) == .zero)
+    }
+
+    @Test mutating func `removed files are freed faster than a busy log grows`() {
+        for _ in 0..<3 {
+            now += .milliseconds(100)
+            pacer.logSynced(bytes: 25 << 20, in: .milliseconds(1), at: now)
+        }
+        #expect(pacer.pauseAfterFreeing(stepsLeft: 200, at: now) <= .milliseconds(1))
     }
 }

@@ -138,51 +138,58 @@ import Testing
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
         #expect(try flusher.compact().isFlushDue)
-        keyspace.dumps.withLock { $0 = Dumps(count: 1) }
+        var image: DatabaseImage? = try DatabaseImage(of: keyspace.environment)
         #expect(try flusher.flush().deleted == 0)
         #expect(try !flusher.compact().isFlushDue, "a flush would be for nothing")
-        keyspace.endDump()
+        #expect(image.take() != nil)
         let floor = WatchFloor(50, succession: 0, in: keyspace.needed)
         #expect(try flusher.flush().deleted == 0)
         floor.move(to: 101)
         #expect(try flusher.flush().deleted == 98)
     }
 
-    @Test func `it goes on beside a dump while the file grows little`() throws {
+    @Test func `it follows a dump, and waits only for the records that the dump has still to read`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
         let keyspace = try Keyspace(in: scratch)
-        var flusher = Flusher(keyspace)
-        for number in 0..<100 { keyspace.put("k", "\(number)") }
-        try keyspace.compact(at: 100)
-        keyspace.beginDump()
+        var flusher = Flusher(keyspace, compactionBatch: 100)
+        for number in 0..<5000 { keyspace.put("k", "\(number)") }
         try drain(keyspace, &flusher)
-        #expect(try stored(keyspace).count == 2)
-        keyspace.endDump()
+        let image = try DatabaseImage(of: keyspace.environment)
+        try keyspace.compact(at: 5001)
+        keyspace.enqueueFlush([], position: 1)
+        var (read, deleted) = (0, 0)
+        try image.forEach(.key) { _, _ in
+            read += 1
+            if read % 10 == 0 { deleted += (try? flusher.flush().deleted) ?? 0 }
+            if read == 3000 {
+                #expect((2000...3072).contains(deleted) && keyspace.environment.holds.isWaitedFor)
+            }
+            return true
+        }
+        #expect(read == 5000 && !keyspace.environment.holds.isWaitedFor)
+        try drain(keyspace, &flusher)
+        withExtendedLifetime(image) {}
+        #expect(try stored(keyspace).count == 1)
     }
 
-    @Test func `what others write beside a dump is not held against it`() throws {
+    @Test(arguments: [(200, 10_000, 400), (4000, 485, 8000), (200, 100, 10)])
+    func `it deletes twice what a heavy load writes, and one slice beside a light one`(
+        count: Int, size: Int, deleted: Int
+    ) throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
         let keyspace = try Keyspace(in: scratch)
-        var flusher = Flusher(keyspace)
-        let value = [UInt8](repeating: 7, count: 100_000)
-        for _ in 0..<50 { keyspace.put(bytes("k"), value) }
-        try drain(keyspace, &flusher)
-        keyspace.beginDump()
-        // Enough for the block in which the compaction ends, and a fifth of what is written.
-        keyspace.dumps.withLock { $0.growthMax = 1_000_000 }
-        // The view of the dump: no page it needs is used again.
-        let view = try keyspace.environment.read()
-        for _ in 0..<50 { keyspace.put(bytes("k"), value) }
-        try drain(keyspace, &flusher)
-        #expect(!keyspace.isWaitingForDumps)
-        try keyspace.compact(at: 51)
-        try drain(keyspace, &flusher)
-        #expect(try stored(keyspace).count == 51)
-        #expect(try view.count(.key) == 50)
-        keyspace.endDump()
-        #expect(!keyspace.isWaitingForDumps)
+        var flusher = Flusher(keyspace, compactionBatch: 10)
+        func write() throws -> FlushReport {
+            for number in 0..<count { keyspace.put(bytes("k\(number)"), [UInt8](repeating: 7, count: size)) }
+            keyspace.enqueueFlush([], position: 1)
+            return try flusher.flush()
+        }
+        for _ in 0..<4 { _ = try write() }
+        try keyspace.compact(at: keyspace.currentRevision)
+        _ = try write()
+        #expect(try write().deleted == deleted)
     }
 
     @Test func `an interrupted one is resumed by the next opening`() throws {
@@ -245,11 +252,11 @@ import Testing
         try keyspace.compact(at: 200)
         #expect(throws: MVCCError.compacted(200)) { try keyspace.compact(at: 200) }
         #expect(throws: MVCCError.futureRevision) { try keyspace.compact(at: 302) }
-        keyspace.dumps.withLock { $0 = Dumps(count: 1) }
+        var image: DatabaseImage? = try DatabaseImage(of: keyspace.environment)
         keyspace.enqueueFlush([], position: 1)
         let held = try flusher.flush()
         #expect(held.deleted == 0 && held.hasMore)
-        keyspace.endDump()
+        #expect(image.take() != nil)
         try drain(keyspace, &flusher)
         #expect(try keyspace.hashKV(revision: 100) == expected)
         #expect(try keyspace.hashKV(revision: 200).compactRevision == 100)

@@ -26,7 +26,7 @@ final class ChangingStore {
     private let scratch = Scratch()
     let keyspace: Keyspace
     private var flusher: Flusher
-    private var index: UInt64 = 0
+    private(set) var index: UInt64 = 0
 
     init() throws {
         var options = Environment.Options()
@@ -100,8 +100,8 @@ final class SnapshotRig {
         let (directory, base) = (worker.directory, worker.base)
         do {
             let writer = try SnapshotWriter.dump(
-                store.keyspace.environment, into: directory, base: base, cost: &cost,
-                goesOn: meanwhile)
+                DatabaseImage(of: store.keyspace.environment), into: directory, base: base, cost: &cost
+            ) { _ in meanwhile() }
             guard let writer else { throw GivenUp() }
             let summary = try writer.finish()
             worker.saved(summary, cost: cost, into: &outbox)

@@ -175,6 +175,18 @@ import Testing
         #expect(connections[0].answered == 21)
     }
 
+    @Test func `slows small writes down while snapshots lag behind, and loses none`() {
+        member.smallEntryRoom.value.withLock { $0 = 1 }
+        let connection = TestConnection(to: member, from: "10.0.0.1:1")
+        connection.put(bytes: 500, times: 100)
+        member.serve([connection], passes: 20)
+        #expect((25...33).contains(connection.answered))
+        member.smallEntryRoom.value.withLock { $0 = .max }
+        member.advance(.seconds(1))
+        member.serve([connection], passes: 20)
+        #expect(connection.answered == 100)
+    }
+
     @Test func `refuses nothing of a read that has brought more writes than the budget holds`() {
         member.isStalled = true
         careless.put(bytes: 10, times: 4000)

@@ -5,12 +5,12 @@ import MVCC
 import Raft
 import Store
 
-/// One view of a member's database, to be written as a base of its archive. The view lasts as long as this
-/// object.
+/// One view of a member's database, to be written as a base of its archive. It can be written once, and
+/// holds the records that it has not written as long as this object lasts.
 ///
 /// Sendable: the view is handed from one thread to another, and never used by two at a time.
 @safe package final class ArchiveBase: @unchecked Sendable {
-    private let transaction: ReadTransaction
+    private let image: DatabaseImage
     private let path: String
     private let time: Timestamp
     /// The last entry that the view holds.
@@ -18,15 +18,15 @@ import Store
 
     /// `time` is the present.
     package init(of environment: Environment, at time: Timestamp) throws(TransferError) {
-        let transaction = try backend { () throws(BackendError) in try environment.read() }
+        let image = try backend { () throws(BackendError) in try DatabaseImage(of: environment) }
         do throws(BackendError) {
-            index = try StoredState.position(in: transaction)?.id.index ?? LogIndex(0)
+            index = try StoredState.position(in: image)?.id.index ?? LogIndex(0)
         } catch {
             throw .backend(error)
         }
         path = environment.path
         self.time = time
-        self.transaction = transaction
+        self.image = image
     }
 
     /// Writes all records, in etcd's form, into a file without a name. `afterBlock` gets the size so far, and
@@ -39,7 +39,7 @@ import Store
         }
         var moment = Moment(index: index, revision: 1, compacted: -1, time: time)
         var failure: TransferError?
-        try StateSource.forEach(in: transaction, path: path) { bucket, key, value in
+        try StateSource.forEach(in: image, path: path) { bucket, key, value in
             Self.count(bucket, key, value, into: &moment)
             do throws(TransferError) {
                 let isBlock: Bool

@@ -6,21 +6,23 @@ import Journal
 /// One view of a database as the bytes of a bbolt file, from the first to the last. This is what
 /// Maintenance.Snapshot sends.
 ///
-/// The first pages of such a file say where its last one is, so the records are walked twice. The view
-/// lasts as long as this value.
+/// The first pages of such a file say where its last one is, so the records are walked twice. The second
+/// walk releases them, so the file can be sent once.
 package struct BoltView: ~Copyable {
-    private let transaction: ReadTransaction
+    private let image: DatabaseImage
     private let path: String
     private let head: BoltHead
 
     /// Walks the records for the first time.
     package init(of environment: Environment) throws(TransferError) {
-        let transaction = try backend { () throws(BackendError) in try environment.read() }
+        let image = try backend { () throws(BackendError) in try DatabaseImage(of: environment) }
+        image.isLastWalk = false
         head = try BoltExport.run(to: .nowhere, path: environment.path) { add throws(TransferError) in
-            try StateSource.forEach(in: transaction, path: environment.path, add)
+            try StateSource.forEach(in: image, path: environment.path, add)
         }
         path = environment.path
-        self.transaction = transaction
+        image.isLastWalk = true
+        self.image = image
     }
 
     /// Bytes of the file.
@@ -29,7 +31,7 @@ package struct BoltView: ~Copyable {
     /// Calls `take` with the bytes, some pages at a time, until it throws.
     package func send(to take: @escaping ([UInt8]) throws(DiskError) -> Void) throws(TransferError) {
         try BoltExport.stream(head, path: path, to: take) { add throws(TransferError) in
-            try StateSource.forEach(in: transaction, path: path, add)
+            try StateSource.forEach(in: image, path: path, add)
         }
     }
 }

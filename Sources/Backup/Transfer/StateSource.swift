@@ -199,7 +199,7 @@ package final class StateSource {
 
     /// The records of one view of a database.
     static func forEach(
-        in transaction: borrowing ReadTransaction, path: String,
+        in transaction: borrowing some DatabaseView & ~Copyable, path: String,
         _ body: (Bucket, borrowing RawSpan, borrowing RawSpan) -> Bool
     ) throws(TransferError) {
         for bucket in Bucket.allCases {

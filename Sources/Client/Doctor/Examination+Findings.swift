@@ -8,6 +8,8 @@ extension Examination {
     private static let syncSecondsMax = 0.016
     private static let commitSecondsMax = 0.032
     private static let filesMax = 0.8
+    /// A short burst slows writes down for a smaller share of the last minute.
+    private static let slowedShareMax = 0.25
     /// Fewer entries behind is the usual delay.
     private static let entriesBehindMax: UInt64 = 5000
     private static let daysLeftMin = 30.0
@@ -50,7 +52,7 @@ extension Examination {
                     name, "is a learner that has caught up, and has no vote",
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
-        return findings + disk() + files() + certificates() + elections()
+        return findings + disk() + overload(etcdctl) + files() + certificates() + elections()
             + carelessClients(etcdctl) + archive() + damage()
     }
 
@@ -98,6 +100,16 @@ extension Examination {
         return [
             .warning(name, "has a slow disk: \(delay)", next: "iostat -x 1 5  # on the machine of \(name)")
         ]
+    }
+
+    private func overload(_ etcdctl: SuggestedCommand) -> [Finding] {
+        guard let share = metrics.value("etcd_disk_writes_slowed_ratio"), share > Self.slowedShareMax else {
+            return []
+        }
+        let text =
+            "gets more writes than its disk and processors can sustain, and has slowed them down for "
+            + "\(Int(min(share, 1) * 100)) % of the last minute"
+        return [.warning(name, text, next: etcdctl("top", at: endpoint))]
     }
 
     private func files() -> [Finding] {

@@ -27,8 +27,11 @@ extension BulkLoad {
             guard let bucket = Bucket(name: reader.bucket) else {
                 throw .unknownBucket(path: path, name: reader.bucket)
             }
-            let (key, value) = reader.withRecord { key, value in (copy(of: key), copy(of: value)) }
-            do throws(BackendError) { try add(bucket, key: key, value: value) } catch {
+            do throws(BackendError) {
+                try reader.withRecord { key, value throws(BackendError) in
+                    try add(bucket, key: key, value: value)
+                }
+            } catch {
                 throw .backend(error)
             }
         }
@@ -51,11 +54,6 @@ extension ReceivedState {
             throw .state(error)
         }
     }
-}
-
-private func copy(of bytes: borrowing RawSpan) -> [UInt8] {
-    // The buffer does not leave the closure; Array copies it.
-    unsafe bytes.withUnsafeBytes { unsafe [UInt8]($0) }
 }
 
 extension SnapshotLoadError: CustomStringConvertible {

@@ -101,12 +101,10 @@ struct LoopSetup: Sendable {
             context.observeHandling = { timed[$0.rawValue]?.observe($1) }
         }
         if let healing { context.isHealing = { healing.isUnderWay } }
-        context.entryPause = { [keyspace = store.keyspace] bytes in
-            let lag = keyspace.unflushedBytes
-            // Most entries need no lock.
-            guard lag >= DiskPacer.laggingBytes else { return .zero }
+        context.entryPause = { [keyspace = store.keyspace] bytes, isLarge in
+            let lane = WriteThrottle.Lane(loop: index, of: loopCount, isLarge: isLarge)
             return SharedPacer.system.withTime {
-                $0.pause(afterProposing: bytes, loop: index, of: loopCount, unflushedBytes: lag, at: $1)
+                $0.pause(afterProposing: bytes, in: lane, unflushedBytes: keyspace.unflushedBytes, at: $1)
             }
         }
         context.spoolSpace = spool

@@ -32,6 +32,7 @@ extension Cluster {
                 applied == last,
                 "member \(member.place) is at \(applied.rawValue) of \(last?.rawValue ?? 0) after the calm")
             member.compare(running)
+            member.checkNothingPilesUp(running)
             running.replica.checkInvariants()
             service.checkRest(of: member, running)
         }

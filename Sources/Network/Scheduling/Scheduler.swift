@@ -30,6 +30,10 @@ package final class Scheduler {
     package var isLogPaused = false {
         didSet { if oldValue, !isLogPaused { review(.log) } }
     }
+    /// The same for the entries without a cost.
+    package var areSmallEntriesPaused = false {
+        didSet { if oldValue, !areSmallEntriesPaused { review(.log) } }
+    }
     private var queues = Scheduler.queued.map { _ in FairQueue<Entry>() }
     /// A bit for each queue in which a task may be able to go on.
     private var due = 0
@@ -128,7 +132,8 @@ package final class Scheduler {
         switch resource {
         case .log:
             reservations[.log] < limits.proposalsMax
-                && (amount == 0 || held[.log] < limits.proposedCostMax && !isLogPaused)
+                && (amount == 0
+                    ? !areSmallEntriesPaused : held[.log] < limits.proposedCostMax && !isLogPaused)
         case .largeRequests: held[resource] == 0 || held[resource] + amount <= limits.budgetBytes / 2
         case .worker: reservations[.worker] == 0
         case .answers, .shortAnswers, .smallEvents, .time, .smallRequests, .earlyBytes, .waitingRequests: true

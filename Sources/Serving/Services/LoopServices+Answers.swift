@@ -112,7 +112,8 @@ extension LoopServices {
     ///
     /// True when watchers or tasks have more to do: another pass must follow without sleeping.
     @discardableResult package func endOfPass() -> Bool {
-        if requests.scheduler.isLogPaused { requests.pace() }
+        if requests.scheduler.isLogPaused { requests.pace(isLarge: true) }
+        if requests.scheduler.areSmallEntriesPaused { requests.pace(isLarge: false) }
         responder.clients.endOfPass(clock: context.clock)
         if watches.watchers.haveWork {
             responder.refreshTerm()

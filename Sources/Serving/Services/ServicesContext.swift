@@ -69,9 +69,9 @@ package struct ServicesContext: Sendable {
     package var clock: @Sendable () -> MonotonicTime
     /// Told of each call that ends and how long it took.
     package var observeHandling: (@Sendable (Method, Duration) -> Void)?
-    /// Told the size of each large entry that this event loop proposes, or 0. Returns how long the next one
-    /// has to wait for the disk.
-    package var entryPause: @Sendable (_ proposedBytes: Int) -> Duration = { _ in .zero }
+    /// Told the bytes of the large or of the small entries that this event loop has proposed, or 0. Returns
+    /// how long the next one of that kind has to wait for the work in the background.
+    package var entryPause: @Sendable (_ proposedBytes: Int, _ isLarge: Bool) -> Duration = { _, _ in .zero }
     /// Without it, compactions wait for slow clients as they do when it is full.
     package var spoolSpace: (any SpoolSpace)?
     package var log: CallLog?

@@ -133,6 +133,7 @@ import CPlatform
             unsafe add(edits.removeFirst())
         }
         unsafe bound = arena.copy(block.bound)
+        try unsafe tree.verifyPages(of: block)
         try unsafe tree.delete(bound)
     }
 
@@ -141,6 +142,7 @@ import CPlatform
         unsafe records.insert(contentsOf: (0..<block.count).map { unsafe copy(block[$0]) }, at: 0)
         let key = unsafe floor
         unsafe floor = arena.copy(block.floor)
+        try unsafe tree.verifyPages(of: block)
         try unsafe tree.delete(key)
     }
 

@@ -46,6 +46,17 @@ package struct BulkLoad: ~Copyable {
         try edited(key.count + value.count)
     }
 
+    /// The same for bytes that lie elsewhere. A record of bucket `key` needs no allocation of its own.
+    package mutating func add(
+        _ bucket: Bucket, key: borrowing RawSpan, value: borrowing RawSpan
+    ) throws(BackendError) {
+        // The bytes are copied before the spans end.
+        let (key, value) = unsafe (key.withUnsafeBytes { unsafe $0 }, value.withUnsafeBytes { unsafe $0 })
+        guard bucket == .key else { return try unsafe add(bucket, key: Array(key), value: Array(value)) }
+        unsafe edits.put(key, copying: value)
+        try edited(key.count + value.count)
+    }
+
     /// Adds all records of a view.
     mutating func add(contentsOf source: borrowing ReadTransaction) throws(BackendError) {
         for bucket in Bucket.allCases {

@@ -17,7 +17,8 @@ import CPlatform
     private var index = 0
     /// `find` verifies only its record, which is cheaper than the head of the block.
     private var isHeadVerified = false
-    private var readAhead = ReadAhead()
+    /// A walk that goes on in another transaction takes this along.
+    var readAhead = ReadAhead()
 
     /// A cursor of a read transaction, standing nowhere.
     package init(_ transaction: borrowing ReadTransaction, _ bucket: Bucket) throws(BackendError) {

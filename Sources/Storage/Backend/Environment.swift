@@ -27,6 +27,9 @@ package final class Environment: Sendable {
     private let lock: ProcessLock?
     private let current: Mutex<Generation>
     let watch: DamageWatch
+    package let holds = RecordHolds()
+    /// What the opening has found, until it is taken.
+    private let indexFile = Mutex<IndexFile?>(nil)
     private let isWriting = Atomic(false)
     private let fileBytes = Atomic(0)
     private let usedBytes = Atomic(0)
@@ -48,12 +51,16 @@ package final class Environment: Sendable {
         let lock = if let lock { lock } else { try ProcessLock(database: path) }
         self.lock = lock
         try removeLeftovers(of: path)
-        let size = try FileCheck.check(path: path)
+        let saved = IndexFile.read(beside: path)
+        let size = try FileCheck.check(path: path, readsBlocks: saved == nil)
         let watch = DamageWatch(path: path)
         self.watch = watch
         current = Mutex(try Environment.openGeneration(path, lock, watch, options, fileSize: size))
+        indexFile.withLock { $0 = saved }
         measure(generation)
     }
+
+    func takeIndexFile() -> IndexFile? { indexFile.withLock { $0.take() } }
 
     /// Opens an existing database to look at it: nothing is written, no claim is taken.
     ///
@@ -211,11 +218,12 @@ package final class Environment: Sendable {
     /// Rewrites the database without its free pages and goes on with the new file, which has the same format.
     ///
     /// Flush thread only, no write transaction open: commits wait for the copy; readers do not, each stays on
-    /// the file it began on until it ends. After an error the old file is in use.
+    /// the file it began on until it ends, and `HeldRecords` go on in the new one. After an error the old
+    /// file is in use.
     package func defragment() throws(BackendError) {
         beginWriting()
         defer { endWriting() }
-        try succeed(with: format == .plain ? compacted() : rewritten()) { exchange in exchange() }
+        try succeed(with: format == .plain ? compacted() : rewritten(), hasSameRecords: true) { $0() }
     }
 
     /// A new file in the newest format with the records of the last commit, each verified on its way.
@@ -235,15 +243,16 @@ package final class Environment: Sendable {
     ) throws(BackendError) {
         beginWriting()
         defer { endWriting() }
-        try succeed(with: successor, swap: swap)
+        try succeed(with: successor, hasSameRecords: false, swap: swap)
     }
 
     private func succeed(
-        with successor: consuming Successor, swap: (_ exchange: () -> Void) -> Void
+        with successor: consuming Successor, hasSameRecords: Bool, swap: (_ exchange: () -> Void) -> Void
     ) throws(BackendError) {
         let (old, new) = (generation, successor.generation)
         try successor.place(over: path)
-        swap { current.withLock { $0 = new } }
+        func exchange() { current.withLock { $0 = new } }
+        swap { hasSameRecords ? exchange() : holds.leave(old, by: exchange) }
         MapFaults.follow(new)
         old.retire()
         recountDue.store(0, ordering: .relaxed)

@@ -31,6 +31,10 @@ import Glibc
     var leafDepth = 0
     /// A bucket holds no buckets. A file that nests them could exhaust the stack.
     private var isInBucket = false
+    /// Without this the overflow pages of bucket `key` are claimed, but not read. `Tree.verifyPages` then
+    /// checks them before LMDB relies on their headers.
+    private var readsBlocks = true
+    private var isInBlocks = false
     /// Of that tree, too: the last key met, and the least the next one may be (its branch's).
     var previousKey: Range<Int>?
     var leastKey: Range<Int>?
@@ -47,7 +51,8 @@ import Glibc
 
     /// The size of the file; 0 when it does not exist or is empty (LMDB then makes a new database).
     package static func check(
-        path: String, threads: Int = min(Int(platform_processor_count()), threadsMax)
+        path: String, readsBlocks: Bool = true,
+        threads: Int = min(Int(platform_processor_count()), threadsMax)
     ) throws(BackendError) -> Int {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         if descriptor < 0, errno == ENOENT { return 0 }
@@ -65,6 +70,9 @@ import Glibc
         defer { unsafe munmap(map, size) }
         let bytes = unsafe UnsafeRawBufferPointer(start: map, count: size)
         var check = unsafe FileCheck(path: path, bytes: bytes, threads: threads)
+        check.readsBlocks = readsBlocks
+        // The kernel would read the blocks around each leaf. Without the advice the result is the same.
+        if !readsBlocks { _ = unsafe madvise(map, size, MADV_RANDOM) }
         try check.run()
         return size
     }
@@ -222,7 +230,9 @@ import Glibc
         else { throw .corrupted(path: path, offset: node) }
         (previousKey, leastKey) = (key, nil)
         var content = data
-        if flags & 1 != 0 {
+        if flags & 1 != 0, isInBlocks, !readsBlocks {
+            try claimBlock(at: load(data, as: UInt64.self), size: size, node: node)
+        } else if flags & 1 != 0 {
             let start = try locate(load(data, as: UInt64.self))
             let count = Int(load(start + 12, as: UInt32.self))
             guard load(start + 10, as: UInt16.self) == FileCheck.overflow, count >= 1,
@@ -237,10 +247,21 @@ import Glibc
         } else if flags & 2 != 0 {
             guard size == 48, !isInBucket else { throw .corrupted(path: path, offset: node) }
             isInBucket = true
+            isInBlocks = unsafe bytes[key].elementsEqual(Bucket.key.name.utf8)
             try walk(database: data)
-            isInBucket = false
+            (isInBucket, isInBlocks) = (false, false)
         }
         if isInFreeList { try walkFreePages(content, size: size) }
+    }
+
+    /// Notes the pages that a block of this size has.
+    private mutating func claimBlock(at first: UInt64, size: Int, node: Int) throws(BackendError) {
+        guard first < UInt64(pages) else { throw .corrupted(path: path, offset: node) }
+        let end = Int(first) + (16 + size + pageSize - 1) / pageSize
+        guard unsafe end * pageSize <= bytes.count else {
+            throw unsafe .truncated(path: path, needed: end * pageSize, size: bytes.count)
+        }
+        for page in Int(first)..<end { try claim(UInt64(page)) }
     }
 
     /// Whether one key, each given by its place in the file, is less than the other; nil is before all.

@@ -4,7 +4,7 @@ import Synchronization
 /// A fixed view of every bucket as of one commit; ends with its lifetime.
 ///
 /// It may be used from any one thread at a time. While it lives, pages its view needs are not reused, so
-/// the file may grow: keep it short, or bounded. What it returns is verified (`Cursor`).
+/// the file may grow: keep it short, or use a `DatabaseImage`. What it returns is verified.
 @safe package struct ReadTransaction: ~Copyable {
     let generation: Generation
     let handle: ReaderHandle

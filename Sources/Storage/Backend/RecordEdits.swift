@@ -17,6 +17,10 @@
         unsafe edits.append(Edit(key: arena.copy(key), value: value))
     }
 
+    mutating func put(_ key: UnsafeRawBufferPointer, copying value: UnsafeRawBufferPointer) {
+        unsafe put(key, borrowing: arena.copy(value))
+    }
+
     package mutating func put(_ key: [UInt8], _ value: [UInt8]) {
         let value = unsafe value.withUnsafeBytes { unsafe arena.copy($0) }
         unsafe key.withUnsafeBytes { unsafe put($0, borrowing: value) }

@@ -9,7 +9,7 @@ extension Environment {
         for bucket in Bucket.allCases where bucket != .key {
             guard goesOn(try sizeOfRecords(in: bucket)) else { return false }
         }
-        guard let end = try lastKey() else { return true }
+        guard let end = try read().lastRevisionKey() else { return true }
         var place: [UInt8]? = [0]
         while let start = place {
             let portion = try verify(from: start, through: end)
@@ -26,12 +26,6 @@ extension Environment {
             return true
         }
         return size
-    }
-
-    private func lastKey() throws(BackendError) -> [UInt8]? {
-        let transaction = try read()
-        var cursor = try Cursor(transaction, .key)
-        return try unsafe cursor.last().map { unsafe Array($0.key) }
     }
 
     /// Reads one portion. Returns its bytes, and the key with which the next one begins.

@@ -70,6 +70,24 @@ import CLMDB
         return unsafe UnsafeMutableRawBufferPointer(start: value.mv_data, count: size)
     }
 
+    /// Throws if a block has overflow pages whose header is wrong. LMDB frees as many pages as that says when
+    /// the block is removed, and a start with an `IndexFile` has not read it.
+    func verifyPages(of block: Block) throws(BackendError) {
+        var statistics = MDB_stat()
+        try generation.check("mdb_env_stat", unsafe mdb_env_stat(generation.environment, &statistics))
+        let (pageSize, headerSize, overflowFlag) = (Int(statistics.ms_psize), 16, UInt16(4))
+        // A page that this transaction has written is not in the map. In a leaf no value follows the header.
+        guard let start = unsafe block.bytes.baseAddress,
+            let offset = generation.offset(of: UInt(bitPattern: start)), offset % pageSize == headerSize
+        else { return }
+        let header = unsafe UnsafeRawBufferPointer(start: start - headerSize, count: headerSize)
+        let count = unsafe (headerSize + block.bytes.count + pageSize - 1) / pageSize
+        guard unsafe header.number(at: 0, Int.self) == offset / pageSize,
+            unsafe header.number(at: 10, UInt16.self) == overflowFlag,
+            unsafe header.number(at: 12, UInt32.self) == count
+        else { throw unsafe generation.damage(at: header.baseAddress) }
+    }
+
     /// Removes a node that was just found.
     func delete(_ key: UnsafeRawBufferPointer) throws(BackendError) {
         var key = unsafe MDB_val(key)

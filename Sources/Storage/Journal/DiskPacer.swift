@@ -18,7 +18,7 @@ package struct DiskPacer: Sendable {
         case routine = 0.1
         /// Other work of this member waits.
         case pressing = 0.5
-        /// Another member waits, which the cluster may need for its majority.
+        /// An operator waits, or another member, which the cluster may need for its majority.
         case awaited = 1
     }
 
@@ -53,6 +53,16 @@ package struct DiskPacer: Sendable {
     /// The bytes that may lie in the cache of the drive, for which the next sync of the log would wait.
     private static let backlogMax = 1 << 20
 
+    /// The bytes of the log from which work that they wait for may take a whole core. Below, its share is in
+    /// proportion.
+    private static let fullSpeedBytes = Double(160 << 20)
+    /// With more steps of freeing left than two segments have, they keep pace with the log.
+    private static let freeingStepsMax = 128
+
+    package var snapshots = SnapshotBacklog()
+    package var throttle = WriteThrottle()
+    /// The bytes a second of the log in the last window.
+    private var logRate = 0.0
     /// The bytes a second for all other work; nil while the disk has time left.
     private(set) var rate: Double?
     /// The time of a sync of the log without other work.
@@ -63,9 +73,8 @@ package struct DiskPacer: Sendable {
     private var backlog = 0
     /// When the other work so far has had its time of the disk.
     private var diskDue = Duration.zero
-    /// The same for the limit that each work has of its own, and for the large entries of each event loop.
+    /// The same for the limit that each work has of its own.
     private var workDue: [Work: Duration] = [:]
-    private var entriesDue: [Int: Duration] = [:]
     /// The records that the last transaction of the database has written.
     private var flushedRecords = 0
 
@@ -96,11 +105,17 @@ package struct DiskPacer: Sendable {
     }
 
     /// The pause after a step of writing a file. `Disk.writeBack` has counted its bytes.
+    ///
+    /// `logBytes` were written to the log since the file was begun. They are its backlog, and raise its share
+    /// of a core above that of its urgency.
     package mutating func pause(
-        of work: Work, _ urgency: Urgency, processorTime: Duration = .zero, at now: Duration
+        of work: Work, _ urgency: Urgency, logBytes: Int = 0, processorTime: Duration = .zero,
+        at now: Duration
     ) -> Duration {
-        if urgency == .awaited { workDue[work] = now - processorTime }
-        return pause(of: work, cost: 0, lasting: processorTime / urgency.rawValue, at: now)
+        let behind = max(logBytes, work == .snapshot ? snapshots.size(at: now) : 0)
+        let share = min(max(urgency.rawValue, Double(behind) / Self.fullSpeedBytes), 1)
+        if share == 1 { workDue[work] = now - processorTime }
+        return pause(of: work, cost: 0, lasting: processorTime / share, at: now)
     }
 
     /// The scrubber reads 4 MiB a second at most, which takes up to 2 % of a core.
@@ -110,9 +125,12 @@ package struct DiskPacer: Sendable {
 
     /// The pause after a MiB of a removed file was freed. A disk that discards freed blocks does so at a
     /// later commit, when it is too late to slow down, so there are at most 100 steps a second. There are
-    /// more if those that are left would not be done in ten seconds.
+    /// more if those that are left would not be done in ten seconds, or fall behind the log.
     mutating func pauseAfterFreeing(stepsLeft: Int, at now: Duration) -> Duration {
-        let longest = Duration.seconds(10) / max(stepsLeft, 1)
+        var longest = Duration.seconds(10) / max(stepsLeft, 1)
+        if stepsLeft > Self.freeingStepsMax, logRate > 0 {
+            longest = min(longest, .seconds(Double(1 << 20) / (Self.workPerLogByte * logRate)))
+        }
         let time = min(.milliseconds(10), longest)
         return min(pause(of: .freeing, cost: Self.requestCost, lasting: time, at: now), longest)
     }
@@ -135,21 +153,12 @@ package struct DiskPacer: Sendable {
         return pause(of: .compaction, cost: cost, lasting: .zero, at: now)
     }
 
-    /// The unflushed bytes from which large entries wait. Otherwise the transactions of the database grow
-    /// until every sync of the log, and then the apply thread, waits for them.
-    package static let laggingBytes = 16 << 20
-
-    /// How long the large entries of one of several event loops wait after it has proposed so many bytes.
-    /// Their rate falls from 64 to 4 MiB a second as the lag grows, and so finds that of the database.
+    /// How long the entries of a lane wait after it has proposed so many bytes.
     package mutating func pause(
-        afterProposing bytes: Int, loop: Int, of loopCount: Int, unflushedBytes: Int, at now: Duration
+        afterProposing bytes: Int, in lane: WriteThrottle.Lane, unflushedBytes: Int, at now: Duration
     ) -> Duration {
-        let lag = Double(unflushedBytes) / Double(Self.laggingBytes)
-        guard lag >= 1 else { return .zero }
-        let time = Duration.seconds(bytes * loopCount) / (64 << 20) * min(lag * lag, 16)
-        let due = max(entriesDue[loop] ?? now, now - Self.creditMax) + time
-        entriesDue[loop] = due
-        return max(due - now, .zero)
+        let behind = WriteThrottle.Backlog(unflushed: unflushedBytes, snapshots: snapshots.size(at: now))
+        return throttle.pause(afterProposing: bytes, in: lane, behind, at: now)
     }
 
     /// `cost` is in bytes, and `time` is the least that the step and its pause take together.
@@ -180,7 +189,8 @@ package struct DiskPacer: Sendable {
     private mutating func judge(seconds: Double) {
         let time = window.syncTime / max(window.syncCount, 1)
         let usual = usualSyncTime ?? time
-        let floor = Self.rates.lowerBound + Self.workPerLogByte * Double(window.logBytes) / seconds
+        logRate = Double(window.logBytes) / seconds
+        let floor = Self.rates.lowerBound + Self.workPerLogByte * logRate
         let isSlow = window.hasWork && time > usual * 2 + Self.tolerance
         if isSlow {
             rate = max(floor, min(rate ?? .infinity, Double(window.otherBytes) / seconds) / 2)

@@ -25,6 +25,7 @@ package final class SharedPacer: Sendable {
 package struct PacedWork {
     private let work: DiskPacer.Work
     private var used = Self.processorTime
+    private let loggedBefore = SharedPacer.system.with { $0.snapshots.loggedBytes }
 
     package init(_ work: DiskPacer.Work) { self.work = work }
 
@@ -32,7 +33,10 @@ package struct PacedWork {
     package mutating func pause(_ urgency: DiskPacer.Urgency) -> Duration {
         let step = Self.processorTime - used
         used += step
-        return SharedPacer.system.withTime { $0.pause(of: work, urgency, processorTime: step, at: $1) }
+        return SharedPacer.system.withTime { pacer, now in
+            let logBytes = pacer.snapshots.loggedBytes - loggedBefore
+            return pacer.pause(of: work, urgency, logBytes: logBytes, processorTime: step, at: now)
+        }
     }
 
     private static var processorTime: Duration {

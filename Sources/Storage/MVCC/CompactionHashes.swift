@@ -1,3 +1,4 @@
+import Backend
 import Synchronization
 
 /// What a hash needs of a record that a compaction has deleted: 24 bytes.
@@ -113,12 +114,13 @@ extension Keyspace {
 
     /// A view of the database, and what `look` finds at the same moment. No compaction is within a slice
     /// then, and the database is not replaced between the two.
-    private func viewInTurn(_ look: () -> Void) throws(MVCCError) -> View {
+    private func viewInTurn(_ look: () -> Void) throws(MVCCError) -> LongView {
+        let records = HeldRecords(of: environment)
         writerLock.lock()
         defer { writerLock.unlock() }
-        return try lock.read { () throws(MVCCError) -> View in
+        return try lock.read { () throws(MVCCError) -> LongView in
             look()
-            return try View(self)
+            return try LongView(self, records)
         }
     }
 }

@@ -25,6 +25,8 @@ struct CompactionScan {
     private var run: ArraySlice<SupersededRecords.Item> = []
     /// The records that were found and that no flush has deleted yet.
     private(set) var doomed: [RevisionKey] = []
+    /// The lowest and the highest of them.
+    private var bounds: (first: RevisionKey, last: RevisionKey)?
     /// The pages of the database that they lie on.
     var pages = PageCount()
     /// On the monotonic clock.
@@ -38,6 +40,9 @@ struct CompactionScan {
 
     /// True when the compaction has found every record that it deletes.
     var isAtEnd: Bool { due.isEmpty && run.isEmpty }
+
+    /// Nil while no record is found.
+    var doomedKeys: RecordHolds.Keys? { bounds.map { ($0.first.storedBytes, $0.last.storedBytes) } }
 
     /// True when the compaction goes on only after a flush.
     func isFull(pagesMax: Int) -> Bool {
@@ -69,14 +74,19 @@ struct CompactionScan {
 
     /// Gives the next `count` records to the next flush.
     mutating func doom(_ count: Int) {
-        doomed += run.prefix(count).lazy.map(\.key)
+        let items = run.prefix(count)
+        guard var first = items.first?.key, var last = items.last?.key else { return }
+        if let bounds, bounds.first.revision < first.revision { first = bounds.first }
+        if let bounds, bounds.last.revision > last.revision { last = bounds.last }
+        bounds = (first, last)
+        doomed += items.lazy.map(\.key)
         run = run.dropFirst(count)
     }
 
     /// Has to be called when a flush has deleted what was found.
     mutating func flushed() {
         doomed.removeAll(keepingCapacity: true)
-        pages = PageCount()
+        (bounds, pages) = (nil, PageCount())
     }
 
     /// Deletes what was found; the last time it also notes that the compaction is finished.
@@ -98,26 +108,58 @@ extension Flusher {
         guard let compaction = compactions.first, mayDelete(compaction) else { return }
         let began = clock()
         if scan == nil { scan = begin(compaction) }
-        guard var scan, !scan.isFull(pagesMax: compactionPagesMax) else { return }
-        let items = scan.next(compactionBatch)
-        let (keys, count) = try look(at: items, within: &scan.pages)
-        prune(keys, through: compaction.revision, &report)
+        guard scan?.isFull(pagesMax: compactionPagesMax) == false, !isHeldBack else { return }
+        try slice(of: compactionBatch, pagesMax: compactionPagesMax, since: began, &report)
+    }
+
+    /// Under heavy load, finds two records for each that the next transaction writes, whatever the pauses
+    /// between slices are, and four if a later compaction waits already. So a compaction takes at most half
+    /// of the time in which its records were written. One that cannot makes the flushes longer, which slows
+    /// the writes down.
+    ///
+    /// Records that have piled up only once do not count, because they would make one large transaction.
+    mutating func keepPace(_ report: inout FlushReport) throws(BackendError) {
+        guard keyspace.unflushedBytes >= Limits.flushWorthwhileBytes,
+            let compaction = scan?.compaction, mayDelete(compaction)
+        else { return }
+        let wanted = min(keyspace.unflushedRecordCount, 2 * lastRecordCount) * (compactions.count > 1 ? 4 : 2)
+        while scan?.isAtEnd == false, let found = scan?.doomed.count, found < wanted,
+            let pages = scan?.pages.count, pages < Limits.compactionPagesMax, !isHeldBack
+        {
+            let count = min(compactionBatch, wanted - found)
+            try slice(of: count, pagesMax: Limits.compactionPagesMax, since: clock(), &report)
+        }
+    }
+
+    private mutating func slice(
+        of countMax: Int, pagesMax: Int, since began: Int64, _ report: inout FlushReport
+    ) throws(BackendError) {
+        // It is taken out, so that its arrays are not copied.
+        guard var scan = scan.take() else { return }
+        defer { self.scan = scan }
+        let items = scan.next(countMax)
+        let (keys, count) = try look(at: items, within: &scan.pages, pagesMax: pagesMax)
+        prune(keys, through: scan.compaction.revision, &report)
         scan.doom(count)
         report.sliceShare = Double(count) / Double(compactionBatch)
-        self.scan = scan
-        report.compactionTime = clock() - began
+        report.compactionTime = (report.compactionTime ?? 0) + clock() - began
     }
 
-    /// The records that the next transaction deletes.
-    var dueDeletions: CompactionScan? {
+    /// Returns the records that the next transaction deletes. `RecordHolds.endDeleting` has to follow it.
+    func beginDeletions() -> CompactionScan? {
         // This is checked again, because a watch may have fallen behind since the slice.
         guard let scan, scan.isAtEnd || !scan.doomed.isEmpty, mayDelete(scan.compaction) else { return nil }
-        return scan
+        guard let keys = scan.doomedKeys else { return scan }
+        return keyspace.environment.holds.beginDeleting(keys) ? scan : nil
     }
 
-    /// Whether nobody needs the records that the compaction would delete.
+    /// Whether a long walk has still to read records that were found. No more are looked for then, because
+    /// they are deleted together.
+    var isHeldBack: Bool { scan?.doomedKeys.map { keyspace.environment.holds.holdsBack($0) } ?? false }
+
+    /// Whether no read, hash or watch needs the revisions that the compaction would delete.
     func mayDelete(_ compaction: Compaction) -> Bool {
-        !isHeld && keyspace.needed.allowsCompaction(at: compaction.revision, now: clock())
+        keyspace.needed.allowsCompaction(at: compaction.revision, now: clock())
     }
 
     /// The deletions have become durable.
@@ -147,8 +189,10 @@ extension Flusher {
     }
 
     /// Reads the keys of the records, and notes the records for the hashes before they are deleted.
-    /// It stops at `compactionPagesMax`; `count` says how many of the items it has read.
-    private func look(at items: ArraySlice<SupersededRecords.Item>, within pages: inout PageCount)
+    /// It stops at `pagesMax`; `count` says how many of the items it has read.
+    private func look(
+        at items: ArraySlice<SupersededRecords.Item>, within pages: inout PageCount, pagesMax: Int
+    )
         throws(BackendError) -> (keys: [[UInt8]], count: Int)
     {
         let transaction = try keyspace.environment.read(.vital)
@@ -157,7 +201,7 @@ extension Flusher {
         keys.reserveCapacity(items.count)
         var deleted: [DeletedRecord] = []
         var count = 0
-        for item in items where pages.count < compactionPagesMax {
+        for item in items where pages.count < pagesMax {
             if count % Limits.yieldRecords == 0 { platform_thread_yield() }
             count += 1
             let key = item.key

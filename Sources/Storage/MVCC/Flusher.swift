@@ -48,6 +48,8 @@ package struct Flusher: ~Copyable {
     /// The pages from which the next transaction may delete records. Each is written again, and a sync of the
     /// log waits meanwhile. A member asks the pacer of its disk for this number.
     package var compactionPagesMax = 32
+    /// The records that the last transaction has written.
+    private(set) var lastRecordCount = 0
 
     /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
     /// records that a slice may find. `clock` gives the time of `NeededRevisions`; without one no pin lapses.
@@ -65,8 +67,8 @@ package struct Flusher: ~Copyable {
         }
     }
 
-    /// Does one slice of compaction, then writes everything that was enqueued, and deletes the records
-    /// that were found, in one durable transaction.
+    /// Does one slice of compaction, or as many as keep it ahead of the writes. Then it writes everything
+    /// that was enqueued, and deletes the records that were found, in one durable transaction.
     ///
     /// After an error nothing of the batch is lost and nothing of it is in the database; the next
     /// flush tries again. (`full` may pass, for example after files were removed; what to do about other
@@ -82,6 +84,7 @@ package struct Flusher: ~Copyable {
         startOverIfReplaced()
         do throws(BackendError) {
             try lookForDeletions(&report)
+            try keepPace(&report)
             try write(&report)
         } catch {
             throw .backend(error)
@@ -111,12 +114,10 @@ package struct Flusher: ~Copyable {
         // This holds also while the compaction has to wait, or a thread that waits for more writes might wait
         // for ever.
         report.hasMore = !compactions.isEmpty
+        guard let scan else { return }
         report.isFlushDue =
-            scan.map { $0.isFull(pagesMax: compactionPagesMax) && mayDelete($0.compaction) } ?? false
+            !isHeldBack && scan.isFull(pagesMax: compactionPagesMax) && mayDelete(scan.compaction)
     }
-
-    /// True while compactions wait for the end of a dump, see `Keyspace.beginDump`.
-    var isHeld: Bool { keyspace.isWaitingForDumps }
 
     /// Rewrites the database file without its free pages (`Environment.defragment`). Flush thread;
     /// applies go on until the tail is full, reads go on. With `finishesCompactions` it first deletes what
@@ -148,9 +149,10 @@ package struct Flusher: ~Copyable {
             }
             return pending
         }
-        let deletions = dueDeletions
+        let deletions = beginDeletions()
+        defer { keyspace.environment.holds.endDeleting() }
         if work.through == nil, deletions == nil { return }
-        let (began, size) = (clock(), keyspace.environment.sizeOnDisk)
+        let began = clock()
         do throws(BackendError) {
             try write(work, deletions, &report)
         } catch {
@@ -159,11 +161,8 @@ package struct Flusher: ~Copyable {
         }
         report.writeTime = clock() - began
         if let through = work.through { flushed(work, through: through, report) }
-        guard let deletions else { return }
-        // Writes would have made the file grow in any case.
-        let growth = max(0, keyspace.environment.sizeOnDisk - size - report.bytes)
-        keyspace.dumps.withLock { $0.growth += growth }
-        deleted(deletions, &report)
+        lastRecordCount = report.records
+        if let deletions { deleted(deletions, &report) }
     }
 
     /// The transaction of one flush.

@@ -89,12 +89,13 @@ extension Keyspace {
         if revision > 0, let hash = try compactionHash(at: revision) { return hash }
         var begun: (revision: Int64, compacted: Int64, index: KeyIndex, blank: Int64?)? = nil
         var hold: NeededRevisions.Ticket?
-        let view = try lock.read { () throws(MVCCError) -> View in
+        let records = HeldRecords(of: environment)
+        let view = try lock.read { () throws(MVCCError) -> LongView in
             let (current, compacted) = (currentRevision, compactedRevision)
             if revision > 0, revision < compacted { throw .compacted(compacted) }
             if revision > current { throw .futureRevision }
             let revision = revision > 0 ? revision : current
-            let view = try View(self)
+            let view = try LongView(self, records)
             hold = needed.hold(revision)
             begun = (revision, compacted, index, blankRevision)
             return view
@@ -116,13 +117,13 @@ extension Keyspace {
     /// Feeds the records that `rule` includes. `deleted` are, in order, those of them that are gone since;
     /// some of these may still show in `view`. The rule's revision must be held.
     func hash(
-        _ view: consuming View, _ index: KeyIndex, _ rule: HashRule, with deleted: [DeletedRecord]
+        _ view: LongView, _ index: KeyIndex, _ rule: HashRule, with deleted: [DeletedRecord]
     ) throws(MVCCError) -> KeyspaceHash {
         var hash = KeyHash(rule)
         var deleted = deleted[...]
         var damage: MVCCError? = nil
         let blank = lock.read { blankRevision }
-        try log(view, from: Revision(main: 0), through: rule.revision) { revision, isTombstone, record in
+        try view.forEach(through: rule.revision) { revision, isTombstone, record in
             while let first = deleted.first, first.revision < revision {
                 hash.feed(first)
                 deleted.removeFirst()
@@ -158,10 +159,10 @@ extension Keyspace {
     package func hash() throws(MVCCError) -> UInt32 {
         var value: UInt32 = 0
         do throws(BackendError) {
-            let transaction = try environment.read()
+            let image = try DatabaseImage(of: environment)
             for bucket in Bucket.allCases {
                 value = crc32c(value, Array(bucket.name.utf8))
-                try transaction.forEach(bucket) { key, record in
+                try image.forEach(bucket) { key, record in
                     // The buffers do not leave the closures.
                     let key = unsafe key.withUnsafeBytes { unsafe [UInt8]($0) }
                     if bucket == .meta, MetaKey.unhashed.contains(key) { return true }

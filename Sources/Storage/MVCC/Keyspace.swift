@@ -32,20 +32,24 @@ package final class Keyspace: @unchecked Sendable {
     private let compacted = Atomic<Int64>(-1)
     let unflushed = Atomic(0)
     let unflushedRecords = Atomic(0)
-    let dumps = Mutex(Dumps())
     let audience = WatchAudience()
     let room = Gate()
 
-    /// Opens the keys of `environment`, reading every record once (`LoadedKeys`).
+    /// Opens the keys of `environment`, reading every record once (`LoadedKeys`) unless the index was saved.
     ///
     /// The next flushes continue a compaction that was not finished.
     package init(
         environment: Environment, progress: @escaping LoadProgress.Report = { _, _ in }
     ) throws(MVCCError) {
         self.environment = environment
-        let keys = try environment.readingAhead { () throws(MVCCError) in
-            try LoadedKeys(
-                reading: { () throws(BackendError) in try environment.read() }, progress: progress)
+        let keys: LoadedKeys
+        if let saved = try LoadedKeys(savedIn: environment) {
+            keys = saved
+        } else {
+            keys = try environment.readingAhead { () throws(MVCCError) in
+                try LoadedKeys(
+                    reading: { () throws(BackendError) in try environment.read() }, progress: progress)
+            }
         }
         index = keys.index
         take(keys)

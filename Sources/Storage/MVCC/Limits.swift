@@ -11,14 +11,14 @@ enum Limits {
     static let compactionRunMax = 1 << 18
     /// Found records from which a compaction waits for a flush: those of 100 ms at the pace of etcd.
     static let compactionDoomedMax = 10_000
+    /// Pages at which a transaction stops deleting, even if the compaction is behind the writes: 40 MiB.
+    static let compactionPagesMax = 10_000
     /// Keys the index prunes under one hold of the write lock: some 100 us.
     static let pruneKeysMax = 128
     /// Records after which the flush thread lets others run: some 100 us.
     static let yieldRecords = 128
     /// The same for the comparisons of a sort.
     static let yieldComparisons = 1 << 15
-    /// Bytes by which compactions may let the file of a small database grow while a dump reads it.
-    static let growthBesideDumpsMin = 64 << 20
     /// Keys that a deletion selects at a time, and the bytes of their records.
     static let deletionPortion = (keys: 4096, bytes: 4 << 20)
     /// Keys that it deletes under one hold of the write lock: some 50 us.
@@ -37,6 +37,9 @@ enum Limits {
     static let loadSpans = 64
     /// Parts that may be sorted and wait for the thread that builds the index: 8 MiB.
     static let sortedPartsMax = 16
+    /// A stop saves the index of a database that has so many bytes in use, and so many for each record. The
+    /// start of another reads little, or spends its time on the keys in any case.
+    static let savedIndex = (databaseSize: 128 << 20, recordSize: 2048)
     /// Hashes of finished compactions kept for HashKV.
     static let compactionHashesMax = 10
     /// Deleted records noted for them, all together: 24 MiB.

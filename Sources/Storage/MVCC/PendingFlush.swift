@@ -190,34 +190,6 @@ extension Keyspace {
     package func awaitRoom() {
         if isOverfull { room.wait { !isOverfull } }
     }
-
-    /// Notes that a dump begins, which reads the database for long. Each call needs one of `endDump`. Any
-    /// thread may call it.
-    ///
-    /// Pages that deletions replace cannot be reused meanwhile: compactions may let the file grow by a
-    /// quarter, or by `Limits.growthBesideDumpsMin`, and wait then for the end of the dump.
-    package func beginDump() {
-        let growthMax = max(environment.sizeOnDisk / 4, Limits.growthBesideDumpsMin)
-        dumps.withLock { dumps in
-            if dumps.count == 0 { dumps = Dumps(growthMax: growthMax) }
-            dumps.count += 1
-        }
-    }
-
-    package func endDump() { dumps.withLock { $0.count -= 1 } }
-
-    /// Whether a compaction waits for the present dumps, so that a dump should be finished quickly.
-    package var isWaitingForDumps: Bool { dumps.withLock { $0.holdsCompactions } }
-}
-
-/// The number of present dumps, and by how much compactions have made the file grow since the first of them.
-struct Dumps {
-    var count = 0
-    /// Bytes by which the file grew for deletions, and from which on these wait.
-    var growth = 0
-    var growthMax = 0
-
-    var holdsCompactions: Bool { count > 0 && growth >= growthMax }
 }
 
 /// Keys of bucket meta that the keyspace writes.

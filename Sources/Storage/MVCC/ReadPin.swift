@@ -81,6 +81,9 @@ extension Keyspace {
     /// Whether a read, a hash or a watch keeps a compaction from deleting.
     package var isCompactionHeldBack: Bool { needed.isHeld(below: compactedRevision) }
 
+    /// Whether an operator waits for the last compaction, or space is short.
+    package var isCompactionPressing: Bool { compactedRevision <= needed.pressingThrough }
+
     /// Pins the revisions from this one on, as far as they are not compacted, and at least the current one.
     package func pin(from revision: Int64 = .max) -> ReadPin { lock.read { ReadPin(self, from: revision) } }
 }

@@ -60,6 +60,8 @@ struct RevisionKey {
         }
     }
 
+    var storedBytes: [UInt8] { unsafe withBytes { unsafe [UInt8]($0) } }
+
     var etcdBytes: [UInt8] { unsafe withEtcdBytes { unsafe [UInt8]($0) } }
 
     /// Reads etcd's 17-byte form, as bucket meta holds it for the compaction revisions.

@@ -1,3 +1,4 @@
+import Backend
 import Synchronization
 
 /// Lets one thread at a time write the database, for as long as its disk writes take. The locks of this

@@ -11,6 +11,8 @@ package struct DiskMetrics: Sendable {
     package let databaseBytes: ComputedGauge
     package let databaseBytesInUse: ComputedGauge
     package let openReadTransactions: ComputedGauge
+    package let snapshotBacklog: ComputedGauge
+    package let writesSlowed: ComputedGauge
 
     init(_ r: MetricsRegistry) {
         let usual = Histogram.Buckets.exponential(0.001, 2, 14)
@@ -42,6 +44,11 @@ package struct DiskMetrics: Sendable {
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of the database that hold data.")
         openReadTransactions = r.computed(
             "etcd_mvcc_db_open_read_transactions", "Read transactions that are open.")
+        snapshotBacklog = r.computed(
+            "etcd_disk_snapshot_backlog_bytes", "Bytes of the WAL by which snapshots are behind the writes.")
+        writesSlowed = r.computed(
+            "etcd_disk_writes_slowed_ratio",
+            "Share of about the last minute in which writes waited for the database or for snapshots.")
     }
 }
 

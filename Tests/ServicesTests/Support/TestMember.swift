@@ -45,6 +45,8 @@ final class TestMember: SessionHost {
     private let ended = Mutex<[[CallStage]]>.Box([])
     /// The bytes of large entries after which further ones have to wait.
     let diskRoom = Mutex<Int>.Box(.max)
+    /// The same for small entries.
+    let smallEntryRoom = Mutex<Int>.Box(.max)
     /// Work with passwords waits while true.
     var holdsPasswords = false
 
@@ -80,8 +82,8 @@ final class TestMember: SessionHost {
                 }
             })
         context.spoolSpace = spool
-        context.entryPause = { [diskRoom] bytes in
-            diskRoom.value.withLock { room in
+        context.entryPause = { [diskRoom, smallEntryRoom] bytes, isLarge in
+            (isLarge ? diskRoom : smallEntryRoom).value.withLock { room in
                 room -= bytes
                 return room > 0 ? .zero : .seconds(1)
             }

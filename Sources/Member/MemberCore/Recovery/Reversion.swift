@@ -153,7 +153,7 @@ package struct Reversion {
         try? disk.remove(FormatFile.path(inMember: directory.member))
         for name in (try? disk.list(directory.snapshots)) ?? [] {
             let path = directory.snapshots + "/" + name
-            let isOwn = name.hasPrefix("db.etcd") || name == "db-lock" || name == "db.lock"
+            let isOwn = name.hasPrefix("db.etcd") || ["db-lock", "db.lock", "db.index"].contains(name)
             let isSnapshot = SnapshotDirectory.position(namedBy: name) != nil
             if isOwn || isSnapshot && path != snapshot { try? disk.remove(path) }
         }

@@ -5,7 +5,7 @@ import Store
 
 /// What it took to make a snapshot.
 package struct SnapshotCost: Equatable, Sendable {
-    /// Bytes given to zlib, and bytes written.
+    /// Bytes that were compressed, and bytes written.
     package var compressedSize = 0
     package var writtenSize = 0
     /// Records of the database that were looked at, and those of them whose values were read.
@@ -20,28 +20,29 @@ package struct SnapshotCost: Equatable, Sendable {
 }
 
 extension SnapshotWriter {
-    private struct EmptyDatabase: Error, CustomStringConvertible {
-        var description: String { "the database has no consistent index yet" }
-    }
-
-    /// Writes the whole state as of the last commit of the database into a file that only has to be finished.
-    /// If it can, it appends to the file of the snapshot `base` only what that lacks. It sets `cost`.
+    /// Writes the whole state of the image into a file that only has to be finished. If it can, it appends to
+    /// the file of the snapshot `base` only what that lacks. If it finds out late that it cannot, it writes a
+    /// later state. It sets `cost`.
     ///
-    /// `goesOn` is called after each block, and may pause. When it returns false, what was written is removed
-    /// and the result is nil.
+    /// `goesOn` is called after each block with the bytes that were read since its last call, and may pause.
+    /// When it returns false, what was written is removed and the result is nil.
     package static func dump(
-        _ environment: Environment, into directory: SnapshotDirectory, base: EntryID?,
-        cost: inout SnapshotCost, goesOn: () -> Bool
+        _ image: DatabaseImage, into directory: SnapshotDirectory, base: EntryID?,
+        cost: inout SnapshotCost, goesOn: (Int) -> Bool
     ) throws -> SnapshotWriter? {
-        let transaction = try environment.read()
-        guard let metadata = try StoredState.position(in: transaction) else { throw EmptyDatabase() }
-        let dump = Dump(into: directory, metadata: metadata)
-        func pace() throws { guard goesOn() else { throw Dump.Abandoned() } }
+        let dump = Dump(image, into: directory)
+        func pace() throws {
+            defer { dump.unreportedSize = 0 }
+            guard goesOn(dump.unreportedSize) else { throw Dump.Abandoned() }
+        }
         do {
             var writer: SnapshotWriter?
-            if let base { writer = try dump.append(transaction, to: base, pace: pace) }
+            if let base { writer = try dump.append(to: base, pace: pace) }
             dump.cost.isAppended = writer != nil
-            if writer == nil { writer = try dump.write(transaction, base: nil, sharing: [:], pace: pace) }
+            if writer == nil {
+                if !image.records.isWhole { try image.renew() }
+                writer = try dump.write(base: nil, sharing: [:], pace: pace)
+            }
             cost = dump.cost
             return writer
         } catch is Dump.Abandoned {
@@ -50,31 +51,43 @@ extension SnapshotWriter {
     }
 }
 
-/// One view of the database on its way into a snapshot.
+/// An image of the database on its way into a snapshot. It releases each record as soon as it has written it,
+/// or has found it in the snapshot before.
 private final class Dump {
     struct Abandoned: Error {}
 
+    private struct EmptyDatabase: Error, CustomStringConvertible {
+        var description: String { "the database has no consistent index yet" }
+    }
+
     private static let recordsPerPause = 1024
+    /// To look at a record takes about as long as to compress so many bytes.
+    private static let visitSize = 64
 
     var cost = SnapshotCost()
+    var unreportedSize = 0
+    private let image: DatabaseImage
     private let directory: SnapshotDirectory
-    private let metadata: SnapshotMetadata
 
-    init(into directory: SnapshotDirectory, metadata: SnapshotMetadata) {
+    init(_ image: DatabaseImage, into directory: SnapshotDirectory) {
+        self.image = image
         self.directory = directory
-        self.metadata = metadata
     }
 
     /// Returns nil if a new file has to be begun.
-    func append(
-        _ transaction: borrowing ReadTransaction, to id: EntryID, pace: () throws -> Void
-    ) throws -> SnapshotWriter? {
+    func append(to id: EntryID, pace: () throws -> Void) throws -> SnapshotWriter? {
         let base: SnapshotBase
         var parts: [Bucket: [SnapshotPart]] = [:]
         do {
             guard let opened = try SnapshotBase(id, in: directory) else { return nil }
-            for bucket in Bucket.allCases {
-                parts[bucket] = try update(bucket, of: opened, from: transaction, pace: pace)
+            parts[.key] = try updateRevisions(of: opened, isReleasing: true, pace: pace)
+            // Only the file of another history lacks records in the middle, which are released by now.
+            if parts[.key]?.contains(where: \.isStale) == true {
+                try image.renew()
+                parts[.key] = try updateRevisions(of: opened, isReleasing: false, pace: pace)
+            }
+            for bucket in Bucket.allCases where bucket != .key {
+                parts[bucket] = try update(bucket, of: opened, pace: pace)
             }
             base = opened
         } catch let error as JournalError {
@@ -82,30 +95,28 @@ private final class Dump {
             return nil
         }
         guard base.isWorthKeeping(for: Bucket.allCases.flatMap { parts[$0] ?? [] }) else { return nil }
-        let writer = try write(transaction, base: base, sharing: parts, pace: pace)
+        let writer = try write(base: base, sharing: parts, pace: pace)
         // The file may have been found damaged during a pause.
         guard base.isPrivate else { return nil }
         return writer
     }
 
     func write(
-        _ transaction: borrowing ReadTransaction, base: SnapshotBase?,
-        sharing parts: [Bucket: [SnapshotPart]],
-        pace: () throws -> Void
+        base: SnapshotBase?, sharing parts: [Bucket: [SnapshotPart]], pace: () throws -> Void
     ) throws -> SnapshotWriter {
+        guard let metadata = try StoredState.position(in: image) else { throw EmptyDatabase() }
         let assembly = try SnapshotAssembly(in: directory, metadata: metadata, base: base)
         for bucket in Bucket.allCases {
             let shared = parts[bucket] ?? []
             assembly.begin(bucket: bucket.name, sharing: shared)
             if bucket == .key {
                 let floor = shared.contains(where: \.isStale) ? nil : shared.last?.lastKey
-                try transaction.forEachRevision(above: floor) { key, value, checksum in
-                    cost.readCount += 1
-                    try visited(pace: pace)
+                try walk(above: floor, hasValues: true, releasing: .all, pace: pace) {
+                    key, value, _, checksum in
                     try assembly.append(key: key, value: value, checksum: checksum, pace: pace)
                 }
             } else {
-                try read(bucket, of: transaction, pace: pace) { key, value in
+                try read(bucket, pace: pace) { key, value in
                     try assembly.append(key: key, value: value, checksum: nil, pace: pace)
                 }
             }
@@ -117,51 +128,76 @@ private final class Dump {
         return writer
     }
 
-    /// Returns the parts that `base` has of the bucket, with what is dead or stale in them now.
-    private func update(
-        _ bucket: Bucket, of base: SnapshotBase, from transaction: borrowing ReadTransaction,
-        pace: () throws -> Void
+    /// Returns the parts that `base` has of bucket `key`, with what is dead or stale in them now.
+    private func updateRevisions(
+        of base: SnapshotBase, isReleasing: Bool, pace: () throws -> Void
     ) throws -> [SnapshotPart] {
-        let parts = base.parts(of: bucket.name)
-        if parts.isEmpty { return parts }
-        if bucket == .key, try areCurrent(parts, in: transaction, pace: pace) { return parts }
-        let survey = base.survey(of: bucket.name)
-        if bucket == .key {
-            try transaction.skimRevisions(above: nil) { key, valueSize, checksum in
-                try visited(pace: pace)
-                try survey.meet(key: key, valueSize: valueSize, checksum: checksum)
-            }
-        } else {
-            try read(bucket, of: transaction, pace: pace) { try survey.meet(key: $0, value: $1) }
+        let parts = base.parts(of: Bucket.key.name)
+        guard let floor = parts.last?.lastKey else { return parts }
+        defer { if isReleasing { image.records.release(through: floor) } }
+        if try areCurrent(parts, pace: pace) { return parts }
+        let survey = base.survey(of: Bucket.key.name)
+        try walk(
+            above: nil, hasValues: false, releasing: isReleasing ? .through(floor) : .nothing, pace: pace
+        ) {
+            key, _, valueSize, checksum in
+            try survey.meet(key: key, valueSize: valueSize, checksum: checksum)
         }
+        return survey.result
+    }
+
+    /// The same for another bucket.
+    private func update(
+        _ bucket: Bucket, of base: SnapshotBase, pace: () throws -> Void
+    ) throws -> [SnapshotPart] {
+        if base.parts(of: bucket.name).isEmpty { return [] }
+        let survey = base.survey(of: bucket.name)
+        try read(bucket, pace: pace) { try survey.meet(key: $0, value: $1) }
         return survey.result
     }
 
     /// Whether these parts of bucket `key` and the records behind them add up to the totals of the database.
     /// They do until a compaction, because the bucket grows only at its end.
-    private func areCurrent(
-        _ parts: [SnapshotPart], in transaction: borrowing ReadTransaction, pace: () throws -> Void
-    ) throws -> Bool {
+    private func areCurrent(_ parts: [SnapshotPart], pace: () throws -> Void) throws -> Bool {
         var count = parts.reduce(0) { $0 + $1.liveCount }
         // The ledger's sum wraps too.
         var sum = parts.reduce(0) { $0 &+ UInt64($1.liveSum) }
-        try transaction.skimRevisions(above: parts.last?.lastKey) { _, _, checksum in
-            try visited(pace: pace)
+        try walk(above: parts.last?.lastKey, hasValues: false, releasing: .nothing, pace: pace) {
+            _, _, _, checksum in
             (count, sum) = (count + 1, sum &+ UInt64(checksum))
         }
-        guard try transaction.count(.key) == count else { return false }
-        return try transaction.checksumSum(.key) == sum
+        return image.records.count == count && image.records.checksumSum == sum
+    }
+
+    /// `HeldRecords.forEach` with pauses, for a body that throws.
+    private func walk(
+        above floor: [UInt8]?, hasValues: Bool, releasing release: HeldRecords.Release,
+        pace: () throws -> Void, _ body: (borrowing RawSpan, borrowing RawSpan, Int, UInt32) throws -> Void
+    ) throws {
+        var failure: (any Error)?
+        try image.records.forEach(above: floor, hasValues: hasValues, releasing: release) {
+            key, value, valueSize, checksum in
+            if hasValues { cost.readCount += 1 }
+            do {
+                try visited(size: value.byteCount, pace: pace)
+                try body(key, value, valueSize, checksum)
+            } catch {
+                failure = error
+            }
+            return failure == nil
+        }
+        if let failure { throw failure }
     }
 
     private func read(
-        _ bucket: Bucket, of transaction: borrowing ReadTransaction, pace: () throws -> Void,
+        _ bucket: Bucket, pace: () throws -> Void,
         _ body: (_ key: borrowing RawSpan, _ value: borrowing RawSpan) throws -> Void
     ) throws {
         var failure: (any Error)?
-        try transaction.forEach(bucket) { key, value in
+        try image.forEach(bucket) { key, value in
             cost.readCount += 1
             do {
-                try visited(pace: pace)
+                try visited(size: value.byteCount, pace: pace)
                 try body(key, value)
             } catch {
                 failure = error
@@ -171,8 +207,9 @@ private final class Dump {
         if let failure { throw failure }
     }
 
-    private func visited(pace: () throws -> Void) throws {
+    private func visited(size: Int, pace: () throws -> Void) throws {
         cost.visitedCount += 1
+        unreportedSize += Self.visitSize + size
         if cost.visitedCount % Self.recordsPerPause == 0 { try pace() }
     }
 }

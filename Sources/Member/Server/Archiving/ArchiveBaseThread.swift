@@ -11,7 +11,7 @@ import Synchronization
 import Transfer
 
 /// The thread that writes the bases of the archive, as files without a name on the member's own disk. The
-/// archive thread copies them from there, so a slow archive keeps no page of the database from being reused.
+/// archive thread copies them from there, so a slow archive holds no compaction back.
 ///
 /// It also tells when the archive thread is behind, which that cannot do while it hangs.
 struct ArchiveBaseThread {
@@ -80,15 +80,14 @@ struct ArchiveBaseThread {
     }
 
     private func write(_ view: ArchiveBase, isUrgent: Bool) throws(TransferError) -> FileHandle {
-        keyspace.beginDump()
-        defer { keyspace.endDump() }
         var work = PacedWork(.archiveBase)
         return try view.write(near: folder + "/tmp-archive") { size throws(TransferError) in
             // As much stays free as the file has taken, for the log and the database.
             guard SystemDisk().freeBytes(at: folder) ?? .max >= size else {
                 throw .system(call: "write a base in", path: folder, errno: ENOSPC)
             }
-            let pause = work.pause(isUrgent || keyspace.isWaitingForDumps ? .pressing : .routine)
+            let urgency = keyspace.urgencyOfHolds
+            let pause = work.pause(isUrgent && urgency == .routine ? .pressing : urgency)
             let end = MonotonicTime.now() + pause
             while !isStopping, MonotonicTime.now() < end {
                 link.baseBell.wait(timeout: end - MonotonicTime.now())

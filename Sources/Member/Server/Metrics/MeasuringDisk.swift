@@ -62,7 +62,9 @@ final class MeasuringDisk: Disk {
         let nanoseconds = now().nanoseconds - began.nanoseconds
         writes.observe(nanoseconds: UInt64(nanoseconds))
         unsynced.add(nanoseconds, ordering: .relaxed)
-        unsyncedBytes.add(bytes.byteCount, ordering: .relaxed)
+        let size = bytes.byteCount
+        unsyncedBytes.add(size, ordering: .relaxed)
+        pacer.with { $0.snapshots.logged(size) }
     }
 
     func sync(_ file: OpenFile) throws(DiskError) {

@@ -52,6 +52,8 @@ final class MemberFeed: Sendable {
         disk.databaseBytes.compute { Double(sizes.current.total) }
         disk.databaseBytesInUse.compute { Double(sizes.current.inUse) }
         disk.openReadTransactions.compute { Double(keyspace.environment.openReads) }
+        disk.snapshotBacklog.compute { Double(SharedPacer.system.withTime { $0.snapshots.size(at: $1) }) }
+        disk.writesSlowed.compute { SharedPacer.system.withTime { $0.throttle.slowedShare(at: $1) } }
     }
 
     /// The value for the metric. For 0 etcd shows the default, and for a negative number the number itself.

@@ -53,14 +53,12 @@ final class Backup: Sendable {
     private func run() {
         platform_thread_stand_back(Self.niceness)
         let began = MonotonicTime.now()
-        keyspace.beginDump()
         do throws(TransferError) {
             send(try BoltView(of: keyspace.environment))
             metrics.disk.snapshotDuration.observe(MonotonicTime.now() - began)
         } catch {
             switchboard.tell(waiterOf: id, .performed(id, .failed("snapshot: \(error)")))
         }
-        keyspace.endDump()
         hasEnded.store(true, ordering: .releasing)
         switchboard.maintenanceBell.ring()
     }

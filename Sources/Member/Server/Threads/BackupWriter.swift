@@ -6,7 +6,7 @@ import Services
 
 /// Cuts the bytes of a backup into the blobs of a `SnapshotCopy`, and adds their SHA-256 as the last one.
 ///
-/// The writer holds a view of the database, which keeps pages from being reused. So it waits for its client
+/// The writer holds records of the database, which compactions cannot delete. So it waits for its client
 /// only for a limited time, and then puts the rest into a file. That has no name, so that a crash leaves
 /// nothing behind.
 final class BackupWriter {

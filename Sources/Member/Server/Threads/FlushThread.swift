@@ -10,8 +10,8 @@ import Telemetry
 
 /// The thread that moves applied state from memory into the database, in one synced transaction whenever the
 /// `FlushPolicy` or another thread asks for it. While there is something to compact, it does a slice of that
-/// per --compaction-sleep-interval, or less often if the `DiskPacer` says so; what the slices find is deleted
-/// by those transactions.
+/// per --compaction-sleep-interval, or less often if the `DiskPacer` says so, and under heavy load as many as
+/// keep it ahead of the writes. What the slices find is deleted by those transactions.
 ///
 /// No request waits for it, because the log already has what it writes. The apply thread waits only when 64
 /// MiB are not flushed.
@@ -63,6 +63,7 @@ struct FlushThread: ~Copyable {
     /// Runs until `stop` arrives. When it returns, everything that was applied is in the database.
     consuming func run() {
         var batch: [FlushInput] = []
+        environment.removeSavedIndex()
         flush()
         defragment()
         while !isStopping {
@@ -78,6 +79,7 @@ struct FlushThread: ~Copyable {
             batch.removeAll(keepingCapacity: true)
             defragment()
         }
+        demand.keyspace.saveIndex()
     }
 
     /// Nil while nothing waits. The bell rings when the answer changes.
@@ -181,14 +183,16 @@ struct FlushThread: ~Copyable {
 
     private mutating func pressReaders() {
         let keyspace = demand.keyspace
-        guard readersDeadline == nil, keyspace.isCompactionHeldBack else { return }
+        guard readersDeadline == nil, keyspace.isCompactionHeldBack || environment.holds.isWaitedFor else {
+            return
+        }
         keyspace.needed.makeUrgent(through: keyspace.compactedRevision)
         readersDeadline = .now() + keyspace.needed.patience.stalledIfUrgent + .milliseconds(500)
     }
 
     private mutating func defragment() {
         if let readersDeadline, .now() < readersDeadline, !isStopping,
-            demand.keyspace.needed.isOperatorWaiting
+            demand.keyspace.needed.isOperatorWaiting || environment.holds.isWaitedFor
         {
             return
         }

@@ -42,7 +42,7 @@ final class ScrubThread: Sendable {
         bell = try Doorbell()
     }
 
-    /// Runs until `stop` is called. The start has just read database and log, so it begins with a pause.
+    /// Runs until `stop` is called. It begins with a pause, in which the member has other work to do.
     func run() {
         platform_thread_stand_back(Self.niceness)
         var unpaid = 0

@@ -1,3 +1,4 @@
+import Backend
 import CPlatform
 import Journal
 import MVCC
@@ -15,10 +16,15 @@ struct SnapshotThread {
     private var outbox = Outbox()
     /// The time for which the thread has paused while writing the present file.
     private var rested = Duration.zero
+    /// The time for which a compaction has waited for it.
+    private var heldBack = Duration.zero
 
     /// The steps by which the priority of the thread is lower than that of the others.
     private static let niceness: Int32 = 5
     private static let inspectionInterval = Duration.seconds(5)
+    /// After a file, a compaction gets as much time as it has waited, and at most this. Otherwise snapshots
+    /// that follow each other at once would hold its records nearly all the time.
+    private static let compactionTurnMax = Duration.seconds(1)
 
     init(_ worker: SnapshotWorker, keyspace: Keyspace, switchboard: Switchboard, metrics: SnapshotMetrics) {
         self.worker = worker
@@ -55,8 +61,11 @@ struct SnapshotThread {
     }
 
     private mutating func write() {
-        keyspace.beginDump()
-        defer { keyspace.endDump() }
+        SharedPacer.system.withTime { $0.snapshots.begin(at: $1) }
+        defer {
+            SharedPacer.system.withTime { $0.snapshots.end(at: $1) }
+            if !worker.isAwaited { rest(min(heldBack, Self.compactionTurnMax)) }
+        }
         do {
             let began = MonotonicTime.now()
             var cost = SnapshotCost()
@@ -73,11 +82,18 @@ struct SnapshotThread {
 
     /// Returns nil when the member stops before the file is complete.
     private mutating func writeFile(_ cost: inout SnapshotCost) throws -> SnapshotSummary? {
-        rested = .zero
+        (rested, heldBack) = (.zero, .zero)
         var work = PacedWork(.snapshot)
-        let (environment, directory, base) = (keyspace.environment, worker.directory, worker.base)
-        let writer = try SnapshotWriter.dump(environment, into: directory, base: base, cost: &cost) {
-            rest(work.pause(worker.isAwaited ? .awaited : keyspace.isWaitingForDumps ? .pressing : .routine))
+        var stepBegan = MonotonicTime.now()
+        let image = try DatabaseImage(of: keyspace.environment)
+        let (directory, base) = (worker.directory, worker.base)
+        let writer = try SnapshotWriter.dump(image, into: directory, base: base, cost: &cost) { size in
+            SharedPacer.system.with { $0.snapshots.read(size) }
+            let urgency = keyspace.urgencyOfHolds
+            rest(work.pause(worker.isAwaited ? .awaited : urgency))
+            let now = MonotonicTime.now()
+            if urgency != .routine { heldBack += now - stepBegan }
+            stepBegan = now
             return !worker.isStopping
         }
         guard let writer else { return nil }
@@ -92,5 +108,13 @@ struct SnapshotThread {
         while !worker.isStopping, worker.isAwaited == wasAwaited, MonotonicTime.now() < end {
             if switchboard.snapshotBell.wait(timeout: end - MonotonicTime.now()) { takeInputs() }
         }
+    }
+}
+
+extension Keyspace {
+    /// The urgency of work that holds records of the database (`HeldRecords`).
+    var urgencyOfHolds: DiskPacer.Urgency {
+        guard environment.holds.isWaitedFor else { return .routine }
+        return isCompactionPressing ? .awaited : .pressing
     }
 }

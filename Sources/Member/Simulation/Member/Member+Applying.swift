@@ -73,9 +73,19 @@ extension Member {
         do {
             let report = try running.flusher.flush()
             let rest = pause { $0.flushed(records: records, compactedPages: report.compactedPages, at: $1) }
+            checkCompaction(after: report, running)
             if report.hasMore { planFlush(running, within: cluster.scenario.flushInterval + rest) }
         } catch {
             cluster.referee.fail("member \(place) cannot flush: \(error)")
         }
+    }
+
+    /// Checks that history does not pile up: a compaction goes on unless a reader or a snapshot needs its
+    /// records. The flush that accepts it deletes nothing yet.
+    private func checkCompaction(after report: FlushReport, _ running: Running) {
+        let isHeldBack = running.image != nil || running.keyspace.isCompactionHeldBack
+        let isIdle = report.hasMore && !isHeldBack && report.deleted == 0 && report.endedCompaction == nil
+        running.idleFlushCount = isIdle ? running.idleFlushCount + 1 : 0
+        cluster.referee.expect(running.idleFlushCount < 5, "a compaction of member \(place) stands still")
     }
 }

@@ -1,8 +1,10 @@
+import Backend
 import Journal
 import MVCC
 import MemberCore
 import Raft
 import Replication
+import Store
 import Transfer
 
 /// Drives the snapshot worker, and carries snapshot files between members as the daemon's peers thread does.
@@ -25,32 +27,72 @@ extension Member {
         deliver(running)
     }
 
-    /// Begins the file that is due. It has the present state, and is complete some time later.
+    /// Takes the image for the file that is due. The file is written when half of its time has passed, so
+    /// that writes, compactions and received snapshots come in between.
     private func draft(_ running: Running) {
         while !running.isDrafting, running.snapshotWorker.isFileDue {
             do {
-                var cost = SnapshotCost()
-                let worker = running.snapshotWorker
-                running.draft = try SnapshotWriter.dump(
-                    running.keyspace.environment, into: worker.directory, base: worker.base, cost: &cost
-                ) { true }
-                running.draftCost = cost
-                if cost.isAppended { cluster.note("member \(place) appends a snapshot to the last one") }
+                let image = try DatabaseImage(of: running.keyspace.environment)
                 running.isDrafting = true
                 let time = chance.skewed(100, cluster.scenario.snapshotTime)
                 let rest = pause {
                     $0.pause(
-                        of: .snapshot, worker.isAwaited ? .awaited : .routine,
+                        of: .snapshot, running.snapshotWorker.isAwaited ? .awaited : .routine,
                         processorTime: .microseconds(time / 10), at: $1)
                 }
-                plan(.snapshotDrafted(running.boot), in: max(time, rest))
+                let half = max(time, rest) / 2
+                running.image = (image, half)
+                plan(.snapshotDrafted(running.boot), in: half)
             } catch {
                 running.snapshotWorker.failed(error, into: &running.outbox)
             }
         }
     }
 
+    /// Writes the file, which is complete after `time`.
+    private func write(_ image: DatabaseImage, completeIn time: UInt64, _ running: Running) {
+        let (worker, environment) = (running.snapshotWorker, running.keyspace.environment)
+        let readsBefore = environment.openReads
+        do {
+            var cost = SnapshotCost()
+            running.draft = try SnapshotWriter.dump(
+                image, into: worker.directory, base: worker.base, cost: &cost
+            ) { _ in
+                cluster.referee.expect(
+                    environment.openReads == readsBefore,
+                    "member \(place) holds pages of its database while a snapshot pauses")
+                return true
+            }
+            running.draftCost = cost
+            if cost.isAppended { cluster.note("member \(place) appends a snapshot to the last one") }
+            plan(.snapshotDrafted(running.boot), in: time)
+        } catch {
+            if let error = error as? BackendError {
+                cluster.referee.fail("member \(place) has lost records that a snapshot held: \(error)")
+            }
+            running.isDrafting = false
+            running.snapshotWorker.failed(error, into: &running.outbox)
+            draft(running)
+            deliver(running)
+        }
+    }
+
+    /// Checks that slow snapshots have left nothing behind when the cluster is at rest: no records that are
+    /// held, and no more of the WAL in use than --snapshot-count allows.
+    func checkNothingPilesUp(_ running: Running) {
+        guard !running.isDrafting, !running.isSnapshotPlanned else { return }
+        let holds = running.keyspace.environment.holds
+        cluster.referee.expect(holds.count == 0, "member \(place) holds records at rest")
+        // One that is due may be on its way to the worker, or wait after a failure.
+        let allowed = 2 * (cluster.scenario.snapshotCounts.max() ?? 0)
+        let last = max(running.snapshotWorker.base?.index ?? LogIndex(0), running.firstSnapshot)
+        cluster.referee.expect(
+            running.machine.consistentIndex <= last + allowed,
+            "member \(place) needs its WAL since \(last.rawValue) at rest")
+    }
+
     func finishDraft(_ running: Running) {
+        if let (image, time) = running.image.take() { return write(image, completeIn: time, running) }
         running.isDrafting = false
         guard let writer = running.draft.take() else {
             fatalError("A snapshot file was finished, but none was begun.")

@@ -1,4 +1,5 @@
 import Archive
+import Backend
 import Journal
 import MVCC
 import MemberCore
@@ -42,10 +43,16 @@ final class Running {
     var flusher: Flusher
     /// The next flush, and the delay with which it was planned. Flushes that it has overtaken are left out.
     var nextFlush: (due: Moment, delay: UInt64)?
+    /// The last flushes in which a compaction could have gone on, and has not.
+    var idleFlushCount = 0
 
+    /// The index of the last snapshot that the WAL had at the start.
+    let firstSnapshot: LogIndex
     var snapshotWorker: SnapshotWorker
     var snapshotting: [SnapshotInput] = []
     var isSnapshotPlanned = false
+    /// The state for the next snapshot file, and the time that is left for the file once it is written.
+    var image: (DatabaseImage, UInt64)?
     /// The snapshot file that is being written.
     var draft: SnapshotWriter?
     var draftCost = SnapshotCost()
@@ -79,6 +86,7 @@ final class Running {
         applyWorker = ApplyWorker(
             settings, machine: machine, status: status,
             snapshots: member.snapshots)
+        firstSnapshot = booted.lastSnapshot
         snapshotWorker = SnapshotWorker(
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
             logger: Member.logger)

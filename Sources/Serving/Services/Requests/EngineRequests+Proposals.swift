@@ -63,14 +63,29 @@ extension EngineRequests {
     }
 
     fileprivate func submit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
-        if data.count > scheduler.limits.uncountedEntryCostMax { pace(after: data.count) }
+        if data.count > scheduler.limits.uncountedEntryCostMax {
+            pace(after: data.count, isLarge: true)
+        } else {
+            unpacedBytes += data.count
+            if unpacedBytes >= Self.unpacedBytesMax {
+                pace(after: unpacedBytes, isLarge: false)
+                unpacedBytes = 0
+            }
+        }
         context.engine.propose(id, data, hasFewKeys: hasFewKeys)
     }
 
-    /// Holds large entries back while the database lags behind, and lets them go on afterwards.
-    func pace(after proposedBytes: Int = 0) {
-        let pause = context.entryPause(proposedBytes)
-        scheduler.isLogPaused = pause > .zero
+    /// Small entries are reported together when they have so many bytes, because a report takes a lock.
+    private static let unpacedBytesMax = 16 << 10
+
+    /// Holds entries back while the database or the snapshots lag behind, and lets them go on afterwards.
+    func pace(after proposedBytes: Int = 0, isLarge: Bool) {
+        let pause = context.entryPause(proposedBytes, isLarge)
+        if isLarge {
+            scheduler.isLogPaused = pause > .zero
+        } else {
+            scheduler.areSmallEntriesPaused = pause > .zero
+        }
         if pause > .zero { responder.clients.loop?.beginPass(by: context.clock() + pause) }
     }
 

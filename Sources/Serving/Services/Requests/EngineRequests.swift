@@ -22,6 +22,8 @@ final class EngineRequests {
     var runningJob: RunningJob?
     var reads: ReadRounds
     var leaderWaiters: [UInt64: LeaderWaiter] = [:]
+    /// The bytes of small entries that `pace` has not been told of.
+    var unpacedBytes = 0
     /// The time of the last tick.
     var now: MonotonicTime {
         didSet { deadline = now + context.limits.requestTimeout }

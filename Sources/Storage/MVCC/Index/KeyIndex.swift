@@ -291,6 +291,23 @@ final class KeyIndex {
         return true
     }
 
+    /// Calls `body` with each key in order, and with its changes, oldest first.
+    func forEach(_ body: (_ key: [UInt8], _ changes: [Change]) -> Void) {
+        var (key, changes): ([UInt8], [Change]) = ([], [])
+        var cursor = unsafe [UInt8]().withUnsafeBytes { unsafe TreeCursor(tree, from: $0) }
+        while let (page, range) = cursor.nextLeaf() {
+            for index in range {
+                let payload = page.payload(index)
+                key.removeAll(keepingCapacity: true)
+                page.appendKey(index, to: &key)
+                changes.removeAll(keepingCapacity: true)
+                if payload.isExtended { changes += histories[payload.link].older }
+                changes.append(current(payload))
+                body(key, changes)
+            }
+        }
+    }
+
     /// Ends the process when the tree and the histories contradict themselves or each other.
     func checkInvariants() {
         tree.checkInvariants()

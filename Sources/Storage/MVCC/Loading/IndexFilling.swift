@@ -18,13 +18,16 @@ struct IndexFilling {
             if end == start + 1, !record.change.isTombstone {
                 unsafe index.append(record.key, record.change, older: [], at: &edge)
             } else {
-                let changes = items[start..<end].map(\.record.change)
-                let older = Array(changes.dropLast())
-                unsafe index.append(record.key, changes[changes.count - 1], older: older, at: &edge)
-                SupersededRecords.Due.add(of: changes, to: &superseded)
+                unsafe add(record.key, items[start..<end].map(\.record.change))
             }
             start = end
         }
+    }
+
+    /// Adds a key above all before, with its changes, oldest first.
+    mutating func add(_ key: UnsafeRawBufferPointer, _ changes: [Change]) {
+        unsafe index.append(key, changes[changes.count - 1], older: Array(changes.dropLast()), at: &edge)
+        SupersededRecords.Due.add(of: changes, to: &superseded)
     }
 
     /// The end of the items that have the key of the one at `start`.

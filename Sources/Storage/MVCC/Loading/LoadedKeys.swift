@@ -47,6 +47,23 @@ struct LoadedKeys {
         index = LoadedKeys.index(PartSorting(found.piles), steps, threads: threads)
     }
 
+    /// Takes the index that an orderly stop has left, and reads no record. Nil if there is none.
+    init?(savedIn environment: Environment) throws(MVCCError) {
+        guard let bytes = environment.takeSavedIndex(),
+            let saved = unsafe bytes.withUnsafeBytes({ unsafe SavedIndex.decode($0) })
+        else { return nil }
+        do throws(BackendError) {
+            let transaction = try environment.read()
+            scheduled = try LoadedKeys.compactionRevision(transaction, MetaKey.scheduledCompactRev)
+            finished = try LoadedKeys.compactionRevision(transaction, MetaKey.finishedCompactRev)
+        } catch {
+            throw .backend(error)
+        }
+        index = saved.index
+        newest = saved.newest
+        blank = nil
+    }
+
     private static func index(_ parts: PartSorting, _ steps: LoadProgress, threads: Int) -> KeyIndex {
         beside(threads: threads - 1, { parts.work() }) {
             var filling = IndexFilling()

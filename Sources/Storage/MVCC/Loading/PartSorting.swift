@@ -1,3 +1,4 @@
+import Backend
 import Synchronization
 
 /// Sorts the parts on several threads, while one thread takes the sorted parts in order.

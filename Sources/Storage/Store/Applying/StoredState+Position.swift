@@ -6,7 +6,7 @@ extension StoredState {
     /// The raft position and configuration that one view of the database stands for; nil when nothing was
     /// ever applied to it, or its numbers cannot be read.
     package static func position(
-        in transaction: borrowing ReadTransaction
+        in transaction: borrowing some DatabaseView & ~Copyable
     ) throws(BackendError) -> SnapshotMetadata? {
         guard let index = number(try transaction.value(.meta, MetaKey.consistentIndex)),
             let term = number(try transaction.value(.meta, MetaKey.term))

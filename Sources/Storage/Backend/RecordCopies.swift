@@ -1,0 +1,51 @@
+/// Copies of consecutive records, which outlast the transaction that has read them.
+struct RecordCopies {
+    private struct Slot {
+        let keySize: UInt32
+        let valueSize: UInt32
+        let checksum: UInt32
+    }
+
+    /// Without values, only their sizes are kept.
+    private let hasValues: Bool
+    private var slots: [Slot] = []
+    private var bytes: [UInt8] = []
+    private var lastKeyPlace = 0..<0
+
+    init(hasValues: Bool = true) { self.hasValues = hasValues }
+
+    var count: Int { slots.count }
+    var size: Int { bytes.count }
+    var lastKey: [UInt8] { Array(bytes[lastKeyPlace]) }
+
+    mutating func append(key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer, checksum: UInt32) {
+        slots.append(Slot(keySize: UInt32(key.count), valueSize: UInt32(value.count), checksum: checksum))
+        lastKeyPlace = bytes.count..<(bytes.count + key.count)
+        unsafe bytes.append(contentsOf: key)
+        if hasValues { unsafe bytes.append(contentsOf: value) }
+    }
+
+    mutating func removeAll() {
+        slots.removeAll(keepingCapacity: true)
+        bytes.removeAll(keepingCapacity: true)
+        lastKeyPlace = 0..<0
+    }
+
+    /// Calls `body` with each record until it returns false, and returns whether it never did.
+    func forEach(_ body: HeldRecords.Visitor) -> Bool {
+        // The spans lie within the array, and end with the calls.
+        unsafe bytes.withUnsafeBytes { buffer in
+            let all = unsafe RawSpan(_unsafeBytes: buffer)
+            var start = 0
+            for slot in slots {
+                let middle = start + Int(slot.keySize)
+                let end = hasValues ? middle + Int(slot.valueSize) : middle
+                let (key, value) = (start..<middle, middle..<end)
+                guard body(all.extracting(key), all.extracting(value), Int(slot.valueSize), slot.checksum)
+                else { return false }
+                start = end
+            }
+            return true
+        }
+    }
+}
