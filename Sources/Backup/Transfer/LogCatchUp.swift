@@ -4,8 +4,8 @@ import MVCC
 import Raft
 import Store
 
-/// Applies what the log beside a database has committed and the database does not hold yet: a member that was
-/// killed leaves its database up to 100 ms behind its log.
+/// Applies what the WAL beside a database has committed and the database does not hold yet. A member that was
+/// killed leaves its database behind its WAL, by default up to 5 s (`FlushPolicy`).
 enum LogCatchUp {
     private static let batchMax = 1000
 

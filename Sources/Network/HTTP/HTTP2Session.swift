@@ -254,7 +254,7 @@ import Net
     /// Called when a stream has received a part of a message that is not whole yet.
     func messageGrew(_ stream: HTTP2Stream) {}
 
-    /// Called when a message with a `MemoryClaim` is whole or dropped.
+    /// Called when a message with a `RequestClaim` is whole or dropped.
     func messageEnded(_ stream: HTTP2Stream) {}
 
     /// Called when the connection and all its streams have ended.

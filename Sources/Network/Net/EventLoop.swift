@@ -15,6 +15,17 @@ struct Readiness: OptionSet {
     static let hangup = Readiness(rawValue: UInt32(PLATFORM_HANGUP))
 }
 
+/// The loop of one thread over its sockets, its timers and the mailboxes that other threads write to.
+///
+/// A pass has these steps:
+///
+///     1  sleep until a socket is ready, the doorbell rings or a timer is due; read the clock
+///     2  read the ready connections, and those with input left from the last pass
+///     3  run the `onWake` hooks if the doorbell rang; they drain the mailboxes
+///     4  fire the timers that are due
+///     5  run the `atEndOfPass` hooks, which submit the proposals and reads of the pass as one batch
+///     6  write the output of the connections
+///
 /// Step 6 first collects the output of all connections and then writes it. Alternating between the two would
 /// move the code and data of the machines and of the kernel out of the caches: with a message to each of 100
 /// clients that took 3 to 4 % of the loop's time on a busy host, and less on an idle one.
