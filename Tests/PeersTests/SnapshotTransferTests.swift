@@ -53,7 +53,8 @@ import Testing
         let path = try #require(members[1].snapshots.first?.path)
         #expect(path == members[1].directory.path + "/0000000000000002-0000000000000064.snap")
         #expect(try bytes(path) == bytes(summary.path))
-        #expect(members[1].directory.names.count == 1)
+        // The other file is the database that was loaded meanwhile.
+        #expect(members[1].directory.names.count == 2)
         #expect(members[0].metrics.snapshotsSent.successes.with("2").value == 1)
         #expect(members[1].metrics.snapshotsReceived.successes.with("1").value == 1)
         #expect(members[1].metrics.snapshotsReceived.inFlight.with("1").value == 0)
@@ -125,7 +126,7 @@ import Testing
         #expect(village.run { members[0].sent.count == 2 })
         #expect(members[0].sent.map(\.hasArrived) == [false, true])
         #expect(members[1].snapshots.map(\.message) == [snapshotMessage(newer)])
-        #expect(village.run { members[1].directory.names.count == 1 })
+        #expect(village.run { members[1].directory.names.count == 2 })
     }
 
     @Test func `without a member, a file or a peer the failure is told, later`() throws {

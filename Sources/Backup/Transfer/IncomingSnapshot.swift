@@ -23,8 +23,7 @@ package final class IncomingSnapshot {
     package func append(_ bytes: [UInt8]) throws(JournalError) {
         try file?.append(bytes) { name, key, value in
             recordCount += 1
-            guard let bucket = Bucket(name: name),
-                (try? load?.add(bucket, key: copy(of: key), value: copy(of: value))) != nil
+            guard let bucket = Bucket(name: name), (try? load?.add(bucket, key: key, value: value)) != nil
             else {
                 load = nil
                 return

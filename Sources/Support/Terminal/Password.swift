@@ -16,13 +16,24 @@ package enum Password {
         unsafe tcsetattr(0, TCSAFLUSH, &silent)
         // Only now: who answers at once would be shown, and not heard.
         Terminal.prompt(prompt)
-        for signal in [SIGINT, SIGTERM] { siginterrupt(signal, 1) }
+        letSignalsInterrupt(true)
         defer {
             unsafe tcsetattr(0, TCSAFLUSH, &settings)
-            for signal in [SIGINT, SIGTERM] { siginterrupt(signal, 0) }
+            letSignalsInterrupt(false)
             Terminal.prompt("\n")
         }
         return try readLine(isInterrupted)
+    }
+
+    /// Chooses whether SIGINT and SIGTERM end a `read` that waits. Their handlers stay.
+    private static func letSignalsInterrupt(_ interrupts: Bool) {
+        for signal in [SIGINT, SIGTERM] {
+            // The first call fills the struct, and the second reads it.
+            var action = sigaction()
+            unsafe sigaction(signal, nil, &action)
+            action.sa_flags = interrupts ? action.sa_flags & ~SA_RESTART : action.sa_flags | SA_RESTART
+            unsafe sigaction(signal, &action, nil)
+        }
     }
 
     private static func readLine(_ isInterrupted: () -> Bool) throws(Failure) -> String {
