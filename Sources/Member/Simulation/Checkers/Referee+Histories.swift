@@ -56,6 +56,14 @@ extension Referee {
         guard suspects.contains(member), log.dropFirst(place).first != entry else { return true }
         let mayRepeat = entry.kind != .normal || entry.data.isEmpty
         if past.had(entry), !mayRepeat || (place != log.count && lossAllowedAfter == nil) { return false }
+        // A member that is forced with the database of an earlier history goes on from that.
+        if place > log.count, lossAllowedAfter != nil,
+            let history = past.histories.filter({ $0.log.count >= place }).min(by: {
+                $0.log.count < $1.log.count
+            })
+        {
+            begin(history.origin, log: history.log[..<place], digests: history.digests[...place])
+        }
         guard place < log.count else { return true }
         expect(
             entry.index > keptIndex,
