@@ -309,6 +309,10 @@ let package = Package(
         tests("ConsoleTests", ["Console", "EtcdAPI"]),
         tests("KubernetesObjectsTests", ["KubernetesObjects"]),
         tests("EtcdctlTests", ["etcdctl", "Archive"]),
+        tests("OfflineCommandsTests", ["OfflineCommands", "Archive", "Terminal"]),
+        tests("ProfilingTests", ["Profiling", "Wire"]),
+        tests("FileOwnerTests", ["FileOwner"]),
+        tests("InvariantsTests", ["Invariants"]),
     ],
     swiftLanguageModes: [.v6]
 )
