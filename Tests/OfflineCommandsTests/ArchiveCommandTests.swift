@@ -29,6 +29,6 @@ struct ArchiveCommandTests {
         ("snapshot restore a --to-revision=2 --to-time=2026-11-22T09:05:54Z", "not both"),
     ]) func `a wrong flag is named before anything is done`(line: String, expected: String) {
         let result = outcome(Etcdutl.self, of: line.split(separator: " ").map(String.init))
-        #expect(result.status == 2 && result.text.contains(expected))
+        #expect(result.status == 2 && result.message.contains(expected))
     }
 }
