@@ -114,6 +114,7 @@ final class Cluster {
             queue.add(.carelessClientActs(number), at: Moment(2_000_000))
         }
         inviteScriptedClients(&chance)
+        inviteUsers()
     }
 
     private func plan() {

@@ -21,4 +21,10 @@ package enum LongPath: CaseIterable, Sendable {
     case watcherIsCompacted
     case lockIsWon
     case lockIsRepeated
+    case lockPassesItsDeadline
+    case unlockIsRepeated
+    case userIsAllowed
+    case permissionIsDenied
+    case tokenIsRefused
+    case accountsChangeUnderWrite
 }

@@ -73,7 +73,7 @@ struct Operator {
     /// Names may have any length, but LMDB takes keys of at most 511 bytes.
     private mutating func addRole(_ leader: Member, _ running: Running) {
         let length = chance.pick([4, 511, 512, 5_000])
-        let operation = Operation.addRole(name: [UInt8](repeating: UInt8(ascii: "r"), count: length))
+        let operation = Operation.account(.addRole(String(repeating: "r", count: length)))
         let id = running.ids.draw()
         leader.cluster.referee.proposed(id, operation, call: nil)
         leader.tell(.propose([ProposedEntry(tag: id, data: operation.entry(id: id))]), in: running)

@@ -16,6 +16,8 @@ struct ServingScenario {
     var carelessClients = 0
     /// Whether there are a `DependentClient` and some of `Contender`.
     var hasScriptedClients = false
+    /// Whether some of `User` turn authentication on. All other clients are then root by their certificates.
+    var hasUsers = false
     /// Nil leaves these two as the daemon has them.
     var patience: NeededRevisions.Patience?
     var previousBytesMax: Int?
@@ -37,6 +39,17 @@ struct ServingScenario {
         if chance.happens(share) { drawReads(&chance) }
         if chance.happens(share) { drawWatches(&chance) }
         if chance.happens(share) { drawTimes(&chance, tick: .microseconds(max(scenario.tick, 100_000))) }
+        drawUsers(scenario)
+    }
+
+    /// The accounts of the model know one history only, and none of the rules that hold beside etcd.
+    private mutating func drawUsers(_ scenario: Scenario) {
+        guard scenario.incidents.isEmpty, scenario.damageInterval == 0, scenario.etcdPermille == 0,
+            !scenario.chasesLeaders, !scenario.isCrowded
+        else { return }
+        var chance = Chance(seed: scenario.seed ^ 0x7575_7575_7575_7575)
+        hasUsers = chance.happens(500)
+        (limits.knowsUsersByCertificate, limits.bcryptCost) = (hasUsers, Bcrypt.costs.lowerBound)
     }
 
     private mutating func drawMemory(_ chance: inout Chance) {

@@ -32,6 +32,7 @@ struct Model {
     /// Whether a member is a learner.
     private(set) var members: [MemberID: Bool] = [:]
     private var removed: Set<MemberID> = []
+    private(set) var accounts = Accounts()
     private let minimumTTL: Int64
     /// The sum of the digests of everything in the state, see `StateDigest`.
     private var sum = StateDigest()
@@ -41,7 +42,9 @@ struct Model {
         self.minimumTTL = minimumTTL
     }
 
-    var digest: UInt64 { sum.value(revision: revision, compacted: compacted) }
+    var digest: UInt64 {
+        sum.value(revision: revision, compacted: compacted, auth: (accounts.isEnabled, accounts.revision))
+    }
     var keyCount: Int { histories.count }
     var leases: [Int64] { ttls.keys.sorted() }
 
@@ -98,10 +101,13 @@ struct Model {
         case .grant(let lease, let ttl): return grant(lease, ttl)
         case .revoke(let lease): return revoke(lease)
         case .change(let change): return execute(change)
-        case .attributes, .addRole: return .done
-        case .range, .keepAlive:
-            fatalError(
-                "A read or a renewal was given to the model as an entry of the log, which neither is.")
+        case .account(let change): return accounts.execute(change)
+        case .issueToken(let letters, let user):
+            accounts.issueToken(letters, to: user)
+            return .done
+        case .attributes: return .done
+        case .range, .keepAlive, .login:
+            fatalError("\(operation) was given to the model as an entry of the log, which it is not.")
         }
     }
 

@@ -12,6 +12,7 @@ struct ObservedState {
     var members: [(id: MemberID, isLearner: Bool)] = []
     var revision: Int64
     var compacted: Int64
+    var auth: (isEnabled: Bool, revision: UInt64)
     /// HashKV at the present revision.
     var hash: UInt32
 
@@ -19,6 +20,7 @@ struct ObservedState {
         let (keyspace, lessor, membership) = (store.keyspace, store.lessor, store.membership)
         revision = keyspace.currentRevision
         compacted = keyspace.compactedRevision
+        auth = (store.auth.isEnabled, store.auth.revision)
         let selection = try reader.select(.all)
         defer { selection.release() }
         for place in selection.matches.indices { pairs.append(Pair(try selection.record(place)[...])) }
@@ -43,7 +45,7 @@ struct ObservedState {
         for pair in pairs { sum.add(pair) }
         for lease in leases { sum.add(lease: lease.id, ttl: lease.ttl) }
         for member in members { sum.add(member: member.id, isLearner: member.isLearner) }
-        return sum.value(revision: revision, compacted: compacted)
+        return sum.value(revision: revision, compacted: compacted, auth: auth)
     }
 
     /// The differences as text.
@@ -51,6 +53,8 @@ struct ObservedState {
         var texts: [String] = []
         if revision != model.revision { texts.append("revision \(revision), not \(model.revision)") }
         if compacted != model.compacted { texts.append("compacted \(compacted), not \(model.compacted)") }
+        let accounts = (model.accounts.isEnabled, model.accounts.revision)
+        if auth != accounts { texts.append("auth \(auth), not \(accounts)") }
         for key in 0..<model.keyCount {
             let state = model.state(of: key, at: model.revision)
             let expected = state.version == 0 ? nil : Pair(key, state)

@@ -18,6 +18,8 @@ final class EqualCalls {
     var proposals: [UInt64] = []
     /// The number of calls that are neither proposed nor refused.
     var unspent = 0
+    /// The users who have sent it. A member that takes authentication for off names none.
+    var users: Set<String> = [""]
 
     init(_ operation: Operation) { self.operation = operation }
 }
@@ -39,13 +41,16 @@ extension Referee {
     }
 
     func proposedForClient(_ id: UInt64, _ data: [UInt8]) {
-        guard let request = Self.request(in: data), let calls = writes[request] else {
-            guard let operation = Self.request(in: data).flatMap(Operation.init(ofLock:)) else {
+        let request = Self.request(in: data).map(withPassword)
+        guard let calls = request.flatMap({ writes[$0] }) else {
+            guard let operation = request.flatMap({ Operation(ofLock: $0) ?? Operation(ofLogin: $0) }) else {
                 return fail("request \(id) is proposed, which no client has sent")
             }
             return proposed(id, operation, call: nil)
         }
         spend(calls)
+        let user = Self.asker(in: data).user
+        expect(calls.users.contains(user), "\(calls.operation) is proposed for \(user), who has not sent it")
         calls.proposals.append(id)
         proposed(id, calls.operation, call: calls)
     }
@@ -59,7 +64,10 @@ extension Referee {
 
     private static func request(in data: [UInt8]) -> EqualCalls.Request? {
         var reader = MessageReader(data[...])
-        guard case (let field, .bytes(let bytes))? = reader.next() else { return nil }
-        return EqualCalls.Request(field: field, bytes: bytes)
+        while case (let field, .bytes(let bytes))? = reader.next() {
+            // The field 100 is the header.
+            if field != 100 { return EqualCalls.Request(field: field, bytes: bytes) }
+        }
+        return nil
     }
 }

@@ -1,4 +1,5 @@
 import Raft
+import Store
 
 /// Checks everything that members give out and everything that clients are answered.
 ///
@@ -23,6 +24,7 @@ final class Referee {
     var model: Model
     var leases: LeaseChecker
     var calls = CallChecker()
+    var access = AccessChecker()
     var lockHolders: [Int] = []
     var proposals: [UInt64: Proposal] = [:]
     /// The writes that clients have sent.
@@ -117,7 +119,13 @@ final class Referee {
         if case .revoke(let lease) = proposal.operation, proposal.isExpiry, model.ttl(of: lease) != nil {
             if let early = leases.verdict(onExpiryOf: lease, at: now) { fail(early) }
         }
-        let answer = model.execute(proposal.operation)
+        let (user, revision) = entry.kind == .normal ? Self.asker(in: entry.data) : ("", 0)
+        let refusal = model.accounts.refusal(of: proposal.operation, by: user, at: revision)
+        let answer = refusal.map(Answer.refused) ?? model.execute(proposal.operation)
+        switch proposal.operation {
+        case .account, .issueToken: access.history.append((entry.index, model.accounts))
+        default: break
+        }
         if case .revoke(let lease) = proposal.operation, case .revoked = answer {
             leases.ended(lease, at: now)
         }

@@ -5,8 +5,9 @@ import Raft
 struct StateDigest {
     private var sum: UInt64 = 0
 
-    func value(revision: Int64, compacted: Int64) -> UInt64 {
+    func value(revision: Int64, compacted: Int64, auth: (isEnabled: Bool, revision: UInt64)) -> UInt64 {
         sum &+ Self.mix(1, UInt64(bitPattern: revision)) &+ Self.mix(2, UInt64(bitPattern: compacted))
+            &+ Self.mix(auth.isEnabled ? 7 : 6, auth.revision)
     }
 
     mutating func add(_ pair: Pair) { sum &+= Self.digest(pair) }

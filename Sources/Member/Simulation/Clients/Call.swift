@@ -9,6 +9,9 @@ final class Call: GRPCResponseHandler {
     let began: Moment
     /// False if it may have to wait behind other calls of its client.
     var isAlone = true
+    var credentials = Credentials.certificate
+    /// The microseconds after which the member is to end the call.
+    var timeout: UInt64?
     /// Called with each message. A call that has it may keep the member waiting.
     var whenReceived: ((GRPCClientCall) -> Void)?
     private let caller: String
@@ -52,11 +55,12 @@ final class Call: GRPCResponseHandler {
         let request = operation.request
         if let kind = operation.entryKind {
             let calls = cluster.referee.sent(operation, as: kind, request)
+            calls.users.insert(credentials.user)
             write = (calls, calls.proposals.count)
         }
         uncontrolledBytes = request.count + 64
         connection.uncontrolledBytes += uncontrolledBytes
-        stream = connection.call(operation.method, self)
+        stream = connection.call(operation.method, self, as: credentials, timeout: timeout)
         stream?.send(request)
         stream?.halfClose()
     }
@@ -126,6 +130,21 @@ final class Call: GRPCResponseHandler {
     }
 
     private func judge(_ answer: Answer, _ referee: Referee) -> String? {
+        if cluster.serving.hasUsers {
+            if let verdict = referee.access.verdict(on: answer, to: self, begunAt: horizon) { return verdict }
+            if case .refused(let error) = answer, AccessChecker.refusals.contains(error) {
+                // Neither the refusal of a read nor that of a token comes from an entry.
+                guard let write else { return nil }
+                if error == .invalidAuthToken {
+                    referee.spend(write.calls)
+                    return nil
+                }
+            }
+        }
+        return judgeContent(of: answer, referee)
+    }
+
+    private func judgeContent(of answer: Answer, _ referee: Referee) -> String? {
         switch operation {
         case .range(let query):
             return referee.calls.verdict(on: answer, to: query, begunAt: horizon, model: referee.model)

@@ -4,9 +4,9 @@ import Wire
 
 /// A client that takes a lock, or wins an election, holds it for a moment and gives it up.
 ///
-/// It gives calls up at any time, by a reset or with their connection, and repeats them with the same lease
-/// at any member. It renews no lease. When it cannot know whether it has given up the lock, it takes a new
-/// lease, because that call may still take effect.
+/// Its calls end at any time, by their deadline, by a reset or with their connection, and it repeats them with
+/// the same lease at any member. It renews no lease. When it had to repeat giving up the lock, it takes a new
+/// lease, because the first of those calls may still take effect.
 final class Contender: ScriptedClient, GRPCResponseHandler {
     enum Kind { case lock, election }
 
@@ -16,7 +16,7 @@ final class Contender: ScriptedClient, GRPCResponseHandler {
         case asking(key: Int)
         /// `leader` is the LeaderKey of an election.
         case holding(key: Int, leader: [UInt8])
-        case releasing(key: Int)
+        case releasing(key: Int, leader: [UInt8], isRepeated: Bool)
     }
 
     private let name: String
@@ -24,6 +24,7 @@ final class Contender: ScriptedClient, GRPCResponseHandler {
     private let kind: Kind
     private unowned let cluster: Cluster
     private var chance: Chance
+    private var deadlines: Chance
     private var state = State.withoutLease
     /// The keys whose leases it has not used yet.
     private var unused: Range<Int>
@@ -37,6 +38,7 @@ final class Contender: ScriptedClient, GRPCResponseHandler {
     init(number: Int, _ kind: Kind, in cluster: Cluster, chance: Chance) {
         (name, address) = ("contender \(number)", "10.6.0.\(number)")
         (self.kind, self.cluster, self.chance) = (kind, cluster, chance)
+        deadlines = Chance(seed: cluster.scenario.seed ^ 0x7777_7777_7777_7700 ^ UInt64(number) << 32)
         unused = Key.keys(ofContender: number)
     }
 
@@ -53,15 +55,21 @@ final class Contender: ScriptedClient, GRPCResponseHandler {
         }
         guard connection != nil else { return plan(in: 50_000) }
         switch state {
-        case .withoutLease, .releasing: takeLease()
+        case .withoutLease: takeLease()
         case .free(let key), .asking(let key): ask(with: key)
-        case .holding(let key, let leader): release(key, leader)
+        case .holding(let key, let leader): release(key, leader, isRepeated: false)
+        case .releasing(let key, let leader, _): release(key, leader, isRepeated: true)
         }
     }
 
     private func plan(in time: UInt64) {
         due = cluster.now + time
         cluster.queue.add(.scriptedClientActs(self), at: cluster.now + time)
+    }
+
+    /// The grpc-timeout of a call. The short ones pass while its entry is on its way.
+    private func drawTimeout(permille: Int) -> UInt64? {
+        deadlines.happens(permille) ? deadlines.between(1, deadlines.pick([2_000, 20_000, 300_000])) : nil
     }
 
     private func giveUpCall() {
@@ -75,6 +83,7 @@ final class Contender: ScriptedClient, GRPCResponseHandler {
         let ttl = max(cluster.scenario.minimumTTL, cluster.scenario.ttlMax)
         state = .withoutLease
         grant = Call(.grant(lease: Key.lease(of: key), ttl: ttl), by: name, in: cluster)
+        grant?.timeout = drawTimeout(permille: 200)
         plan(in: cluster.scenario.callTimeout)
         grant?.send(over: connection) { [unowned self] answer in
             if case .granted = answer { state = .free(key: key) }
@@ -94,19 +103,21 @@ final class Contender: ScriptedClient, GRPCResponseHandler {
     }
 
     /// Sends an UnlockRequest {1 key}, or a ResignRequest {1 leader}.
-    private func release(_ key: Int, _ leader: [UInt8]) {
+    private func release(_ key: Int, _ leader: [UInt8], isRepeated: Bool) {
+        if isRepeated { cluster.count(.unlockIsRepeated) }
         cluster.referee.lockReleased(by: key)
         var request: [UInt8] = []
         request.appendField(1, always: kind == .lock ? Key.bytes(key) : leader)
-        state = .releasing(key: key)
+        state = .releasing(key: key, leader: leader, isRepeated: isRepeated)
         call(kind == .lock ? .unlock : .resign, request, for: cluster.scenario.callTimeout)
     }
 
     private func call(_ method: Method, _ request: [UInt8], for time: UInt64) {
-        cluster.note("\(name) to \(connection?.member.place ?? 0): \(method), \(state)")
-        plan(in: time)
+        let timeout = drawTimeout(permille: 400)
+        cluster.note("\(name) to \(connection?.member.place ?? 0): \(method), \(state), \(timeout ?? 0) µs")
+        plan(in: timeout == nil ? time : cluster.scenario.callTimeout)
         connection?.uncontrolledBytes += request.count + 64
-        stream = connection?.call(method, self)
+        stream = connection?.call(method, self, timeout: timeout)
         stream?.send(request)
         stream?.halfClose()
     }
@@ -125,7 +136,12 @@ final class Contender: ScriptedClient, GRPCResponseHandler {
             cluster.count(.lockIsWon)
             cluster.referee.lockWon(by: key)
         case .asking where status.message == "etcdserver: requested lease not found": state = .withoutLease
-        case .releasing(let key) where status == .ok: state = .free(key: key)
+        case .asking where status == .deadlineExceeded:
+            cluster.count(.lockPassesItsDeadline)
+            // The retry has to meet the clean-up of this call.
+            return plan(in: deadlines.skewed(1, cluster.phase.isCalm ? 2_000_000 : 5_000))
+        case .releasing(let key, _, let isRepeated) where status == .ok:
+            state = isRepeated ? .withoutLease : .free(key: key)
         default: break
         }
         plan(in: chance.skewed(100, cluster.phase.isCalm ? 2_000_000 : 400_000))

@@ -25,6 +25,10 @@ struct MessageReader {
         if case .bytes(let content) = value(field, in: bytes) { content } else { nil }
     }
 
+    static func text(_ field: Int, in message: ArraySlice<UInt8>) -> String {
+        String(decoding: bytes(field, in: message) ?? [], as: UTF8.self)
+    }
+
     private static func value(_ wanted: Int, in bytes: ArraySlice<UInt8>) -> Value? {
         var reader = MessageReader(bytes)
         while let (field, value) = reader.next() { if field == wanted { return value } }
@@ -123,12 +127,18 @@ extension Answer {
         case .grant: self = .granted(revision: revision, ttl: MessageReader.number(3, in: bytes))
         case .revoke: self = .revoked(revision: revision)
         case .keepAlive: self = .renewed(ttl: MessageReader.number(3, in: bytes))
+        case .account: self = .done
+        case .login: self = .token(MessageReader.text(2, in: bytes))
         default: return nil
         }
     }
 
     private init?(failure status: GRPCStatus) {
-        let refusals: [StoreError] = [.compacted, .futureRevision, .leaseNotFound, .leaseExists]
+        let refusals: [StoreError] = [
+            .compacted, .futureRevision, .leaseNotFound, .leaseExists, .permissionDenied, .userEmpty,
+            .invalidAuthToken, .authOldRevision, .authNotEnabled, .authenticationFailed, .userAlreadyExists,
+            .userNotFound, .roleAlreadyExists, .roleNotFound, .roleNotGranted, .permissionNotGranted,
+        ]
         switch status.message {
         case "raft proposal dropped", "etcdserver: too many requests": self = .dropped
         case "etcdserver: rpc not supported for learner": self = .unsent

@@ -25,8 +25,8 @@ extension Operation {
         case .grant: .leaseGrant
         case .revoke: .leaseRevoke
         case .attributes: .clusterMemberAttrSet
-        case .addRole: .authRoleAdd
-        case .range, .keepAlive, .change: nil
+        case .account(let change): change.route.kind
+        case .range, .keepAlive, .change, .login, .issueToken: nil
         }
     }
 
@@ -40,7 +40,9 @@ extension Operation {
         case .grant: .leaseGrant
         case .revoke: .leaseRevoke
         case .keepAlive: .leaseKeepAlive
-        case .change, .attributes, .addRole: fatalError("\(self) is no call of a client.")
+        case .account(let change): change.route.method
+        case .login: .authenticate
+        case .change, .attributes, .issueToken: fatalError("\(self) is no call of a client.")
         }
     }
 
@@ -64,8 +66,9 @@ extension Operation {
             bytes.appendField(1, member.rawValue)
             bytes.appendField(2, always: inner)
             bytes.appendField(Announcement.markNumber, true)
-        case .addRole(let name): bytes.appendField(1, always: name)
-        case .change: fatalError("A change of the membership has no request in a run.")
+        case .account(let change): return change.request
+        case .login(let user, let password): return AccountChange.fields(user, password)
+        case .change, .issueToken: fatalError("\(self) has no request in a run.")
         }
         return bytes
     }
@@ -83,9 +86,9 @@ extension Operation.Put {
 }
 
 extension Operation.KeySpan {
-    func append(to bytes: inout [UInt8]) {
-        bytes.appendField(1, always: Key.bytes(first))
-        if let end { bytes.appendField(2, always: Key.bytes(end)) }
+    func append(to bytes: inout [UInt8], from field: Int = 1) {
+        bytes.appendField(field, always: Key.bytes(first))
+        if let end { bytes.appendField(field + 1, always: Key.bytes(end)) }
     }
 
     fileprivate func deletion(wantsPrevious: Bool) -> [UInt8] {

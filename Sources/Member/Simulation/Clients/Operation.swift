@@ -14,8 +14,10 @@ enum Operation {
     case change(MembershipChange)
     /// The request that a member makes about itself.
     case attributes(MemberID, name: String)
-    /// Requests of the operator. Their answers are not checked; the members must only go on.
-    case addRole(name: [UInt8])
+    case account(AccountChange)
+    case login(String, password: String)
+    /// The entry of a login whose password was right.
+    case issueToken(letters: String, user: String)
 
     /// Whether a member answers it from its own state, without the others.
     var isSerializable: Bool {
@@ -34,7 +36,7 @@ enum Operation {
     }
 
     /// The keys `first ..< end`; `end` nil: `first` alone.
-    struct KeySpan {
+    struct KeySpan: Hashable {
         var first: Int
         var end: Int?
 
@@ -103,6 +105,7 @@ enum Answer: Equatable {
     /// TTL 0: there is no such lease.
     case renewed(ttl: Int64)
     case changed(voters: [MemberID], learners: [MemberID])
+    case token(String)
     case done
     case refused(StoreError)
     /// The call may have been executed or not: no answer came, or the connection broke.
@@ -132,7 +135,7 @@ enum Answer: Equatable {
             .range(let revision, _), .compacted(let revision), .granted(let revision, _),
             .revoked(let revision):
             revision
-        case .renewed, .changed, .done, .refused, .unknown, .dropped, .unsent: nil
+        case .renewed, .changed, .token, .done, .refused, .unknown, .dropped, .unsent: nil
         }
     }
 }

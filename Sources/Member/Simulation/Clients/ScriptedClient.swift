@@ -15,4 +15,14 @@ extension Cluster {
         scriptedClients.append(DependentClient(in: self, chance: chance.fork()))
         for client in scriptedClients { queue.add(.scriptedClientActs(client), at: Moment(1_500_000)) }
     }
+
+    func inviteUsers() {
+        guard serving.hasUsers else { return }
+        var chance = Chance(seed: scenario.seed ^ 0x7676_7676_7676_7676)
+        for (number, name) in ([Accounts.root] + User.names).enumerated() {
+            let user = User(name, number: number, in: self, chance: chance.fork())
+            scriptedClients.append(user)
+            queue.add(.scriptedClientActs(user), at: Moment(1_000_000))
+        }
+    }
 }

@@ -12,6 +12,7 @@ final class ClientConnection {
     private final class Socket: SessionHost {
         unowned let member: Member
         let peerDescription: String
+        var peerCommonName: [UInt8]?
         var notify: () -> Void = {}
         var wantsFlush = false
         var isPaused = false
@@ -94,10 +95,12 @@ final class ClientConnection {
     private var hasEnded = false
 
     /// Nil if the member takes no clients. `window` is the flow-control window of each answer.
-    init?(to member: Member, from address: String, window: Int32 = 1 << 20) {
+    /// `isRoot` gives it the certificate of root, in a run with users.
+    init?(to member: Member, from address: String, window: Int32 = 1 << 20, isRoot: Bool = true) {
         guard let loop = member.running?.loop, !member.isSuspect else { return nil }
         self.member = member
         (clientSocket, serverSocket) = (Socket(member, peer: ""), Socket(member, peer: address + ":1"))
+        if isRoot, member.cluster.serving.hasUsers { serverSocket.peerCommonName = Array(Accounts.root.utf8) }
         var limits = HTTPLimits()
         limits.windowBytes = window
         client = HTTP2ClientSession(limits: limits, host: clientSocket)
@@ -116,8 +119,19 @@ final class ClientConnection {
 
     // The client's end.
 
-    func call(_ method: Method, _ handler: any GRPCResponseHandler) -> GRPCClientCall {
-        let call = GRPCClientCall(cluster.headers[method.rawValue], handler)
+    /// Only the member keeps the `timeout`, which is in microseconds.
+    func call(
+        _ method: Method, _ handler: any GRPCResponseHandler, as credentials: Credentials = .certificate,
+        timeout: UInt64? = nil
+    ) -> GRPCClientCall {
+        var metadata: [(name: String, value: String)] = []
+        if case .token(let token, _, _) = credentials { metadata.append(("token", token)) }
+        if let timeout { metadata.append(("grpc-timeout", "\(timeout)u")) }
+        var headers = cluster.headers[method.rawValue]
+        if !metadata.isEmpty {
+            headers = GRPCRequestHeaders(path: headers.path, authority: "member", metadata: metadata)
+        }
+        let call = GRPCClientCall(headers, handler)
         if !client.begin(call) { call.fail(GRPCStatus(.unavailable, "the connection is closing")) }
         return call
     }

@@ -28,6 +28,7 @@ extension Member {
                 running.appliesSinceCompared += 1
                 if running.appliesSinceCompared >= cluster.scenario.appliesPerCompare { compare(running) }
             case .restore(let metadata):
+                tokensLost = cluster.now
                 cluster.note("member \(place) has installed the snapshot at \(metadata.id.index.rawValue)")
                 compare(running)
             case .readable, .stop: break

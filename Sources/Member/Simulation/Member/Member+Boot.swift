@@ -94,6 +94,7 @@ extension Member {
 
     private func begin(_ running: Running) {
         let boot = running.boot
+        tokensLost = cluster.now
         compare(running)
         chooseProgram(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))

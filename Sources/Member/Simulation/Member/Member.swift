@@ -63,6 +63,8 @@ final class Member {
     }
     /// The last time at which its event loop stands still, or a snapshot has replaced its state.
     private(set) var disturbedUntil = Moment.start
+    /// When it has last forgotten all tokens, by a start or a snapshot.
+    var tokensLost = Moment.start
     /// The number of the machine in the peer URLs. A member that replaces another one has the same number.
     let address: Int
     /// By how much the clock runs faster than real time, in millionths.

@@ -65,7 +65,7 @@ final class Running {
         let replica = try Replica(settings.replica, start: booted.start)
         store = try MemberStore(
             booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
-            minimumTTL: scenario.minimumTTL, tokens: .none)
+            minimumTTL: scenario.minimumTTL, tokens: .simple(SimpleTokens(timeToLive: .seconds(86_400))))
         boot = BootID(member: member.place, number: member.boots)
         let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
         ids = source.ids(loop: RequestIDs.loopsMax - 1)

@@ -7,6 +7,7 @@ import Replication
 import Scheduling
 import Services
 import Store
+import Wire
 
 /// The event loop of a member. It drives the real `LoopServices` in passes, as `LoopThread` does.
 final class SimulatedLoop {
@@ -155,12 +156,20 @@ final class SimulatedLoop {
             case .readIndex(let token): member.tell(.readIndex(token: token), in: running)
             case .renewAtLeader(let id, let lease): forward(id, lease: lease)
             case .work(let id, let work):
-                cluster.count(.requestIsCheckedElsewhere)
-                member.plan(.worked(boot, .worked(id, work.perform())), in: member.chance.skewed(10, 20_000))
+                member.plan(.worked(boot, .worked(id, perform(work))), in: member.chance.skewed(10, 20_000))
             case .compacted(let revision): tell(.answered(.compacted(through: revision)))
             }
         }
         if !entries.isEmpty { member.submit(entries, haveFewKeys: haveFewKeys, running) }
+    }
+
+    private func perform(_ work: SlowWork) -> SlowResult {
+        let result = work.perform()
+        if result == .done { cluster.count(.requestIsCheckedElsewhere) }
+        if case .hash(let password, _) = work, case .hashed(let hash) = result {
+            cluster.referee.access.passwords[hash.base64] = password
+        }
+        return result
     }
 
     /// The daemon asks at the peer port of the leader. That is not simulated, so this is a client's call.
