@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import queue
+import re
 import signal
 import threading
 import time
@@ -69,8 +70,10 @@ def range_stream(client):
     return method(RANGE(**ALL).SerializeToString(), timeout=120)
 
 
-@pytest.mark.parametrize(("flags", "workers"), [([], 90), ([SMALL_BUDGET], 30)])
-def test_workers_that_make_a_get_for_each_chunk_of_their_range_streams_finish(flags, workers):
+@pytest.mark.parametrize(
+    ("binary", "flags", "workers"), [(OURS, [], 90), (OURS, [SMALL_BUDGET], 30), (REAL, [], 90)],
+    ids=["ours", "small budget", "etcd"])
+def test_workers_that_make_a_get_for_each_chunk_of_their_range_streams_finish(binary, flags, workers):
     def work(stream):
         keys = []
         for chunk in stream:
@@ -78,8 +81,10 @@ def test_workers_that_make_a_get_for_each_chunk_of_their_range_streams_finish(fl
             assert client.kv("Range", RANGE(key=keys[-1]), timeout=30).count == 1
         return keys
 
-    with Server(OURS, "--unsafe-no-fsync", *flags) as server, contextlib.ExitStack() as stack:
+    with Server(binary, "--unsafe-no-fsync", *flags) as server, contextlib.ExitStack() as stack:
         fill(server.start(), 80, 20_000)
+        if binary == REAL and re.search(r'"etcdserver":"3\.[456]\.', server.get("/version")[1]):
+            pytest.skip("RangeStream needs etcd 3.7 in JUDGE_ETCD or MORE_JUDGES")
         client = connect(stack, server.endpoint, SMALL_WINDOWS)
         streams = [range_stream(client) for _ in range(workers)]
         # One thread stands for all: while it works on a stream, the others are not read.
@@ -97,17 +102,65 @@ def test_range_streams_that_a_client_of_the_proxy_does_not_read_hold_up_no_other
         assert connect(stack, proxy.address).kv("Range", RANGE(key=b"k00")).count == 1
 
 
-def test_unread_watch_streams_hold_up_no_get_of_their_connection():
-    with Server(OURS, "--unsafe-no-fsync", SMALL_BUDGET) as server, contextlib.ExitStack() as stack:
+def watch(client, **request):
+    requests = iter([message("WatchRequest")(create_request=request)])
+    return client.stream("etcdserverpb.Watch", "Watch", requests, "WatchRequest", "WatchResponse", timeout=30)
+
+
+def observe(client, name):
+    method = client.channel.unary_stream(
+        "/v3electionpb.Election/Observe", response_deserializer=message("LeaderResponse").FromString)
+    return method(message("LeaderRequest")(name=name).SerializeToString(), timeout=30)
+
+
+def back_up(client):
+    return client.channel.unary_stream("/etcdserverpb.Maintenance/Snapshot")(b"", timeout=30)
+
+
+UNREAD = {
+    "watches": lambda client: watch(client, **ALL, start_revision=1),
+    "observers": lambda client: observe(client, b"large"),
+    "backups": back_up,
+}
+
+
+@contextlib.contextmanager
+def beside_unread(kind):
+    """Gives a client whose unread streams fill the budget, and checks that they can be read afterwards."""
+    budget = f"--max-inflight-bytes={2 * MIB}"
+    with Server(OURS, "--unsafe-no-fsync", budget) as server, contextlib.ExitStack() as stack:
         fill(server.start(), 3, 1_000_000)
         client = connect(stack, server.endpoint, SMALL_WINDOWS)
-        request = message("WatchRequest")(create_request={**ALL, "start_revision": 1})
-        streams = [
-            client.stream("etcdserverpb.Watch", "Watch", iter([request]), "WatchRequest", "WatchResponse")
-            for _ in range(20)]
+        client.kv("Put", PUT(key=b"large/1", value=bytes(1_400_000)))
+        # Backups are written one after the other, which takes time.
+        streams = [UNREAD[kind](client) for _ in range(4 if kind == "backups" else 20)]
         eventually(lambda: held_bytes(server) > MIB)
-        assert client.kv("Range", RANGE(key=b"k00")).count == 1
-        assert all(each.is_active() for each in streams)
+        yield client
+        assert held_bytes(server) < 6 * MIB
+        with concurrent.futures.ThreadPoolExecutor(len(streams)) as pool:
+            assert all(pool.map(lambda each: next(each) and each.cancel(), streams))
+
+
+@pytest.mark.parametrize("kind", UNREAD)
+def test_unread_streams_hold_up_no_get_of_their_connection(kind):
+    with beside_unread(kind) as client:
+        for _ in range(3):
+            assert client.kv("Range", RANGE(key=b"k00")).count == 1
+
+
+@pytest.mark.parametrize("kind", UNREAD)
+def test_unread_streams_hold_up_no_large_event_that_fits_the_window_of_its_stream(kind):
+    with beside_unread(kind) as client:
+        watcher, observer = watch(client, key=b"e/1"), observe(client, b"e")
+        assert next(watcher).created
+        for size in (40_000, 41_000, 42_000):
+            client.kv("Put", PUT(key=b"e/1", value=bytes(size)))
+            assert len(next(watcher).events[0].kv.value) == len(next(observer).kv.value) == size
+
+
+def test_unread_watch_streams_hold_up_no_backup_of_their_connection():
+    with beside_unread("watches") as client:
+        assert sum(map(len, back_up(client))) > 4_000_000
 
 
 @BOTH

@@ -7,7 +7,7 @@ package protocol ScheduledTask: AnyObject {
     var isAbandoned: Bool { get }
     /// While false, its lane is passed over. It is asked again at the next tick at the latest.
     var isReady: Bool { get }
-    /// True if it waits to send events of a watch, which its client may leave unread for any time.
+    /// True if it waits to send events or a backup that would stay in memory until its client reads them.
     var sendsEvents: Bool { get }
     /// Does work of at most about `ServingLimits.turnCost`. Returns true for another turn, and false when
     /// the task has ended or waits for something else, after which it may be submitted again.

@@ -17,7 +17,7 @@ package final class Share {
     package private(set) var reservations = Tally()
     /// The number of its tasks in each queue.
     package internal(set) var waiting = Tally()
-    /// The part of its `answers` that watch streams held at the last tick, while memory is short.
+    /// The part of its `answers` that unread events and backups held at the last tick, while memory is short.
     package var eventBytes = 0
 
     package init(_ scheduler: Scheduler, number: Int, client: ClientShare) {

@@ -143,6 +143,10 @@ extension LoopServices {
         expiry?.tick()
         leases.tick(loop: index)
         watches.tick()
+        requests.unread.count(in: requests.scheduler) {
+            watches.streams.values.map(\.call)
+                + concurrency.open.values.compactMap { ($0 as? ObserveStream)?.call }
+        }
         followRefusal()
         maintenance.tickMoves()
         publishCountersIfDue()

@@ -218,7 +218,8 @@ package final class LoopServices: GRPCApplication {
         let limits = requests.scheduler.limits
         switch method {
         // These ask for room when they know what they need.
-        case .put, .deleteRange, .txn, .lock, .campaign, .leader, .observe: start(call, method, bytes)
+        case .put, .deleteRange, .txn, .lock, .campaign, .leader, .observe, .snapshot:
+            start(call, method, bytes)
         case .range, .rangeStream:
             let room = limits.readAnswerBytes
             if call.admitsAnswer(bytes: room) { return start(call, method, bytes) }
@@ -229,7 +230,6 @@ package final class LoopServices: GRPCApplication {
             }
         case .leaseTimeToLive, .leaseLeases, .userGet, .userList, .roleGet, .roleList, .clients, .prefixes:
             start(call, method, bytes, reserving: limits.readAnswerBytes, of: .answers)
-        case .snapshot: start(call, method, bytes, reserving: SnapshotStream.workingBytes, of: .answers)
         // The answer has the members of the cluster.
         case .memberAdd, .memberRemove, .memberUpdate, .memberList, .memberPromote:
             start(call, method, bytes, reserving: 4 * limits.shortAnswerBytes, of: .shortAnswers)
@@ -274,7 +274,7 @@ package final class LoopServices: GRPCApplication {
         case .defragment: maintenance.perform(.defragment, for: call, method)
         case .hash: maintenance.perform(.hash, for: call, method)
         case .hashKV: maintenance.hashKV(call, bytes)
-        case .snapshot: maintenance.perform(.snapshot, for: call, method)
+        case .snapshot: maintenance.snapshot(call)
         case .moveLeader: maintenance.moveLeader(call, bytes)
         case .downgrade: maintenance.downgrade(call, bytes)
         case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:

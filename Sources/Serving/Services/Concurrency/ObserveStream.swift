@@ -25,7 +25,7 @@ final class ObserveStream: InnerCall {
     }
 
     private let service: ConcurrencyService
-    private let call: GRPCCall
+    let call: GRPCCall
     private let queue: Queue
     private var state = State.finding
     /// The memory for the value that it has waited for.
@@ -58,6 +58,10 @@ final class ObserveStream: InnerCall {
             guard let leader else {
                 state = .awaiting(watch(queue.range, from: revision, wantsDeletes: false))
                 return
+            }
+            // The lookup may have passed the unread streams of the connection.
+            if wouldKeep(leader), lacksRoom(for: leader) {
+                return awaitRoom(for: leader) { [self] _ in find() }
             }
             send(leader, revision: revision)
             if call.isOpen { follow(leader.key, from: revision + 1) }
@@ -110,13 +114,10 @@ final class ObserveStream: InnerCall {
             find()
             return false
         case .following where lacksRoom(for: pair), .awaiting where lacksRoom(for: pair):
-            stopWatching()
-            state = .reserving
-            let proceed = { [self, key = pair.key, revision = pair.modRevision] (turn: inout Turn) in
+            awaitRoom(for: pair) { [self, key = pair.key, revision = pair.modRevision] turn in
                 follow(key, from: revision)
                 grant = turn.grant.take()
             }
-            call.schedule(WaitingCall(call, proceed: proceed), needing: pair.value.count, of: .answers)
             return false
         case .following:
             send(pair, revision: revision)
@@ -132,6 +133,17 @@ final class ObserveStream: InnerCall {
     }
 
     private func mustPause() -> Bool { call.queuedBytes >= Self.queuedBytesMax || call.mustDrain() }
+
+    private func wouldKeep(_ pair: KeyValue) -> Bool {
+        call.wouldKeep(eventsOf: pair.key.count + pair.value.count)
+    }
+
+    private func awaitRoom(for pair: KeyValue, proceed: @escaping (inout Turn) -> Void) {
+        stopWatching()
+        state = .reserving
+        let task = WaitingCall(call, sendsEvents: wouldKeep(pair), proceed: proceed)
+        call.schedule(task, needing: pair.value.count, of: .answers)
+    }
 
     private func lacksRoom(for pair: KeyValue) -> Bool {
         if grant != nil || pair.value.count <= service.context.limits.serving.streamFloorBytes {

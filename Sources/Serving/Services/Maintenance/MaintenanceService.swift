@@ -44,6 +44,14 @@ final class MaintenanceService {
         perform(.hashKV(revision: request.revision), for: call, .hashKV)
     }
 
+    /// Only one backup of a connection passes its unread streams, so that their memory has a bound.
+    func snapshot(_ call: GRPCCall) {
+        let isFurther = requests.unread.add(backup: call)
+        requests.reserveAnswer(
+            for: call, .snapshot, bytes: SnapshotStream.workingBytes, sendsEvents: isFurther
+        ) { [self] in perform(.snapshot, for: call, .snapshot) }
+    }
+
     func prefixes(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
         guard let request = try? PrefixesRequest(serializedBytes: bytes.copied()) else {
             return responder.finish(call, .prefixes, .malformedRequest)

@@ -64,7 +64,7 @@ extension EngineRequests {
     /// client goes on reading. `size` is the number of bytes that `then` holds.
     func awaitRoom(
         for call: GRPCCall, _ method: Method, bytes: Int, of resource: Resource = .answers, holding size: Int,
-        refused: ((GRPCStatus) -> Void)? = nil, then: @escaping () -> Void
+        sendsEvents: Bool = false, refused: ((GRPCStatus) -> Void)? = nil, then: @escaping () -> Void
     ) {
         let refused = refusal(of: call, method, refused)
         guard call.share.client.held[.waitingRequests] < scheduler.limits.waitingBytesMax else {
@@ -73,7 +73,7 @@ extension EngineRequests {
         call.reserveAnswer(bytes: 0)
         let task = WaitingCall(
             call,
-            holding: call.reserveWaiting(bytes: size),
+            holding: call.reserveWaiting(bytes: size), sendsEvents: sendsEvents,
             isOverdue: { [self, deadline] in call.account?.hasStoppedReading() == true && now >= deadline },
             refused: refused,
             proceed: { [responder] turn in
@@ -90,7 +90,7 @@ extension EngineRequests {
     /// Reserves `bytes` for the answer, at once or as `awaitRoom` does, and then calls `then`.
     func reserveAnswer(
         for call: GRPCCall, _ method: Method, bytes: Int, of resource: Resource = .answers,
-        holding size: Int = 0,
+        holding size: Int = 0, sendsEvents: Bool = false,
         refused: ((GRPCStatus) -> Void)? = nil, then: @escaping () -> Void
     ) {
         func proceed() {
@@ -99,7 +99,8 @@ extension EngineRequests {
         }
         if call.share.admits(bytes, of: resource) { return proceed() }
         awaitRoom(
-            for: call, method, bytes: bytes, of: resource, holding: size, refused: refused, then: proceed)
+            for: call, method, bytes: bytes, of: resource, holding: size, sendsEvents: sendsEvents,
+            refused: refused, then: proceed)
     }
 
     /// Has a background thread do `work`, and calls `then` with its value on this one, unless the call has

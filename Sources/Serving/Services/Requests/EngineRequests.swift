@@ -28,6 +28,7 @@ final class EngineRequests {
     }
     /// The time at which a request that is made now times out.
     private(set) var deadline: MonotonicTime
+    var unread = UnreadStreams()
 
     init(_ context: ServicesContext, _ responder: Responder, _ access: Access, loop: Int) {
         self.context = context

@@ -22,8 +22,6 @@ final class WatchService: WatchSink {
     private var noted: [any InnerWatch] = []
     /// Since when a compaction waits for watchers that have fallen behind.
     private var delayedSince: MonotonicTime?
-    /// The connections whose `Share.eventBytes` is set.
-    private var counted: [Share] = []
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
@@ -139,7 +137,6 @@ final class WatchService: WatchSink {
         if watchers.hub.count > 0 { watchers.haveWork = true }
         streams.forEachStream(isWaiting: { $0.isWaiting || $0.sending != nil }) { $0.tick(self) }
         reviewCompaction()
-        countEvents()
     }
 
     /// A watcher waits whenever its stream is full, also for a client that reads at full speed. So a
@@ -154,18 +151,6 @@ final class WatchService: WatchSink {
         }
         watchers.hub.stopWaiting()
         self.delayedSince = nil
-    }
-
-    /// Tells the scheduler what the streams of each connection hold, so that its reads do not wait for that.
-    private func countEvents() {
-        for share in counted { share.eventBytes = 0 }
-        counted.removeAll()
-        guard requests.scheduler.freeAnswerBytes < context.limits.serving.wholeAnswerBytes else { return }
-        for stream in streams.values where stream.call.heldAnswerBytes > 0 {
-            let share = stream.call.share
-            if share.eventBytes == 0 { counted.append(share) }
-            share.eventBytes += stream.call.heldAnswerBytes
-        }
     }
 
     func endAll(_ status: GRPCStatus) {

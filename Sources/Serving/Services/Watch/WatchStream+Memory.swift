@@ -13,13 +13,15 @@ extension WatchStream {
         let isCopied = mustFragment(id, size: size)
         let bytes = isCopied ? service.context.limits.fragmentBytes : part.byteCount
         if bytes <= smallBytesMax { return admitsSmall(bytes, for: watcher) }
-        let isGranted = grant?.resource == .answers
+        let staysUnread = call.wouldKeep(eventsOf: size)
+        // Room that was granted beyond unread streams is only for a response that leaves by itself.
+        let isGranted = grant?.resource == .answers && !(passesUnread && staysUnread)
         grant = nil
         guard
             isGranted || !isCopied && service.admittedEvents.sharesBytes(with: part)
                 || call.hasRoom(forAnswer: bytes)
         else {
-            wait(for: bytes, of: .answers, watcher)
+            wait(for: bytes, of: .answers, watcher, passesUnread: !staysUnread)
             return false
         }
         service.admittedEvents = part
@@ -54,15 +56,17 @@ extension WatchStream {
         call.expectDrained()
     }
 
-    private func wait(for bytes: Int, of resource: Resource, _ watcher: WatcherID) {
+    private func wait(for bytes: Int, of resource: Resource, _ watcher: WatcherID, passesUnread: Bool = false)
+    {
         blocked.append(watcher)
         if awaitsMemory { return }
-        awaitsMemory = true
+        (awaitsMemory, self.passesUnread) = (true, passesUnread)
         let proceed = { [self] (turn: inout Turn) in
             awaitsMemory = false
             grant = turn.grant.take()
             schedule()
         }
-        call.schedule(WaitingCall(call, sendsEvents: true, proceed: proceed), needing: bytes, of: resource)
+        let task = WaitingCall(call, sendsEvents: !passesUnread, proceed: proceed)
+        call.schedule(task, needing: bytes, of: resource)
     }
 }

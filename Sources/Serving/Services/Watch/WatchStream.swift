@@ -56,7 +56,9 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     private var isScheduled = false
     /// True while a response waits for room in the budget.
     var awaitsMemory = false
-    /// That room, until the hub brings the response again or the next tick comes.
+    /// Whether that response fits the stream's window, and so does not wait for other streams to be read.
+    var passesUnread = false
+    /// The room for it, until the hub brings the response again or the next tick comes.
     var grant: Reservation?
     /// What it holds of `Resource.smallEvents`.
     var unreadEvents: Reservation?
