@@ -19,6 +19,13 @@ import Testing
         #expect(first.traceHash != other.traceHash)
     }
 
+    @Test func `a run with users is a function of its seed, although their tokens are random`() throws {
+        let (first, again) = (try Runs.run(seed: 25), try Runs.run(seed: 25))
+        #expect(first.violation == nil, "\(first.text)")
+        #expect(first.longPaths.contains(.userIsAllowed))
+        #expect(first.traceHash == again.traceHash)
+    }
+
     @Test func `a trace is text about the run and does not change it`() throws {
         var lines = 0
         let traced = try Runs.run(seed: 4) { _ in lines += 1 }

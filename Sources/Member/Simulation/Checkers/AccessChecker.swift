@@ -86,7 +86,7 @@ struct AccessChecker {
 
 /// What the entries of the Auth service and their headers mean.
 extension Referee {
-    /// The user and the revision of the accounts in InternalRaftRequest {100 header {2 username, 3 revision}}.
+    /// The user and the auth revision in InternalRaftRequest {100 header {2 username, 3 revision}}.
     static func asker(in data: [UInt8]) -> (user: String, revision: UInt64) {
         let header = MessageReader.bytes(100, in: data[...]) ?? []
         return (MessageReader.text(2, in: header), UInt64(bitPattern: MessageReader.number(3, in: header)))

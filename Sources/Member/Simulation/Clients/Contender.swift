@@ -4,9 +4,9 @@ import Wire
 
 /// A client that takes a lock, or wins an election, holds it for a moment and gives it up.
 ///
-/// Its calls end at any time, by their deadline, by a reset or with their connection, and it repeats them with
-/// the same lease at any member. It renews no lease. When it had to repeat giving up the lock, it takes a new
-/// lease, because the first of those calls may still take effect.
+/// Its calls end at any time, by their deadline, by a reset or with their connection, and it repeats them
+/// with the same lease at any member. It renews no lease. When it had to repeat giving up the lock, it takes
+/// a new lease, because the first of those calls may still take effect.
 final class Contender: ScriptedClient, GRPCResponseHandler {
     enum Kind { case lock, election }
 
