@@ -154,7 +154,7 @@ struct Pair: Equatable {
 enum Key {
     static let contenders = 3
     /// The keys of the one lock or election, which come after all others. Each has a lease of its own.
-    static let locks = 32..<32 + contenders * leasesOfContender
+    static let locks = 48..<48 + contenders * leasesOfContender
     static let lockName = Array("l".utf8)
     private static let leasesOfContender = 32
     /// No other client has such a lease, and all have equally many digits.
