@@ -45,6 +45,8 @@ extension Administrator {
     /// is forced. If no directory can be used, the archive is restored.
     private func followAdvice() {
         if leader != nil {
+            // A new member takes clients at once, and they must not remember a history that has ended.
+            if members.allSatisfy(\.isSuspect) { cluster.restartClients() }
             for member in members where member.refusal != nil {
                 cluster.operating.retire(member)
                 change(.remove(member.id))
