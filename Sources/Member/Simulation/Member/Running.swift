@@ -77,7 +77,7 @@ final class Running {
         let replica = try Replica(settings.replica, start: booted.start)
         store = try MemberStore(
             booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
-            minimumTTL: scenario.minimumTTL, tokens: .none)
+            minimumTTL: scenario.minimumTTL, tokens: .simple(SimpleTokens(timeToLive: .seconds(86_400))))
         supervision = Member.Supervision(
             supervisor: Supervisor(
                 electionTimeout: .microseconds(scenario.electionTimeout), keepUpTime: .seconds(1),
