@@ -16,6 +16,7 @@ DIFFERS = {
     "moved": "etcdutl answers here",
     "names": "3.5 names the answers of a transaction as protobuf does",
     "learner": "3.6 says that the new member is a learner",
+    "argument": "3.7 names the argument that is missing",
 }
 
 
@@ -110,7 +111,7 @@ CLUSTER = [
     new("endpoint hashkv", "hashkv"),
     new("defrag", "defrag", prints="Finished defragmenting etcd member[ENDPOINT]. took T\n"),
     new("snapshot save {folder}/saved.db", "new", prints="Snapshot saved at FOLDER/saved.db\n"),
-    Step("snapshot save"),
+    new("snapshot save", "argument", status=128, prints=""),
     new("snapshot status {folder}/saved.db", "moved"),
     new("snapshot restore {folder}/saved.db --data-dir={folder}/restored", "moved", prints=""),
     new("downgrade validate", "new", status=128, prints=""),
