@@ -16,8 +16,8 @@ REPEATABLE = ("cat ", "tail ", "etcdctl doctor", "etcdctl endpoint health", "etc
 
 def steps(page):
     """Each command with the output that the page shows."""
-    for block in re.findall(r"^```console\n(.*?)^```", page, re.M | re.S):
-        for step in re.split(r"^\$ ", block, flags=re.M)[1:]:
+    for block in re.findall(r"^```console\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
+        for step in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
             yield re.fullmatch(r"(.*\n(?:  .*\n)*)((?:.*\n)*)", step).groups()
 
 

@@ -57,7 +57,8 @@ struct CatalogTests {
         #expect(archive.refusal(.newest)?.contains(path + " does not follow the file before it") == true)
     }
 
-    @Test func `a data directory that goes on from an earlier revision does not pass for the newest`() throws {
+    @Test func `a data directory that goes on from an earlier revision does not pass for the newest`() throws
+    {
         try Member(archive, start: Member.moment(10)).write(files: 5)
         let rolledBack = Member(archive, start: Member.moment(12, at: 100))
         rolledBack.history = "second"
