@@ -23,6 +23,7 @@ LONGEST = [
 
 # With CI=true a test that is skipped for any other reason fails.
 MAY_SKIP = {
+    "RangeStream needs etcd 3.7 in JUDGE_ETCD or MORE_JUDGES",
     "no memory cgroup can be made",
     "one core has one loop",
     "the disk is too slow for the short way",
