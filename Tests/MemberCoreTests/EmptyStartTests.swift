@@ -65,6 +65,15 @@ import Testing
         }
     }
 
+    @Test func `beside etcd a voter that the others cannot spare is told how to get in`() {
+        for (name, remedy) in [("", "--initial-cluster-state=existing"), ("a", "replace it")] {
+            var start = EmptyStart(ticket: 11)
+            let own = ClusterMember(id: MemberID(1), peerURLs: ["url-a"], name: name)
+            #expect(decision(&start, running([own, members[2]]) { ($0.replacesMembers, $0.proof) = (false, nil) }) == nil)
+            #expect(start.report?.awaited?.contains(remedy) == true)
+        }
+    }
+
     @Test func `a member that a cluster has called bootstraps nothing, and joins it only by the same list`() {
         var start = EmptyStart(ticket: 11)
         start.reports.noteCall(ofCluster: 7, from: ["url-old"], at: Instant(nanoseconds: 0))

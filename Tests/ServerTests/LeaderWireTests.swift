@@ -1,4 +1,5 @@
 import HTTP
+import MemberCore
 import Raft
 import Services
 import Store
@@ -79,15 +80,15 @@ import Testing
     }
 
     @Test func `a hash comes and goes as JSON without zeroes`() {
-        let hash = HashAnswer.Hash(revision: 9, hash: 7, compactRevision: -1, hashRevision: 8)
-        let response = HashAnswer.hash(hash).response
+        let hash = KeysHash(hash: 7, compactRevision: -1, hashRevision: 8)
+        let response = HashAnswer.hash(hash, revision: 9).response
         #expect(
             String(decoding: response.body, as: UTF8.self)
                 == "{\"header\":{\"revision\":9},\"hash\":7,\"compact_revision\":-1,\"hash_revision\":8}")
-        #expect(HashAnswer(response, asked: 1) == .hash(hash))
-        let small = HashAnswer.Hash(revision: 1, hash: 0, compactRevision: 0, hashRevision: 0)
+        #expect(HashAnswer(response, asked: 1) == .hash(hash, revision: 9))
+        let small = KeysHash(hash: 0, compactRevision: 0, hashRevision: 0)
         #expect(
-            String(decoding: HashAnswer.hash(small).response.body, as: UTF8.self)
+            String(decoding: HashAnswer.hash(small, revision: 1).response.body, as: UTF8.self)
                 == "{\"header\":{\"revision\":1}}")
         #expect(HashAnswer(WebResponse(status: 404), asked: 1) == nil)
         #expect(HashAnswer.revision(ofRequest: Array("{\"revision\":12}".utf8)) == 12)

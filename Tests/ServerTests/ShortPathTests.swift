@@ -43,7 +43,7 @@ private final class Loopless {
         let budget = try #require(ConnectionBudget.ofDescriptorLimit())
         try member.start(booted, peerSockets: [], budget: budget) {}
         while !member.links.status.allowsLocalReads { bell.wait(timeout: .milliseconds(5)) }
-        // The housekeeper publishes the member, then the cluster's version: until then the replica and the
+        // The supervisor publishes the member, then the cluster's version: until then the replica and the
         // apply thread are at work.
         while member.store.membership.members.first?.name != "default"
             || member.store.membership.clusterVersion == nil

@@ -1,5 +1,5 @@
 /// A moment of the driver's monotonic clock. This module cannot read a clock: every instant is passed in.
-package struct Instant: Sendable {
+package struct Instant: Comparable, Sendable {
     package var nanoseconds: Int64
 
     package init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
@@ -7,6 +7,8 @@ package struct Instant: Sendable {
     package static func + (time: Instant, duration: Duration) -> Instant {
         Instant(nanoseconds: time.nanoseconds + Int64(duration.attoseconds / 1_000_000_000))
     }
+
+    package static func < (left: Instant, right: Instant) -> Bool { left.nanoseconds < right.nanoseconds }
 
     package static func - (later: Instant, earlier: Instant) -> Duration {
         .nanoseconds(later.nanoseconds - earlier.nanoseconds)

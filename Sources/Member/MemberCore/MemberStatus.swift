@@ -1,4 +1,5 @@
 import Raft
+import Store
 import Synchronization
 
 /// What every thread may read about this member's role in the cluster.
@@ -38,6 +39,8 @@ package final class MemberStatus: Sendable {
     private let readsLocally = Atomic(false)
     private let expiryPassCount = Atomic<UInt64>(0)
     private let diverged = Atomic(false)
+    private let unproved = Atomic(false)
+    private let departureStage = Mutex(PeerReport.Departure.staying)
 
     package init() {}
 
@@ -45,6 +48,22 @@ package final class MemberStatus: Sendable {
     package var hasDiverged: Bool {
         get { diverged.load(ordering: .relaxed) }
         set { diverged.store(newValue, ordering: .relaxed) }
+    }
+
+    /// True until the state that a healing member has kept is found to be that of the cluster.
+    package var isStateUnproved: Bool {
+        get { unproved.load(ordering: .relaxed) }
+        set { unproved.store(newValue, ordering: .relaxed) }
+    }
+
+    /// A member with an unproved state tells none, so that it gets a leader and can be compared with a majority.
+    package func toldHistory(of membership: Membership) -> History? {
+        isStateUnproved ? nil : membership.history
+    }
+
+    package var departure: PeerReport.Departure {
+        get { departureStage.withLock { $0 } }
+        set { departureStage.withLock { $0 = newValue } }
     }
 
     package var standing: Standing { state.withLock { $0.standing } }

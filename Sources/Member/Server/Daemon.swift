@@ -119,7 +119,6 @@ package enum Daemon {
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
             security: security, proof: booter.recovery.proof, rootPassword: rootPassword)
         try member.startLoops(sockets: sockets, budget: budget)
-        try member.progress.watch()
         try member.directoryWatch.start(for: member)
         try member.start(booted, peerSockets: sockets.peer, budget: budget, healing: healing) {
             member.ending.serves()

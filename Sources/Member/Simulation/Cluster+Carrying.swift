@@ -48,7 +48,9 @@ extension Cluster {
 
     /// The transport refuses a message for an earlier member of the same machine, or of another history.
     private func admits(_ message: Message) -> Bool {
-        guard let receiver = member(message.to), receiver.id == message.to else { return false }
+        guard let receiver = member(message.to), receiver.id == message.to,
+            strangers.isEmpty || strangers[receiver.url] == nil
+        else { return false }
         return member(message.from).map(receiver.refuses) != true
     }
 

@@ -35,6 +35,8 @@ final class Cluster {
     var operating: Operator
     /// Where the scenario has incidents.
     var administrator: Administrator?
+    /// The URLs at which a member of another cluster responds, and what it says.
+    var strangers: [String: PeerReport.Running] = [:]
     var damage: DiskDamage
     var steadiness = SteadinessChecker()
     var progress = ProgressChecker()
@@ -268,10 +270,6 @@ final class Cluster {
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 14, boot.member, 0)
             member.finishDraft(running)
-        case .housekeeping(let boot):
-            guard let (member, running) = living(boot) else { return false }
-            trace.event(now, 6, boot.member, 0)
-            member.keepHouse(running)
         case .expire(let boot, let term, let entry):
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 13, boot.member, entry.tag)

@@ -2,6 +2,7 @@
 /// that a threshold which no run reaches any more is noticed.
 package enum LongPath: CaseIterable, Sendable {
     case entriesAreReadFromTheWAL
+    case membersAreCompared
     case budgetIsUsedUp
     case answerWaitsForMemory
     case shortAnswerWaitsForMemory

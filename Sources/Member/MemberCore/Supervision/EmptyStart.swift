@@ -84,8 +84,7 @@ package struct EmptyStart {
         }
         for each in running {
             let strangers = reports.strangers(among: others, to: each.clusterID, each.history)
-            if strangers.isEmpty { continue }
-            return .wait("its peers to be of one cluster, unlike " + strangers.joined(separator: "; "))
+            if !strangers.isEmpty { return .wait(PeerReports.oneCluster(unlike: strangers)) }
         }
         if let proof = proof(in: running, of: own), proof.origin == origin { return .bootstrap(proof) }
         if let confirmed = running.first(where: \.isConfirmed) { return join(confirmed, running, as: own) }
@@ -144,7 +143,11 @@ package struct EmptyStart {
         // etcd and earlier releases replace nobody. Beside them the member heals under the old id.
         if atOwnURL != nil, isUnused || !running.allSatisfy(\.replacesMembers) {
             guard members.canSpare(record.id) else {
-                return .wait("\(name) to have a majority without it: add it as a learner")
+                let remedy =
+                    record.isStarted
+                    ? "replace it (docs/operating/members.md)"
+                    : "start it once with --initial-cluster-state=existing"
+                return .wait("\(name) to have a majority without it, or an operator to \(remedy)")
             }
             return .join(LogMetadata(memberID: record.id, clusterID: cluster.clusterID), among: members)
         }

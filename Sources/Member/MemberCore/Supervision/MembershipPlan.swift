@@ -17,7 +17,7 @@ struct MembershipPlan {
         case wait(String)
     }
 
-    private let state: Supervisor.MemberState
+    private let state: MemberState
     /// The members that this leader has removed for a successor which is not added yet.
     private let vacated: [ClusterMember]
     /// The lines of the list at whose URLs there is no member.
@@ -27,7 +27,7 @@ struct MembershipPlan {
     let missing: [NamedPeer]
     private let surplus: [ClusterMember]
 
-    init(_ state: Supervisor.MemberState, vacated: [ClusterMember]) {
+    init(_ state: MemberState, vacated: [ClusterMember]) {
         func matches(_ line: NamedPeer, _ member: ClusterMember) -> Bool {
             line.name == member.name || line.isAt(member.peerURLs)
         }

@@ -57,6 +57,8 @@ package enum PeerReport: Equatable, Sendable {
         package var departure = Departure.staying
         /// The members that it has called with success; none while it heals. Nil if it does not tell.
         package var reached: Set<MemberID>?
+        /// That of /version, without the patch number. Nil unless the probe has asked for it.
+        package var version: ClusterVersion?
 
         package init(clusterID: UInt64, members: [ClusterMember]) {
             (self.clusterID, self.members) = (clusterID, members)

@@ -14,6 +14,11 @@ package struct NamedPeer: Equatable, Sendable {
 
     func isAt(_ others: [String]) -> Bool { urls.contains(where: others.contains) }
 
+    /// The member that has one of its URLs, or else its name.
+    package func id(among members: [ClusterMember]) -> MemberID? {
+        (members.first { isAt($0.peerURLs) } ?? members.first { $0.name == name })?.id
+    }
+
     /// Names it for an operator. `state` completes "which …".
     func described(_ state: String, _ reason: String? = nil) -> String {
         "\(name), which \(state) (\(urls.joined(separator: ","))\(reason.map { ": " + $0 } ?? ""))"
@@ -68,6 +73,11 @@ package struct PeerReports: Sendable {
         case .waiting(let waiting): peer.described("waits", waiting.awaited.map { "for " + $0 })
         case .running: peer.described("has data but no leader")
         }
+    }
+
+    /// What a member waits for that does not know which of several clusters is its own.
+    static func oneCluster(unlike strangers: [String]) -> String {
+        "its peers to be of one cluster, unlike " + strangers.joined(separator: "; ")
     }
 
     /// Describes those of `peers` that serve another cluster, or another history of this one.

@@ -17,7 +17,7 @@ struct Promotion {
     init(keepUpTime: Duration) { self.keepUpTime = keepUpTime }
 
     /// Has to be called at every tick. Returns the learner to promote now.
-    mutating func candidate(_ state: Supervisor.MemberState, mayPromote: Bool, at now: Instant) -> MemberID? {
+    mutating func candidate(_ state: MemberState, mayPromote: Bool, at now: Instant) -> MemberID? {
         guard state.leads, let own = state.progress[state.localID] else {
             marks.removeAll()
             return nil
@@ -38,7 +38,7 @@ struct Promotion {
 
     /// Two voters stop when either is lost, which is worse than one. So a sole voter whose list names three
     /// or more waits until two learners keep up, unless etcd allows only one.
-    private static func readyMin(_ state: Supervisor.MemberState) -> Int {
+    private static func readyMin(_ state: MemberState) -> Int {
         guard state.voterCount == 1, !state.hasEtcd, let list = state.list, list.checksum != nil else {
             return 1
         }

@@ -1,106 +1,80 @@
+import Logging
 import MVCC
 import Raft
 import Store
+import Telemetry
 
-/// Looks after the place of a running member in its cluster. It touches no disk, socket or clock: ticks and
-/// the reports of peers come in, probes and actions go out.
+/// Makes every decision that a running member makes by itself. It touches no disk, socket or clock: ticks and
+/// the responses of peers come in, requests and actions go out.
 ///
-/// It replaces members that have lost their volumes, follows --members-file, promotes learners, names a
-/// history that has no name, and says for whom the member waits. A cluster that is whole is not probed.
+/// It keeps the table of what each peer has last said, and fills it by one round of probes at a time. A
+/// cluster that is whole is not probed. The rules are `MembershipPlan`, `Promotion`, `Housekeeping`,
+/// `Reclaiming` and `CorruptionChecks`.
 package struct Supervisor {
-    /// What the member knows without asking. The driver fills it anew for every input.
-    package struct MemberState {
-        package var localID: MemberID
-        package var clusterID: UInt64
-        package var members: [ClusterMember]
-        package var removed: [MemberID]
-        package var history: History?
-        package var leader: MemberID?
-        /// Nil while --members-file cannot be used.
-        package var list: MemberList?
-        /// The members from which a stream is up.
-        package var connected: Set<MemberID> = []
-        /// On a leader: the index up to which the log of each member equals its own.
-        package var progress: [MemberID: LogIndex] = [:]
-        /// Whether members may run etcd, which refuses a second learner.
-        package var hasEtcd: Bool
-
-        package init(_ membership: Membership, leader: MemberID?) {
-            (localID, clusterID, self.leader) = (membership.localID, membership.clusterID, leader)
-            (members, removed) = (membership.members, membership.removedIDs)
-            (history, hasEtcd) = (membership.history, membership.hasEtcd)
-        }
-
-        var leads: Bool { leader == localID }
-        /// The leader, if that is another member and this one could take its place.
-        var leadingPeer: ClusterMember? {
-            members.contains { $0.id == localID && !$0.isLearner } ? others.first { $0.id == leader } : nil
-        }
-        var others: [ClusterMember] { members.filter { $0.id != localID } }
-        var unconnected: [ClusterMember] { others.filter { !connected.contains($0.id) } }
-        var voterCount: Int { members.count { !$0.isLearner } }
-    }
-
-    package enum Input {
-        case tick
-        /// Ends a `probe`, and has a report for each of its URLs.
-        case reports([String: PeerReport])
-        /// A member without data has probed this one.
-        case asked
-        /// A member of another cluster takes this one for its peer.
-        case called(byCluster: UInt64, from: [String])
-        /// Ends a `change`. It has the reason if that was refused.
-        case changed(refusal: String?)
-    }
-
-    package enum Action: Equatable {
-        case probe([String])
-        /// The driver makes the checks of `member add`, `member remove` or `member promote` first.
-        case change(MembershipChange)
-        case handOver(to: MemberID)
-        case announce(origin: UInt64)
-    }
-
-    /// What a member can wait for.
-    package enum Need: CaseIterable, Sendable {
-        case leader
-        /// Members that take each other for peers serve different clusters.
-        case oneCluster
-        /// The leader cannot make the next change of the members.
-        case members
-    }
-
     /// For each need that is open, the peers that it depends on.
     package private(set) var waits: [Need: String] = [:]
 
+    private let settings: Settings
+    private let began: Instant
     private var reports = PeerReports()
+    private var round = Round()
     private var promotion: Promotion
+    private var housekeeping: Housekeeping
+    private var reclaiming: Reclaiming?
+    private var checks: CorruptionChecks
     private var vacated: [ClusterMember] = []
-    private var probe = Schedule()
     /// The change that is under way.
     private var change: MembershipChange?
     private var lastAsked: Instant?
     /// Since when a leader or a peer is missing.
     private var troubledSince: Instant?
-    private let electionTimeout: Duration
-    private let freshOrigin: UInt64
 
-    /// One round of probes runs at a time.
-    private struct Schedule {
+    private struct Round {
         var isUnderWay = false
         var lastBegan: Instant?
-        /// Whether the round includes all other members.
+        /// Whether it includes all other members.
         var isComplete = false
+        var asksVersions = false
     }
 
-    /// The time between two rounds while the members are to change, and while something is only reported.
+    /// The time between two rounds while something is to change, and while something is only reported.
     package static let probeInterval = Duration.milliseconds(500)
     private static let reportInterval = Duration.seconds(10)
+    /// A healing that ends sooner is not reported.
+    private static let healingTimeMax = Duration.seconds(1)
 
-    /// `freshOrigin` is a random number. `keepUpTime` is how far a learner may lag to be promoted.
-    package init(electionTimeout: Duration, keepUpTime: Duration, freshOrigin: UInt64) {
-        (self.electionTimeout, self.freshOrigin) = (electionTimeout, freshOrigin)
-        promotion = Promotion(keepUpTime: keepUpTime)
+    package init(_ settings: Settings, logger: Logger, at now: Instant) {
+        (self.settings, began) = (settings, now)
+        promotion = Promotion(keepUpTime: settings.keepUpTime)
+        housekeeping = Housekeeping(settings, at: now)
+        reclaiming = settings.reclaimsSpace ? Reclaiming(seed: settings.seed, logger: logger, at: now) : nil
+        checks = CorruptionChecks(settings, logger: logger)
+    }
+
+    /// The members that hold other data than the cluster, possibly this one.
+    package var toReplace: [MemberID: ReplacementReason] { checks.divergence.toReplace }
+    /// Whether this member is one of them, and must serve no data.
+    package var hasDiverged: Bool { checks.divergence.hasDiverged }
+
+    /// The time until the next tick. It is short while clients wait for the start, and for a compactor with a
+    /// short retention.
+    package func pause(at now: Instant) -> Duration {
+        guard housekeeping.isReady else { return .milliseconds(5) }
+        let usual = Duration.milliseconds(250)
+        return housekeeping.compactor.next.map { min(usual, max(.milliseconds(20), $0 - now)) } ?? usual
+    }
+
+    /// What this member responds to a probe, as far as the supervisor knows it.
+    package func report(_ state: MemberState) -> PeerReport.Running {
+        var report = PeerReport.Running(clusterID: state.clusterID, members: state.members)
+        (report.history, report.forcedRemovals) = (state.history, state.membership.forcedRemovals)
+        (report.hasRoom, report.isReclaiming) = (state.space.hasRoom, reclaiming?.isClaimed == true)
+        (report.listChecksum, report.departure) = (state.list?.checksum, state.departure)
+        report.reached = state.healing == nil ? state.connected : []
+        // A learner that is to become a voter is not added beside etcd, nor at a version before 3.4.
+        let peers = state.compatibility
+        report.replacesMembers = !peers.meetsEtcd && peers.obstacle(to: .init(.learner)) == nil
+        return report
     }
 
     package mutating func handle(
@@ -109,28 +83,42 @@ package struct Supervisor {
         vacated.removeAll { old in
             state.members.contains { $0.id != old.id && NamedPeer(old).isAt($0.peerURLs) }
         }
+        if !needsVersions(state) {
+            // Neither the last result nor responses that are on their way say anything about a later time.
+            (housekeeping.versions, round.asksVersions) = (.unasked, false)
+        }
         switch input {
         case .tick: tick(state, at: now, into: &actions)
         case .reports(let byURL):
-            (probe.isUnderWay, reports.byURL) = (false, byURL)
-            if let leader = state.leadingPeer, reports[leader.peerURLs].waiting?.claim?.member == leader.id {
-                actions.append(.handOver(to: state.localID))
-            }
-            guard probe.isComplete else { return }
-            if let origin = origin(toAnnounce: state) { actions.append(.announce(origin: origin)) }
-            if state.leads, change == nil { takeStep(state, into: &actions) }
+            (round.isUnderWay, reports.byURL) = (false, byURL)
+            endRound(state, at: now, into: &actions)
         case .asked: lastAsked = now
         case .called(let cluster, let urls): reports.noteCall(ofCluster: cluster, from: urls, at: now)
         case .changed(let refusal):
             if case .promote = change.take() { return }
             waits[.members] = refusal.map { "the change to be accepted (\($0))" }
+        case .requested(let succeeded):
+            housekeeping.ended(succeeded: succeeded, at: now)
+            // What has failed is tried again at a tick.
+            if !succeeded { return }
+        case .responded(let question, let response):
+            checks.take(response, to: question, state, at: now, into: &actions)
+        case .defragmented(let succeeded): reclaiming?.defragmented(succeeded: succeeded, at: now)
         }
+        if checks.allowsServing { housekeeping.step(state, at: now, into: &actions) }
+    }
+
+    private func needsVersions(_ state: MemberState) -> Bool {
+        state.leads && VersionSteering.needsPoll(state.membership)
     }
 
     private mutating func tick(_ state: MemberState, at now: Instant, into actions: inout [Action]) {
         let isWhole = state.leader != nil && state.unconnected.isEmpty
         troubledSince = isWhole ? nil : troubledSince ?? now
-        let isTroubled = troubledSince.map { now - $0 >= max(.seconds(3), electionTimeout * 3) } ?? false
+        let isTroubled =
+            troubledSince.map { now - $0 >= max(.seconds(3), settings.electionTimeout * 3) } ?? false
+        checks.tick(state, at: now, into: &actions)
+        reclaiming?.sample(state.space, at: now)
         if let learner = promotion.candidate(state, mayPromote: change == nil, at: now) {
             propose(.promote(learner), into: &actions)
         }
@@ -139,30 +127,33 @@ package struct Supervisor {
         let isChanging = state.leads && (isAsked || plan.differsFromList)
         if !isChanging { waits[.members] = nil }
         explain(state, isTroubled: isTroubled, at: now)
-        let members = state.others.flatMap(\.peerURLs)
-        if isChanging {
-            let vacant = isAsked ? plan.vacant + vacated.map(NamedPeer.init) : plan.missing
-            begin(
-                members + vacant.flatMap(\.urls), every: Self.probeInterval, isComplete: true, at: now,
-                into: &actions)
-        } else if isAsked || !plan.missing.isEmpty {
-            // Machines that the list names must hear of this cluster before they bootstrap another one. And a
-            // leader does not notice it when its own URL leads to its successor.
-            let leader = isAsked ? state.leadingPeer?.peerURLs ?? [] : []
-            let urls = plan.missing.flatMap(\.urls) + (isTroubled ? members : leader)
-            begin(urls, every: Self.probeInterval, isComplete: false, at: now, into: &actions)
-        } else if isTroubled || (isWhole && state.history?.lacksName == true) {
-            begin(members, every: Self.reportInterval, isComplete: true, at: now, into: &actions)
-        }
+
+        // Machines that the list names must hear of this cluster before they bootstrap another one.
+        let machines = isChanging && isAsked ? plan.vacant + vacated.map(NamedPeer.init) : plan.missing
+        let isUrgent = isChanging || needsVersions(state) || reclaiming?.needsReports(state, at: now) == true
+        let isComplete = isUrgent || isTroubled || (isWhole && state.history?.lacksName == true)
+        // A leader does not notice it when its own URL leads to its successor.
+        let members = isComplete ? state.others : isAsked ? state.leadingPeer.map { [$0] } ?? [] : []
+        let interval = isUrgent || isAsked || !machines.isEmpty ? Self.probeInterval : Self.reportInterval
+        guard isComplete || !members.isEmpty || !machines.isEmpty, !round.isUnderWay,
+            round.lastBegan.map({ now - $0 >= interval }) ?? true
+        else { return }
+        round = Round(
+            isUnderWay: true, lastBegan: now, isComplete: isComplete, asksVersions: needsVersions(state))
+        reclaiming?.beginRound(state, at: now)
+        let urls = members.flatMap(\.peerURLs) + machines.flatMap(\.urls)
+        actions.append(.probe(urls, asksVersions: round.asksVersions))
     }
 
-    private mutating func begin(
-        _ urls: [String], every interval: Duration, isComplete: Bool, at now: Instant,
-        into actions: inout [Action]
-    ) {
-        guard !probe.isUnderWay, probe.lastBegan.map({ now - $0 >= interval }) ?? true else { return }
-        probe = Schedule(isUnderWay: true, lastBegan: now, isComplete: isComplete)
-        actions.append(.probe(urls))
+    private mutating func endRound(_ state: MemberState, at now: Instant, into actions: inout [Action]) {
+        if let leader = state.leadingPeer, reports[leader.peerURLs].waiting?.claim?.member == leader.id {
+            actions.append(.handOver(to: state.localID))
+        }
+        guard round.isComplete else { return }
+        if round.asksVersions { housekeeping.versions = VersionSteering.Poll(reports, state) }
+        if let origin = origin(toAnnounce: state) { housekeeping.origin = origin }
+        reclaiming?.endRound(reports, state, at: now, into: &actions)
+        if state.leads, change == nil { takeStep(state, into: &actions) }
     }
 
     private mutating func takeStep(_ state: MemberState, into actions: inout [Action]) {
@@ -192,7 +183,9 @@ package struct Supervisor {
         guard peers.allSatisfy({ $0?.history?.origin != nil && $0?.clusterID == state.clusterID }),
             state.unconnected.isEmpty
         else { return nil }
-        return peers.compactMap { $0?.history?.name }.first ?? (state.leads ? freshOrigin : nil)
+        // JSON carries 53 bits exactly.
+        let fresh = max(1, settings.seed % (1 << 53))
+        return peers.compactMap { $0?.history?.name }.first ?? (state.leads ? fresh : nil)
     }
 
     private mutating func explain(_ state: MemberState, isTroubled: Bool, at now: Instant) {
@@ -206,6 +199,25 @@ package struct Supervisor {
         let isProbed = voters.allSatisfy { $0.urls.contains { reports.byURL[$0] != nil } }
         let lacksLeader = isTroubled && state.leader == nil && !voters.isEmpty && isProbed
         waits[.leader] = lacksLeader ? voters.map(reports.state).joined(separator: "; ") : nil
+        let isHealing = settings.isHealing && !housekeeping.isReady && now - began >= Self.healingTimeMax
+        waits[.healing] = isHealing ? state.awaitedByHealing : nil
+    }
+}
+
+extension MemberState {
+    fileprivate var awaitedByHealing: String {
+        switch healing {
+        case .answer(let voter):
+            let place = members.first { $0.id == voter }.map {
+                " (\($0.name), \($0.peerURLs.joined(separator: ",")))"
+            }
+            return "an answer of member \(voter.hex)\(place ?? ""): start it, or remove it if it is lost"
+        case .leader: return "a leader, which the other members have to elect"
+        case .entries: return "the leader's data"
+        case nil where membership.localRole == .comingVoter:
+            return "its promotion by the leader. A sole voter promotes nobody until two new members keep up"
+        case nil: return "a leader, and a majority whose state is compared with this one"
+        }
     }
 }
 

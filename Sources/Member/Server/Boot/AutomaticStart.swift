@@ -12,7 +12,7 @@ struct AutomaticStart {
     /// Its initial cluster follows --members-file.
     private var booter: Booter
     private let listener: StartListener
-    private var restore: FoundingRestore?
+    private var restore: BootstrapRestore?
     private var reminder = Reminder(every: .seconds(10))
     private let began = MonotonicTime.now()
 
@@ -21,7 +21,7 @@ struct AutomaticStart {
     init(_ booter: Booter, listener: StartListener) throws(BootError) {
         self.booter = booter
         self.listener = listener
-        restore = try FoundingRestore(booter.configuration.archive)
+        restore = try BootstrapRestore(booter.configuration.archive)
     }
 
     private var configuration: ServerConfiguration { booter.configuration }
@@ -35,10 +35,10 @@ struct AutomaticStart {
         defer { WaitReporter.tellSystemd("") }
         while true {
             try booter.recovery.requireUnchanged(since: start)
-            if let founding = try listedFounding(start) {
-                let decision = round(&start, founding)
+            if let bootstrap = try listedBootstrap(start) {
+                let decision = round(&start, bootstrap)
                 guard case .wait(let awaited) = decision else {
-                    return try carryOut(decision, of: start, founding)
+                    return try carryOut(decision, of: start, bootstrap)
                 }
                 report(awaited, start)
             }
@@ -51,17 +51,17 @@ struct AutomaticStart {
         guard !configuration.cluster.forceNewCluster, let identity = booter.recovery.loggedIdentity else {
             return false
         }
-        let reports = ask(booter.advice.namedPeers, .removal(of: identity), within: .milliseconds(500))
+        let reports = booter.probe(booter.advice.namedPeers, .removal(of: identity), within: .milliseconds(500))
         return reports.values.contains { $0.running?.hasRemovedAsker == true }
     }
 
     /// Returns nil while --members-file cannot be used, or does not have this member yet.
-    private mutating func listedFounding(_ start: EmptyStart) throws(BootError) -> Founding? {
+    private mutating func listedBootstrap(_ start: EmptyStart) throws(BootError) -> Bootstrap? {
         let path = configuration.cluster.membersFile
-        if path.isEmpty { return try booter.founding(configuration) }
+        if path.isEmpty { return try booter.bootstrap(configuration) }
         do {
             booter.configuration.cluster.initialCluster = try InitialCluster(file: path).text
-            return try booter.founding(configuration)
+            return try booter.bootstrap(configuration)
         } catch {
             listener.report.withLock { $0 = nil }
             report("its place in --members-file: \(error)", start)
@@ -69,16 +69,15 @@ struct AutomaticStart {
         }
     }
 
-    private mutating func round(_ start: inout EmptyStart, _ founding: Founding) -> EmptyStart.Decision {
+    private mutating func round(_ start: inout EmptyStart, _ bootstrap: Bootstrap) -> EmptyStart.Decision {
         let list = MemberList(configuration)
-        start.reports.byURL = ask(
-            start.urls(as: founding.local, in: list), .confirmation, within: PeerReport.timeout)
+        start.reports.byURL = booter.probe(start.urls(as: bootstrap.local, in: list), .confirmation)
         // Those that have called during the round are probed in the next one, and hold a bootstrap up now.
         for caller in listener.calls.withLock({ $0.callers }) {
             start.reports.noteCall(ofCluster: caller.clusterID, from: caller.peer.urls, at: .now())
         }
         let decision = start.decide(
-            as: founding.local, in: list, origin: origin(of: founding), after: .now() - began)
+            as: bootstrap.local, in: list, origin: origin(of: bootstrap), after: .now() - began)
         listener.report.withLock { [report = start.report] in $0 = report }
         // The archive is not read by a member that finds a cluster.
         if case .wait = decision, start.former == nil,
@@ -90,21 +89,14 @@ struct AutomaticStart {
     }
 
     /// Nil while there is nothing to restore.
-    private func origin(of founding: Founding) -> String? {
-        let cluster = "cluster \(String(founding.clusterID, radix: 16)) of \(founding.founders.count) members"
+    private func origin(of bootstrap: Bootstrap) -> String? {
+        let cluster = "cluster \(String(bootstrap.clusterID, radix: 16)) of \(bootstrap.founders.count) members"
         guard let restore else { return "the empty \(cluster)" }
         return restore.moment.map { "\(cluster) from \($0)" }
     }
 
-    private func ask(
-        _ urls: [String], _ question: PeerReport.Question, within time: Duration
-    ) -> [String: PeerReport] {
-        PeerReport.ask(
-            urls, question, security: booter.security, within: time + configuration.latencyAllowance * 2)
-    }
-
     private func carryOut(
-        _ decision: EmptyStart.Decision, of start: EmptyStart, _ founding: Founding
+        _ decision: EmptyStart.Decision, of start: EmptyStart, _ bootstrap: Bootstrap
     ) throws(BootError) -> DirectoryRecovery {
         var recovery = booter.recovery
         try recovery.endEmptyStart(start, by: decision)
@@ -115,8 +107,8 @@ struct AutomaticStart {
         } else {
             booter.logger.info(
                 "no member has data, so a cluster is founded",
-                metadata: ["origin": "\(origin(of: founding) ?? "")"])
-            try restore?.run(founding, in: booter.directory, logger: booter.logger)
+                metadata: ["origin": "\(origin(of: bootstrap) ?? "")"])
+            try restore?.run(bootstrap, in: booter.directory, logger: booter.logger)
         }
         return recovery
     }

@@ -27,7 +27,7 @@ struct Booter {
     /// --initial-cluster-state=auto needs a `listener`, which is closed when this returns.
     func boot(listener: StartListener? = nil) throws(BootError) -> Boot {
         defer { listener?.close() }
-        try refuseFoundingBesideEtcd()
+        try refuseBootstrapBesideEtcd()
         try directory.prepare()
         var recovery = recovery
         if let listener {
@@ -42,7 +42,14 @@ struct Booter {
     }
 
     var advice: LossAdvice {
-        LossAdvice(configuration: configuration, directory: directory, security: security)
+        LossAdvice(configuration: configuration, directory: directory) { probe($0, .plain) }
+    }
+
+    /// Blocks until each of the URLs has responded or failed to.
+    func probe(
+        _ urls: [String], _ question: PeerReport.Question, within time: Duration = PeerReport.timeout
+    ) -> [String: PeerReport] {
+        PeerReport.ask(urls, question, security: security, within: time + configuration.latencyAllowance * 2)
     }
 
     var recovery: DirectoryRecovery {
@@ -59,9 +66,9 @@ struct Booter {
             return members.first { $0.name == configuration.member.name && Set($0.peerURLs) == urls }?.id
         }
         recovery.mayHeal = configuration.mayHeal
-        recovery.consent = { advice.consentToHealing($0, logger: logger, mayWait: namePatience > .zero) }
+        recovery.consent = consentToHealing
         if configuration.cluster.forceNewCluster {
-            recovery.consent = advice.consentToForce
+            recovery.consent = consentToForce
             recovery.forcedPeerURL = ListenURL.defaultPeer.description
         }
         recovery.meanwhile = { read in
@@ -77,7 +84,7 @@ struct Booter {
 
     /// Throws when a new cluster would be founded beside the data of an etcd, because the two programs were
     /// installed with different data directories. Clients would find an empty store at the old address.
-    func refuseFoundingBesideEtcd() throws(BootError) {
+    func refuseBootstrapBesideEtcd() throws(BootError) {
         guard configuration.cluster.initialState != .existing,
             (try? DurableLog.exists(in: directory.wal)) == false
         else { return }

@@ -3,10 +3,8 @@ import DaemonConfiguration
 import Glibc
 import Journal
 import MemberCore
-import Peers
 import Raft
 import Store
-import TLS
 import Transfer
 import Wire
 
@@ -17,7 +15,7 @@ import Wire
 struct LossAdvice {
     let configuration: ServerConfiguration
     let directory: DataDirectory
-    let security: TLSIdentity?
+    let probe: ([String]) -> [String: PeerReport]
 
     /// A file of the data directory that can be read to its end.
     private struct Remnant {
@@ -102,27 +100,17 @@ struct LossAdvice {
 
     /// The peer URLs of the other members in --initial-cluster.
     var namedPeers: [String] {
-        let named = (try? InitialCluster.parse(configuration.cluster.initialCluster))?.members ?? []
-        return named.filter { $0.name != configuration.member.name }.flatMap(\.peerURLs).map(\.description)
+        MemberList(configuration).peers.filter { $0.name != configuration.member.name }.flatMap(\.urls)
     }
 
-    func identity(among members: [ClusterMember]) -> MemberID? {
-        let own =
-            members.first { !Set($0.peerURLs).isDisjoint(with: ownURLs) }
-            ?? members.first { $0.name == configuration.member.name }
-        return own?.id
+    private func identity(among members: [ClusterMember]) -> MemberID? {
+        NamedPeer(configuration).id(among: members)
     }
 
     /// The members as a running one knows them, which is newer than any file here.
     private func askOthers(besides known: [ClusterMember]) -> [ClusterMember]? {
-        views(besides: known).map(\.members).first { identity(among: $0) != nil }
-    }
-
-    /// What the members in `known` and in --initial-cluster say of their cluster.
-    func views(besides known: [ClusterMember]) -> [ClusterInquiry.View] {
         let urls = (known.flatMap(\.peerURLs) + namedPeers).filter { !ownURLs.contains($0) }
-        return ClusterInquiry.views(
-            of: urls, security: security, timeout: .seconds(1) + configuration.latencyAllowance)
+        return probe(urls).values.compactMap { $0.running?.members }.first { identity(among: $0) != nil }
     }
 
     private func newestRemnant() -> Remnant? {

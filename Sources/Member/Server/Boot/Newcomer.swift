@@ -13,12 +13,12 @@ extension Booter {
         let configuration = try discovered()
         switch configuration.cluster.initialState {
         case .new, .auto:
-            let founding = try founding(configuration)
+            let bootstrap = try bootstrap(configuration)
             // `AutomaticStart` has asked the others already.
-            if configuration.cluster.initialState == .new { try founding.checkFirstStart(security) }
+            if configuration.cluster.initialState == .new { try bootstrap.checkFirstStart(security) }
             return Newcomer(
-                localID: founding.localID, clusterID: founding.clusterID, start: .bootstrap(founding.members),
-                members: founding.founders)
+                localID: bootstrap.localID, clusterID: bootstrap.clusterID, start: .bootstrap(bootstrap.members),
+                members: bootstrap.founders)
         case .existing:
             let joining = try Joining(configuration, security, names: names)
             return Newcomer(
@@ -27,8 +27,8 @@ extension Booter {
         }
     }
 
-    func founding(_ configuration: ServerConfiguration) throws(BootError) -> Founding {
-        try names.attempt { resolve throws(BootError) in try Founding(configuration, resolve: resolve) }
+    func bootstrap(_ configuration: ServerConfiguration) throws(BootError) -> Bootstrap {
+        try names.attempt { resolve throws(BootError) in try Bootstrap(configuration, resolve: resolve) }
     }
 
     /// Returns the configuration with the initial cluster that discovery has found, if discovery is

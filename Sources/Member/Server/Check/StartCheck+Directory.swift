@@ -16,7 +16,7 @@ extension StartCheck {
         // A running member may be halfway through a write, or remove an old file while it is being read.
         for _ in 1...3 {
             do throws(BootError) {
-                try booter().refuseFoundingBesideEtcd()
+                try booter().refuseBootstrapBesideEtcd()
                 let recovery = booter(identity).recovery
                 let (survey, plan) = try recovery.plan(recovery.survey)
                 if let loss = plan.loss {

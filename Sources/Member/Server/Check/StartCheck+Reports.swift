@@ -31,7 +31,7 @@ extension StartCheck {
 
     private mutating func checkEmptyStart(_ list: MemberList, _ identity: TLSIdentity?) {
         guard configuration.cluster.initialState == .auto,
-            let own = try? booter(identity).founding(configuration).local
+            let own = try? booter(identity).bootstrap(configuration).local
         else { return }
         var start = EmptyStart(ticket: .random(in: .min ... .max))
         let reports = PeerReport.ask(

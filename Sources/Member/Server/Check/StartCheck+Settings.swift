@@ -12,7 +12,7 @@ extension StartCheck {
         do throws(BootError) {
             _ = try TokenOption(security.authToken).makeProvider(simpleTTL: security.authTokenTTL)
             _ = try RootPassword(security)
-            _ = try FoundingRestore(configuration.archive)
+            _ = try BootstrapRestore(configuration.archive)
             _ = try Daemon.connectionBudget()
         } catch {
             flags.add(.problem, "\(error)")

@@ -35,10 +35,11 @@ final class DirectoryWatch: Sendable {
         }?.path
     }
 
-    /// Watches on a thread of its own until the process ends.
+    /// Watches on a thread of its own until the process ends, and reads the `DiskFacts` there.
     func start(for member: Member) throws(NetError) {
         try Thread(name: "directory-watch") { [self] in
             while true {
+                member.diskFacts.read()
                 Thread.pause(for: Self.interval)
                 look(member.store.membership, member.links.status, member.telemetry)
             }

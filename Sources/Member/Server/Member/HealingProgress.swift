@@ -2,21 +2,17 @@ import Glibc
 import Journal
 import Logging
 import MemberCore
-import Net
 import Raft
 import Replication
 import Store
 import Synchronization
 import Telemetry
 
-/// Opens the client ports of a starting member, and tells clients, the log and the metrics while it heals.
+/// Opens the client ports of a starting member, and tells clients and the metrics while it heals.
 ///
 /// Clients wait in the backlog during a start. A healing that takes longer opens the ports all the same, so
 /// that clients are refused and go elsewhere, and the metrics can be read.
 final class HealingProgress: Sendable {
-    private static let patience = Duration.seconds(1)
-    private static let reportInterval = Duration.seconds(10)
-
     private let directory: DataDirectory
     private let membership: Membership
     private let lastTerms: Labelled<Gauge>
@@ -52,19 +48,6 @@ final class HealingProgress: Sendable {
 
     var isUnderWay: Bool { isHealing.load(ordering: .acquiring) }
 
-    /// Has to be called when the event loops run.
-    func watch() throws(NetError) {
-        guard isUnderWay else { return }
-        try Thread(name: "healing-report") { [self] in
-            Thread.pause(for: Self.patience)
-            while isUnderWay {
-                openPorts()
-                report()
-                Thread.pause(for: Self.reportInterval)
-            }
-        }.detach()
-    }
-
     /// The ends of the logs that are known while there is no leader, the furthest first.
     private var ends: [(name: String, last: EntryID)] {
         guard links.status.standing.healing != nil else { return [] }
@@ -84,32 +67,10 @@ final class HealingProgress: Sendable {
         }
     }
 
-    private func report() {
-        var fields: Logger.Metadata = ["waiting-for": "\(awaited)"]
-        let known = ends.map {
-            "\($0.name) at term \($0.last.term.rawValue), index \($0.last.index.rawValue)"
-        }
-        if !known.isEmpty {
-            fields["logs-end"] = "\(known.joined(separator: "; "))"
-            fields["advice"] = "start all members, with their disks mounted. \(LossAdvice.lastResort)"
-        }
-        logger.warning("the member is healing", metadata: fields)
-    }
-
-    private var awaited: String {
-        switch links.status.standing.healing {
-        case .answer(let voter):
-            "an answer of member \(voter.hex)\(place(of: voter)): start it, or remove it if it is lost"
-        case .leader: "a leader, which the other members have to elect"
-        case .entries: "the leader's data"
-        case nil where membership.localRole == .comingVoter:
-            "its promotion by the leader. A sole voter promotes nobody until two new members keep up"
-        case nil: "a leader, and a majority whose state is compared with this one"
-        }
-    }
-
-    private func place(of id: MemberID) -> String {
-        membership.member(id).map { " (\($0.name), \($0.peerURLs.joined(separator: ",")))" } ?? ""
+    /// The same ends as a text for the server's log. It is empty if there are none.
+    var knownEnds: String {
+        ends.map { "\($0.name) at term \($0.last.term.rawValue), index \($0.last.index.rawValue)" }
+            .joined(separator: "; ")
     }
 
     /// Has to be called when the cluster knows this member, which it is told only by a member that is whole.
@@ -132,7 +93,7 @@ final class HealingProgress: Sendable {
         openPorts()
     }
 
-    private func openPorts() {
+    func openPorts() {
         if !arePortsOpen.exchange(true, ordering: .acquiringAndReleasing) {
             links.switchboard.tellLoops(.serve)
         }

@@ -17,10 +17,9 @@ import Telemetry
 /// Starts and stops the threads of one member, and gives each of them the parts that it uses.
 ///
 /// Starting order: the event loops, which take no client yet; the threads for peers, journal, apply, flush,
-/// snapshot, maintenance and passwords; the replica, which takes part in elections; the housekeeper, which
-/// publishes the member. Stopping order: first the leadership is given away. Then the event loops end, so
-/// that no more requests arrive; then housekeeper, replica, snapshot and peers; then apply and flush, so that
-/// everything applied is in the database; last the journal.
+/// snapshot, maintenance and passwords; the replica, which takes part in elections. Stopping order: first the
+/// leadership is given away. Then the event loops end, so that no more requests arrive; then replica,
+/// snapshot and peers; then apply and flush, so that everything applied is in the database; last the journal.
 final class Member: Sendable {
     let store: MemberStore
     let links: MemberLinks
@@ -28,6 +27,7 @@ final class Member: Sendable {
     let ending: Ending
     let directoryWatch: DirectoryWatch
     let progress: HealingProgress
+    let diskFacts: DiskFacts
     private let configuration: ServerConfiguration
     private let directory: DataDirectory
     private let loopCount: Int
@@ -35,8 +35,7 @@ final class Member: Sendable {
     private let tokenKeys: TokenKeys?
     private let endOfRenewal: Renewal.StopSignal
     private let scrubber: ScrubThread
-    private let findings = PeerFindings()
-    private let upkeep: Upkeep
+    private let proof: BootstrapProof?
     private let rootPassword: RootPassword?
     private let threads = MemberThreads()
     private let archive: ArchiveLink?
@@ -50,6 +49,7 @@ final class Member: Sendable {
     ) throws {
         self.configuration = configuration
         self.security = security
+        self.proof = proof
         self.rootPassword = rootPassword
         self.directory = directory
         self.loopCount = loopCount
@@ -72,9 +72,7 @@ final class Member: Sendable {
             flushing: FlushPolicy(
                 interval: configuration.storage.batchInterval, limit: configuration.storage.batchLimit),
             requestTimeout: configuration.requestTimeout)
-        upkeep = Upkeep(
-            configuration, folder: directory.snapshots, proof: proof, links: links,
-            logger: log.logger)
+        diskFacts = DiskFacts(configuration, folder: directory.snapshots, sizes: links.sizes, logger: log.logger)
         progress = HealingProgress(
             isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
             telemetry: telemetry)
@@ -103,8 +101,8 @@ final class Member: Sendable {
         for index in 0..<loopCount { try threads.start("loop-\(index)") { setup.runLoop(index) } }
     }
 
-    /// Starts every thread but the event loops. `published` is called by the housekeeper thread when the
-    /// cluster knows this member.
+    /// Starts every thread but the event loops. `published` is called, on a thread of its own, when the
+    /// member may serve clients.
     ///
     /// `peerSockets` are bound already. `budget` limits all connections together.
     func start(
@@ -112,8 +110,8 @@ final class Member: Sendable {
         healing: Healing? = nil, published: @escaping @Sendable () -> Void
     ) throws {
         let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
-        if let healing, healing.hasKeptState { findings.uncompared.withLock { $0 = healing } }
-        try startPeers(sockets: peerSockets, founders: founders, budget: budget)
+        try startPeers(
+            supervision(healing, published), sockets: peerSockets, founders: founders, budget: budget)
         let settings = settings(lastSnapshot: booted.lastSnapshot)
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
@@ -162,7 +160,6 @@ final class Member: Sendable {
         if let tracer = telemetry.tracer {
             try threads.start("traces") { [telemetry] in tracer.export(telemetry.logger) }
         }
-        try startHousekeeping(published)
     }
 
     private func startCatchUp(_ metadata: LogMetadata) throws {
@@ -215,18 +212,28 @@ final class Member: Sendable {
         }
     }
 
-    /// Starts the thread that serves the peer port.
+    private func supervision(_ healing: Healing?, _ published: @escaping @Sendable () -> Void) -> SupervisorDriver.Start {
+        let keptState = healing?.hasKeptState == true ? healing : nil
+        links.status.isStateUnproved = keptState != nil
+        return SupervisorDriver.Start(
+            disk: diskFacts, progress: progress, proof: proof, rootPassword: rootPassword, keptState: keptState
+        ) { [threads, telemetry] in
+            do { try threads.start("ready", published) } catch { telemetry.fatal("\(error)") }
+        }
+    }
+
+    /// Starts the thread that serves the peer port, and drives the supervisor.
     private func startPeers(
-        sockets: [Sockets.Port], founders: [PeerAddress], budget: ConnectionBudget
+        _ supervision: SupervisorDriver.Start, sockets: [Sockets.Port], founders: [PeerAddress],
+        budget: ConnectionBudget
     ) throws {
         try threads.start("peers") { [self] in
             do {
-                let thread = try PeersThread(
+                try PeersThread(
                     configuration: configuration, telemetry: telemetry, security: security,
-                    findings: findings, snapshots: directory.snapshots, store: store, links: links,
-                    ending: ending, sockets: sockets, founders: founders, budget: budget)
-                thread.attach(upkeep, configuration, telemetry)
-                thread.run()
+                    supervision: supervision, snapshots: directory.snapshots, store: store, links: links,
+                    ending: ending, sockets: sockets, founders: founders, budget: budget
+                ).run()
             } catch {
                 telemetry.fatal("the peer port cannot be served: \(error)")
             }
@@ -299,26 +306,6 @@ final class Member: Sendable {
         return worker
     }
 
-    private func startHousekeeping(_ published: @escaping @Sendable () -> Void) throws {
-        let identity = HousekeeperThread.Identity(
-            id: localID, name: configuration.member.name,
-            clientURLs: configuration.cluster.advertiseClientURLs.map(\.description),
-            requestTimeout: configuration.requestTimeout, quotaBytes: configuration.storage.quotaBytes,
-            waitsForPromotion: progress.isUnderWay && configuration.cluster.initialState == .auto)
-        let mode: AutoCompactor.Mode =
-            switch configuration.compaction.automatic {
-            case .off: .off
-            case .periodic(let period): .periodic(period)
-            case .revision(let count): .revision(count)
-            }
-        try threads.start("housekeeper") { [store, links, findings, upkeep, rootPassword] in
-            var thread = HousekeeperThread(
-                member: identity, store: store, links: links, compaction: mode, findings: findings,
-                upkeep: upkeep, rootPassword: rootPassword)
-            thread.run(published: published)
-        }
-    }
-
     /// Gives the leadership to the voter with the oldest connection, so that the others do not have to notice
     /// that the leader is gone. Gives up after two election timeouts.
     private func handLeadershipOn() {
@@ -340,7 +327,7 @@ final class Member: Sendable {
 
     var departure: Departure {
         Departure(
-            configuration: configuration, membership: store.membership, links: links, upkeep: upkeep,
+            configuration: configuration, membership: store.membership, links: links,
             ending: ending, security: security.calling?.identity, logger: telemetry.logger)
     }
 
@@ -350,18 +337,18 @@ final class Member: Sendable {
         links.switchboard.tellLoops(.drain)
         for index in 0..<loopCount { threads.join("loop-\(index)") }
         telemetry.tracer?.stop()
-        links.switchboard.deliver(.drain, to: links.switchboard.housekeeper)
         links.switchboard.deliver(.stop, to: links.switchboard.replica)
         links.switchboard.deliver(.stop, to: links.switchboard.maintenance)
         links.switchboard.deliver(.stop, to: links.switchboard.snapshot)
         endOfRenewal.send()
         scrubber.stop()
         for pool in links.switchboard.pools { pool.queue.stop() }
-        for name in ["housekeeper", "replica", "maintenance", "scrub", "snapshot", "renewal"] {
+        for name in ["replica", "maintenance", "scrub", "snapshot", "renewal"] {
             threads.join(name)
         }
         links.switchboard.deliver(.stop, to: links.switchboard.peers)
         threads.join("peers")
+        threads.join("ready")
         links.switchboard.deliver(.stop, to: links.switchboard.catchUp)
         threads.join("catch-up")
         for (name, queue) in links.switchboard.pools {

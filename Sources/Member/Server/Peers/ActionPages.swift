@@ -157,11 +157,8 @@ final class ActionPages: WebApplication {
         guard let (_, answer) = hashes.removeValue(forKey: id) else { return }
         switch result {
         case .hashKV(let hash, let compactRevision, let hashRevision):
-            answer(
-                .hash(
-                    HashAnswer.Hash(
-                        revision: keyspace.currentRevision, hash: hash,
-                        compactRevision: compactRevision, hashRevision: hashRevision)))
+            let keys = KeysHash(hash: hash, compactRevision: compactRevision, hashRevision: hashRevision)
+            answer(.hash(keys, revision: keyspace.currentRevision))
         case .compacted: answer(.refused("mvcc: required revision has been compacted"))
         case .futureRevision: answer(.refused("mvcc: required revision is a future revision"))
         case .failed(let text): answer(.refused(text))

@@ -1,19 +1,12 @@
 import HTTP
+import MemberCore
 import Store
 import Wire
 
 /// The answer of `/members/hashkv`.
 enum HashAnswer: Equatable {
-    struct Hash: Equatable {
-        /// The member's current revision.
-        var revision: Int64
-        var hash: UInt32
-        /// -1 when the store was never compacted.
-        var compactRevision: Int64
-        var hashRevision: Int64
-    }
-
-    case hash(Hash)
+    /// `revision` is the member's current one.
+    case hash(KeysHash, revision: Int64)
     /// The text of status 400.
     case refused(String)
 
@@ -31,9 +24,9 @@ enum HashAnswer: Equatable {
     var response: WebResponse {
         switch self {
         case .refused(let text): return .text(400, text)
-        case .hash(let hash):
+        case .hash(let hash, let revision):
             let json = JSONWriter.object { json in
-                json.object("header") { $0.number("revision", hash.revision) }
+                json.object("header") { $0.number("revision", revision) }
                 json.number("hash", omitEmpty: hash.hash)
                 json.number("compact_revision", omitEmpty: hash.compactRevision)
                 json.number("hash_revision", omitEmpty: hash.hashRevision)
@@ -45,7 +38,7 @@ enum HashAnswer: Equatable {
     }
 
     /// Nil when the response is neither a hash nor a refusal. etcd up to 3.5 does not say at which revision
-    /// it has hashed; that is then the one that was `asked` for.
+    /// it has hashed; that is then the one that was `asked` for, or else its current one.
     init?(_ response: WebResponse, asked: Int64) {
         if response.status == 400 {
             self = .refused(String(decoding: response.body, as: UTF8.self))
@@ -54,10 +47,10 @@ enum HashAnswer: Equatable {
         guard response.status == 200, let value = JSONValue(parsing: response.body),
             let hash = UInt32(exactly: value["hash"]?.integer ?? 0)
         else { return nil }
+        let revision = value["header"]?["revision"]?.integer ?? 0
+        let hashed = [value["hash_revision"]?.integer ?? 0, asked].first { $0 != 0 } ?? revision
         self = .hash(
-            Hash(
-                revision: value["header"]?["revision"]?.integer ?? 0, hash: hash,
-                compactRevision: value["compact_revision"]?.integer ?? 0,
-                hashRevision: value["hash_revision"]?.integer ?? asked))
+            KeysHash(hash: hash, compactRevision: value["compact_revision"]?.integer ?? 0, hashRevision: hashed),
+            revision: revision)
     }
 }

@@ -24,14 +24,7 @@ final class PeersThread {
     private let queries: LeaderQueryHandler
     private let requests: LeaderClient
     private let pages: ActionPages
-    private let versions: ClusterVersionPoll
-    private let corruption: CorruptionMonitor
-    private let divergence: DivergenceMonitor
-    private let healed: HealingComparison
-    private let initialCheck: InitialCorruptionCheck
-    private let findings: PeerFindings
-    private var supervisor: SupervisorDriver?
-    private var reclaimer: Reclaimer?
+    private let supervisor: SupervisorDriver
     private var earlyElection: EarlyElection
     /// The other members as they are known before the log names them: those of a new cluster, or of one that
     /// this member joins.
@@ -39,19 +32,18 @@ final class PeersThread {
     private var batch: [PeersInput] = []
     private var answers: [LoopInput] = []
 
-    static let tickInterval: Duration = .milliseconds(250)
+    private static let tickInterval: Duration = .milliseconds(250)
 
     /// `founders` are the other members that `Booter` has found. `snapshots` is the folder for received
     /// snapshots.
     init(
         configuration: ServerConfiguration, telemetry: MemberTelemetry, security: MemberSecurity,
-        findings: PeerFindings, snapshots: String, store: MemberStore, links: MemberLinks, ending: Ending,
+        supervision: SupervisorDriver.Start, snapshots: String, store: MemberStore, links: MemberLinks, ending: Ending,
         sockets: [Sockets.Port], founders: [PeerAddress], budget: ConnectionBudget
     ) throws {
         self.store = store
         self.links = links
         self.ending = ending
-        self.findings = findings
         self.founders = founders
         loop = try EventLoop(doorbell: links.switchboard.peersBell)
         queries = LeaderQueryHandler(
@@ -65,7 +57,7 @@ final class PeersThread {
                 minimumVersion: Version.minimumCluster,
                 peerURLs: configuration.cluster.advertisePeerURLs.map(\.description),
                 toldVersion: { store.membership.toldVersion.text },
-                history: { findings.toldHistory(of: store.membership) }),
+                history: { links.status.toldHistory(of: store.membership) }),
             settings: PeerSettings(configuration),
             snapshots: SnapshotDirectory(
                 snapshots,
@@ -77,19 +69,10 @@ final class PeersThread {
         requests = LeaderClient(
             membership: store.membership, links: links, requestTimeout: configuration.requestTimeout,
             logger: telemetry.logger, loop: loop, client: transport.client, queries: queries)
-        versions = ClusterVersionPoll(
-            membership: store.membership, status: links.status, client: transport.client
-        ) { poll in findings.versions.withLock { $0 = poll } }
-        corruption = CorruptionMonitor(
-            configuration: configuration, store: store, status: links.status, logger: telemetry.logger,
-            client: transport.client, pages: pages, queries: queries)
-        let comparison = MemberComparison(configuration, store, transport.client, pages, queries, loop: loop)
-        divergence = DivergenceMonitor(store, links, telemetry, comparison)
-        healed = HealingComparison(store.membership, links, findings, comparison, telemetry.logger)
-        initialCheck = InitialCorruptionCheck(
-            isEnabled: configuration.features.isEnabled(.initialCorruptCheck), membership: store.membership,
-            findings: findings, logger: telemetry.logger, fatal: telemetry.fatal, client: transport.client,
-            pages: pages)
+        let port = PeerPort(loop: loop, transport: transport, queries: queries, pages: pages)
+        supervisor = SupervisorDriver(supervision, configuration, store, links, port, telemetry)
+        mail.supervisor = supervisor
+        pages.report = { [unowned supervisor] in supervisor.report(for: $0) }
         queries.membership.transport = transport
         pages.vouchers = PromotionVouchers(
             membership: store.membership, client: transport.client, requests: requests)
@@ -109,29 +92,6 @@ final class PeersThread {
         for port in sockets { try transport.serve(port.socket, carry: acceptors.carry(port)) }
     }
 
-    /// Has to be called before `run`.
-    func attach(_ upkeep: Upkeep, _ configuration: ServerConfiguration, _ telemetry: MemberTelemetry) {
-        let tools = UpkeepTools(
-            upkeep: upkeep, store: store, links: links, client: transport.client, queries: queries,
-            logger: telemetry.logger)
-        supervisor = SupervisorDriver(
-            tools, configuration, transport: transport, findings: findings,
-            waits: WaitReporter(telemetry, followsFile: !configuration.cluster.membersFile.isEmpty))
-        pages.report = { [unowned self] in report(for: $0, upkeep) }
-        mail.supervisor = supervisor
-        if configuration.storage.reclaimsSpace { reclaimer = Reclaimer(tools) }
-    }
-
-    private func report(for question: PeerReport.Question, _ upkeep: Upkeep) -> PeerReport.Running {
-        if question == .confirmation { supervisor?.handle(.asked) }
-        var report = upkeep.report(for: question, store.membership)
-        report.history = findings.toldHistory(of: store.membership)
-        // A learner that is to become a voter is not added beside etcd, nor at a version before 3.4.
-        let peers = Compatibility(store.membership, programs: links.engine.peerPrograms)
-        report.replacesMembers = !peers.meetsEtcd && peers.obstacle(to: .init(.learner)) == nil
-        return report
-    }
-
     /// Runs until `stop` arrives.
     func run() {
         loop.onWake { [unowned self] in takeInboxes() }
@@ -144,19 +104,13 @@ final class PeersThread {
             earlyElection.look(at: loop.now)
         }
         connectMembers()
-        initialCheck.begin()
+        supervisor.tick()
         tick()
         loop.run()
     }
 
     private func tick() {
         earlyElection.look(at: loop.now)
-        versions.tick(now: loop.now)
-        corruption.tick(now: loop.now)
-        divergence.tick(now: loop.now)
-        healed.tick(now: loop.now)
-        supervisor?.handle(.tick)
-        reclaimer?.tick(now: loop.now)
         loop.schedule(after: Self.tickInterval) { [unowned self] in tick() }
     }
 
@@ -189,6 +143,7 @@ final class PeersThread {
     }
 
     private func take(_ input: LoopInput) {
+        supervisor.requests.take(input)
         switch input {
         case .applied(let batch):
             for reply in batch.replies { queries.replied(reply) }
@@ -197,7 +152,7 @@ final class PeersThread {
         case .answered(.dropped(let tags, _)): queries.dropped(tags)
         case .answered(.performed(let id, let result)):
             pages.performed(id, result)
-            reclaimer?.performed(id, result)
+            supervisor.performed(id, result)
         case .answered(.worked(let id, _)): pages.jobs.finished(id)
         default: break
         }
@@ -216,6 +171,16 @@ final class PeersThread {
         transport.setPeers(peers, removed: removed)
         if removed.contains(membership.localID) { ending.removed(after: loop) }
     }
+}
+
+/// The parts of the peers thread by which the supervisor's driver reaches this member and the others.
+struct PeerPort {
+    let loop: EventLoop
+    let transport: PeerTransport
+    let queries: LeaderQueryHandler
+    let pages: ActionPages
+
+    var client: PeerClient { transport.client }
 }
 
 extension PeerSettings {

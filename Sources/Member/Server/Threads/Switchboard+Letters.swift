@@ -38,7 +38,7 @@ extension Switchboard {
         case .refused(let refusal): answer(refusal)
         case .readsDropped(let tokens): drop(reads: tokens)
         case .leaderChanged: tellLoops(.leaderChanged)
-        case .restored: deliver(.restored, to: housekeeper)
+        case .restored: deliver(.restored, to: peersAnswers)
         }
     }
 

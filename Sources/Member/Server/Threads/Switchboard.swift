@@ -46,7 +46,7 @@ enum LoopInput: Sendable {
     /// The results of one turn of the apply thread for this event loop.
     case applied(AppliedBatch)
     case answered(EngineAnswer)
-    /// For the housekeeper: a received snapshot has replaced the state. Requests in the entries that it
+    /// For the peers thread: a received snapshot has replaced the state. Requests in the entries that it
     /// contains get no answer.
     case restored
     /// The member serves clients from now on: the listeners are opened.
@@ -66,10 +66,8 @@ final class Switchboard: Sendable {
     /// The number of messages to the apply thread beyond which it gets no more readers, only entries. While
     /// the disk of the database hangs, clients may give up reads and begin others without end.
     static let readersMax = 1 << 16
-    /// The loop number under which the server's own requests run (`Housekeeper`).
-    static let housekeeper = Announcement.loop
-    /// The loop number under which the peers thread makes requests.
-    static let peersLoop = RequestIDs.loopsMax - 2
+    /// The loop number under which the peers thread makes requests, among them the member's own.
+    static let peersLoop = Announcement.loop
     /// The number of batches of messages to other members. Further ones are dropped, which Raft allows.
     static let messageBatchesMax = 1 << 14
 
@@ -81,7 +79,6 @@ final class Switchboard: Sendable {
     let snapshotBell: Doorbell
     let maintenanceBell: Doorbell
     let loopBells: [Doorbell]
-    let housekeeperBell: Doorbell
     let peersBell: Doorbell
 
     let replica: Mailbox<ReplicaInput>
@@ -95,7 +92,6 @@ final class Switchboard: Sendable {
     /// Long requests and lists have threads of their own, so that they do not wait for bcrypt.
     let jobs: WorkPool
     let loops: [Mailbox<LoopInput>]
-    let housekeeper: Mailbox<LoopInput>
     let peers: Mailbox<PeersInput>
     /// Answers to the peers thread's own requests.
     let peersAnswers: Mailbox<LoopInput>
@@ -117,7 +113,6 @@ final class Switchboard: Sendable {
         flushDemand = FlushDemand(keyspace: keyspace, bell: flushBell, policy: flushing)
         snapshotBell = try Doorbell()
         maintenanceBell = try Doorbell()
-        housekeeperBell = try Doorbell()
         peersBell = try Doorbell()
         replicaAlarm = ReplicaAlarm(bell: peersBell)
         var workerBells: [Doorbell] = []
@@ -137,7 +132,6 @@ final class Switchboard: Sendable {
         passwords = WorkPool(bells: workerBells, capacity: Self.proposalsMax)
         jobs = WorkPool(bells: jobBells, capacity: Self.proposalsMax)
         loops = bells.map { Mailbox(doorbell: $0, capacity: Self.answersMax) }
-        housekeeper = Mailbox(doorbell: housekeeperBell, capacity: Self.answersMax)
         peers = Mailbox(doorbell: peersBell, capacity: Self.messageBatchesMax)
         peersAnswers = Mailbox(doorbell: peersBell, capacity: Self.answersMax)
     }
@@ -147,7 +141,6 @@ final class Switchboard: Sendable {
 
     /// The mailbox for answers to requests with this loop number, or nil if no thread has that number.
     func mailbox(loop: Int) -> Mailbox<LoopInput>? {
-        if loop == Self.housekeeper { return housekeeper }
         if loop == Self.peersLoop { return peersAnswers }
         return loop < loops.count ? loops[loop] : nil
     }

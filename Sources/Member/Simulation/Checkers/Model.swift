@@ -105,7 +105,7 @@ struct Model {
         case .issueToken(let letters, let user):
             accounts.issueToken(letters, to: user)
             return .done
-        case .attributes: return .done
+        case .announcement: return .done
         case .range, .keepAlive, .login:
             fatalError("\(operation) was given to the model as an entry of the log, which it is not.")
         }

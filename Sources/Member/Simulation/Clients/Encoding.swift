@@ -24,9 +24,8 @@ extension Operation {
         case .compact: .compaction
         case .grant: .leaseGrant
         case .revoke: .leaseRevoke
-        case .attributes: .clusterMemberAttrSet
         case .account(let change): change.route.kind
-        case .range, .keepAlive, .change, .login, .issueToken: nil
+        case .range, .keepAlive, .change, .announcement, .login, .issueToken: nil
         }
     }
 
@@ -42,7 +41,7 @@ extension Operation {
         case .keepAlive: .leaseKeepAlive
         case .account(let change): change.route.method
         case .login: .authenticate
-        case .change, .attributes, .issueToken: fatalError("\(self) is no call of a client.")
+        case .change, .announcement, .issueToken: fatalError("\(self) is no call of a client.")
         }
     }
 
@@ -60,15 +59,9 @@ extension Operation {
             bytes.appendField(1, ttl)
             bytes.appendField(2, lease)
         case .revoke(let lease), .keepAlive(let lease): bytes.appendField(1, lease)
-        case .attributes(let member, let name):
-            var inner: [UInt8] = []
-            inner.appendField(1, always: Array(name.utf8))
-            bytes.appendField(1, member.rawValue)
-            bytes.appendField(2, always: inner)
-            bytes.appendField(Announcement.markNumber, true)
         case .account(let change): return change.request
         case .login(let user, let password): return AccountChange.fields(user, password)
-        case .change, .issueToken: fatalError("\(self) has no request in a run.")
+        case .change, .announcement, .issueToken: fatalError("\(self) has no request in a run.")
         }
         return bytes
     }

@@ -12,8 +12,8 @@ enum Operation {
     case revoke(lease: Int64)
     case keepAlive(lease: Int64)
     case change(MembershipChange)
-    /// The request that a member makes about itself.
-    case attributes(MemberID, name: String)
+    /// A request that a member makes about itself or the version of the cluster.
+    case announcement
     case account(AccountChange)
     case login(String, password: String)
     /// The entry of a login whose password was right.

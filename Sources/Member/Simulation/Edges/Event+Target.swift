@@ -9,7 +9,7 @@ extension Event {
         switch self {
         case .tick(let boot), .turn(let boot), .written(let boot), .apply(let boot), .flush(let boot),
             .snapshot(let boot), .snapshotDrafted(let boot), .snapshotSent(let boot, _, _),
-            .housekeeping(let boot), .expire(let boot, _, _), .pass(let boot), .leave(let boot),
+            .expire(let boot, _, _), .pass(let boot), .leave(let boot),
             .stop(let boot, _), .archive(let boot):
             boot.member
         case .message(let message): cluster.member(message.to)?.place

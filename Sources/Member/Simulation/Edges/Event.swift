@@ -34,8 +34,6 @@ enum Event {
     case snapshot(BootID)
     /// A `.snap` file is written.
     case snapshotDrafted(BootID)
-    /// The member makes its own requests.
-    case housekeeping(BootID)
     /// The revocation of a lease that expired while the member led `term` reaches the replica.
     case expire(BootID, Term, ProposedEntry)
     /// The member writes to its archive.

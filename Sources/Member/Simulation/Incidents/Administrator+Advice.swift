@@ -111,18 +111,21 @@ extension Administrator {
             let restored = try ArchiveChecker(cluster: cluster).replay(.revision(revision), from: span.folder)
             suspect(members)
             referee.beginHistory(from: restored.digest, voters: members.map(\.id))
-            for member in members where member !== leftOut {
-                let scratch = try ScratchDirectory()
-                var plan = RestorePlan(
-                    source: span.folder, dataDirectory: scratch.path, members: members.map { $0.record() },
-                    localID: member.id)
-                (plan.target, plan.logOptions) = (.revision(revision), member.recovery.logOptions)
-                plan.nonce = chance.next() | 1 << 63
-                cluster.id = try Restore(plan).run().clusterID
-                try member.replaceFiles(by: DirectoryCopy(in: scratch))
-            }
+            for member in members where member !== leftOut { try restore(member, at: revision, from: span.folder) }
         }
         start(members)
         recover(.byItself, members.filter { $0 !== leftOut })
+    }
+
+    /// The member must be down.
+    func restore(_ member: Member, at revision: Int64, from folder: String) throws {
+        let scratch = try ScratchDirectory()
+        var plan = RestorePlan(
+            source: folder, dataDirectory: scratch.path, members: members.map { $0.record() },
+            localID: member.id)
+        (plan.target, plan.logOptions) = (.revision(revision), member.recovery.logOptions)
+        plan.nonce = chance.next() | 1 << 63
+        cluster.id = try Restore(plan).run().clusterID
+        try member.replaceFiles(by: DirectoryCopy(in: scratch))
     }
 }

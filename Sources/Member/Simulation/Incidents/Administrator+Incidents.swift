@@ -21,6 +21,9 @@ extension Administrator {
         case .swapList: swapList()
         case .forgetForceFlag: forgetForceFlag()
         case .restoreMost: restoreMost()
+        case .restoreDifferently: restoreDifferently()
+        case .bringOldDiskBack: bringOldDiskBack()
+        case .neighbourResponds: letNeighbourRespond()
         case .force:
             let survivor = chance.pick(members)
             stop(members, by: [.killed, .powerless])

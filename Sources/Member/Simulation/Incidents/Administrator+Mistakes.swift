@@ -1,7 +1,9 @@
+import Archive
 import Backend
 import MVCC
 import MemberCore
 import Raft
+import Store
 
 /// The incidents in which an operator's mistake leaves it to the members to tell who they are, and whose data
 /// counts.
@@ -89,6 +91,75 @@ extension Administrator {
         then { try leftOut.loseVolume() }
         then(after: 3_000_000) {}
         start([leftOut])
+        recover(.byItself)
+    }
+
+    /// No two members are of one history, so none may lead. The operator then restores all from one backup.
+    func restoreDifferently() {
+        stop(members)
+        then { [self] in
+            guard let span = Catalog(cluster.archiveFolder)?.spans.last,
+                span.last.revision - span.first.revision >= members.count
+            else { return }
+            suspect(members)
+            for (place, member) in members.enumerated() {
+                try restore(member, at: span.last.revision - Int64(place), from: span.folder)
+                (member.isLeftOut, member.lastHistory) = (true, nil)
+            }
+            start(members)
+            wait { [self] in
+                referee.expect(leader == nil, "members of different backups elect a leader")
+                return members.allSatisfy { $0.running?.supervision.supervisor.waits[.oneCluster] != nil }
+            } otherwise: { [self] in
+                referee.fail("members of different backups do not say so")
+            }
+            stop(members)
+            then { [self] in for member in members { member.isLeftOut = false } }
+        }
+        restore()
+    }
+
+    /// The member on the old disk was removed. It must not vote, and the machine returns under a third id.
+    func bringOldDiskBack() {
+        let member = chance.pick(members)
+        stop([member])
+        then { [self] in
+            let (old, oldID) = (try DirectoryCopy(of: member), member.id)
+            for each in members { each.isAutomatic = true }
+            try member.loseVolume()
+            start([member])
+            recover(.byItself)
+            stop([member])
+            then {
+                try member.replaceFiles(by: old)
+                member.id = oldID
+            }
+            start([member])
+            recover(.byItself)
+            then { [self] in referee.expect(member.id != oldID, "member \(member.place) has its old id again") }
+        }
+    }
+
+    /// The second cluster has a leader, and members of the same names.
+    func letNeighbourRespond() {
+        let pair = members.shuffled(using: &chance)
+        let (member, hidden) = (pair[0], pair[1])
+        stop([member])
+        then { [self] in
+            for each in members { each.isAutomatic = true }
+            let lookalikes = members.map {
+                let url = $0 === hidden ? $0.url : "http://10.0.1.\($0.address + 1):2380"
+                return ClusterMember(id: MemberID(~$0.id.rawValue), peerURLs: [url], name: $0.name)
+            }
+            var report = PeerReport.Running(clusterID: ~cluster.id, members: lookalikes)
+            (report.isConfirmed, report.listChecksum) = (true, cluster.list?.checksum)
+            cluster.strangers[hidden.url] = report
+            suspect([member])
+            if chance.happens(500) { return try member.loseVolume() }
+            try member.replace([.log, .marks], by: DirectoryCopy())
+        }
+        start([member])
+        then(after: chance.between(1_000_000, 6_000_000)) { [self] in cluster.strangers = [:] }
         recover(.byItself)
     }
 }

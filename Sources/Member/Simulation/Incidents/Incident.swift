@@ -37,8 +37,17 @@ enum Incident: CaseIterable {
     case forgetForceFlag
     /// All members but one are restored, and that one is started with its old data.
     case restoreMost
+    /// Each member is restored from another backup.
+    case restoreDifferently
+    /// The disk of a member that was replaced turns up, and takes the place of the new one.
+    case bringOldDiskBack
+    /// A member loses its volume or its WAL while the address of a peer leads to a second cluster.
+    case neighbourResponds
 
-    static let mistakes: [Incident] = [.leaveProcessRunning, .swapList, .forgetForceFlag, .restoreMost]
+    static let mistakes: [Incident] = [
+        .leaveProcessRunning, .swapList, .forgetForceFlag, .restoreMost, .restoreDifferently,
+        .bringOldDiskBack, .neighbourResponds,
+    ]
     static let ofVolumes: [Incident] = [.loseVolumes, .loseMostVolumes, .loseAllVolumes]
 
     /// Whether it can happen to a member that is alone.
@@ -57,9 +66,9 @@ extension Scenario {
         if seed % 16 == 15 {
             voters = max(voters, 3)
             incidents = Incident.ofVolumes.shuffled(using: &chance)
-        } else if seed % 32 == 23 {
+        } else if seed % 16 == 7 {
             voters = max(voters, 3)
-            incidents = Incident.mistakes.shuffled(using: &chance)
+            incidents = Array(Incident.mistakes.shuffled(using: &chance).prefix(4))
         }
         membersMax = voters * (incidents.count + 1)
         (changeInterval, hangsLeader, calmTime) = (0, false, 5_000_000)

@@ -34,6 +34,8 @@ extension Member {
         } catch BootError.removed where cluster.referee.model.members[id] == nil {
             cluster.note("member \(place) does not start, because it was removed")
             isRetired = true
+        } catch BootError.lost(let loss, _) where healingStart != nil || (wasDamaged && !isSuspect) {
+            cluster.note("member \(place) cannot heal yet: \(loss.text)")
         } catch let error as BootError where isSuspect {
             refuse("\(error)")
         } catch {
@@ -98,7 +100,6 @@ extension Member {
         compare(running)
         chooseProgram(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))
-        plan(.housekeeping(boot), in: chance.between(0, 500_000))
         drive(running) { () throws(MemberFailure) in
             try running.replicaWorker.begin(at: now, into: &running.outbox)
         }

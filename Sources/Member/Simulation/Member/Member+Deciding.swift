@@ -25,9 +25,8 @@ extension Member {
     func tick(_ running: Running) {
         plan(.tick(running.boot), in: tickInterval)
         running.loop.tick()
-        if isHealing { endHealingIfWhole(running) }
-        guard self.running != nil else { return }
         supervise(running)
+        guard self.running != nil else { return }
         running.tickDue = running.tickDue ?? now
         decide(running)
     }

@@ -39,10 +39,13 @@ extension Member {
             if running.membership.isRemoved(id) { plan(.leave(running.boot), in: 1_000_000) }
         case .answers(let batch, loop: 0): running.loop.tell(.applied(batch))
         case .answers(let batch, _):
-            if batch.replies.contains(where: { $0.id == running.publishing }) { running.isPublished = true }
+            running.supervision.reached.formUnion(batch.readable)
+            if batch.replies.contains(where: { $0.id == running.supervision.request?.id }) {
+                running.supervision.request?.succeeded = true
+            }
         case .refused(let refusal):
             cluster.referee.dropped(refusal.tag)
-            if refusal.tag == running.publishing { running.publishing = nil }
+            if refusal.tag == running.supervision.request?.id { running.supervision.request?.succeeded = false }
             running.loop.tell(.answered(.dropped([refusal.tag], .dropped)))
         case .readsDropped(let tokens): running.loop.tell(.answered(.readsDropped(tokens)))
         case .leaderChanged: running.loop.tell(.answered(.leaderChanged))

@@ -67,6 +67,7 @@ extension Member {
                 !hasForgottenLeader, "member \(place) founds again, although it has lost its promises")
             return id = bootstrapID ?? id
         }
+        referee.expect(identity.clusterID == cluster.id, "member \(place) joins another cluster")
         referee.expect(!holdsLastCopy, "member \(place) drops the last copy of acknowledged writes")
         referee.expect(
             !cluster.members.contains { $0.running != nil && $0.id == identity.memberID },

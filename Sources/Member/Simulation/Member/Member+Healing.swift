@@ -15,6 +15,8 @@ extension Member {
 
     private var healingMark: PromiseFile { PromiseFile(.healing, in: directory, on: disk) }
 
+    var hasKeptState: Bool { (try? healingMark.read())?.hasDiscarded == false }
+
     /// An index that the database has; 0 while the member is down.
     var flushedIndex: LogIndex {
         guard let environment = running?.keyspace.environment else { return LogIndex(0) }
@@ -25,13 +27,23 @@ extension Member {
     func recoverOrHeal(_ recovery: DirectoryRecovery) throws(BootError) -> Boot {
         var recovery = recovery
         recovery.mayHeal = wasDamaged
-        recovery.consent = { [self] survey in
-            if isSuspect, !isForced, cluster.members.count(where: { !$0.isRetired }) < 3 { return .denied }
-            cluster.note("member \(place) heals: \(survey.loss?.text ?? "")")
-            isHealing = true
-            return .granted(identity)
-        }
+        let start = healingStart.take()
+        recovery.consent = { [self] survey in isForced ? .granted(identity) : consent(survey, start) }
         return try recovery.run()
+    }
+
+    /// Makes one round of the daemon's `HealingStart`. A member that waits is started again for the next.
+    private func consent(_ survey: DirectorySurvey, _ begun: HealingStart?) -> DirectoryRecovery.Consent {
+        let listed = cluster.members.filter { !$0.isRetired && !$0.isReplaced }.map(\.line)
+        var start = begun ?? HealingStart(as: line, in: MemberList(peers: listed, checksum: nil))
+        let urls = start.peers(survey).flatMap(\.urls)
+        let decision = start.decide(survey, PeerReports(Dictionary(urls.map { ($0, probe($0)) }) { $1 }))
+        cluster.note("member \(place) decides: \(decision), because \(survey.loss?.text ?? "")")
+        if case .wait = decision { healingStart = start }
+        guard case .heal(let granted) = decision else { return .denied }
+        cluster.referee.expect(granted == identity, "member \(place) heals under the ids of another")
+        isHealing = true
+        return .granted(granted)
     }
 
     /// The replica worker has stopped, because the log is damaged.
@@ -47,9 +59,7 @@ extension Member {
     /// The state is not that of the cluster. A member that heals gives it up; any other asks its operator.
     func leaveHistory() {
         die(.killed)
-        guard (try? healingMark.read())?.hasDiscarded == false else {
-            return refuse("it has another history")
-        }
+        guard hasKeptState else { return refuse("it has another history") }
         cluster.note("member \(place) gives its state up")
         do { try PromiseFile.markState(in: directory, of: identity, on: disk) } catch {
             cluster.referee.fail("member \(place) cannot be marked: \(error)")
@@ -80,17 +90,9 @@ extension Member {
         disk = disk.afterExit()
     }
 
-    func endHealingIfWhole(_ running: Running) {
-        guard running.replica.status.healing == nil else { return }
-        if isSuspect {
-            // The referee answers in place of the other members, with which the daemon compares its state.
-            guard running.isPublished, let state = try? ObservedState(running.store, reader: running.reader)
-            else { return }
-            guard cluster.referee.has(state, at: running.machine.consistentIndex) else {
-                return leaveHistory()
-            }
-        }
-        guard (try? healingMark.remove()) != nil else { return }
+    /// If the mark stays, the next start heals again.
+    func endHealing(_ running: Running) {
+        try? healingMark.remove()
         cluster.note("member \(place) has healed")
         isHealing = false
         tell(.snapshotDemanded, in: running)

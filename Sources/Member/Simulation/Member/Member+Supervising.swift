@@ -3,90 +3,134 @@ import Raft
 import Replication
 import Store
 
-/// Drives the daemon's `Supervisor` once the members follow a list. Its probes are late, and some are lost.
+/// Drives the daemon's `Supervisor`, and judges what it does.
 extension Member {
     struct Supervision {
+        /// Is asked at every tick for the input that ends an action, until it has one.
+        typealias Ending = (Member, Running) -> Supervisor.Input?
+
         var supervisor: Supervisor
-        /// The round of probes that is under way: the URLs that have not responded yet, and the responses.
-        var round: (open: [String], responses: [String: PeerReport])?
-        /// The change that is under way, and the time at which it is no longer waited for.
-        var change: (request: UInt64, deadline: Moment)?
+        var tickDue = Moment.start
+        var underWay: [Ending] = []
+        /// The own request that is under way, and whether it has succeeded, once that is known.
+        var request: (id: UInt64, succeeded: Bool?)?
+        /// The tokens of the ReadIndexes that were reached for a comparison.
+        var reached: Set<UInt64> = []
+        /// Since when the member waits without saying for whom.
+        var unexplainedSince: Moment?
     }
 
     var name: String { "m\(address)" }
     var url: String { "http://10.0.0.\(address + 1):2380" }
 
-    /// Has to be called at every tick.
+    func makeSupervision(isHealing: Bool, hasKeptState: Bool) -> Supervision {
+        var settings = Supervisor.Settings(
+            name: name, electionTimeout: .microseconds(cluster.scenario.electionTimeout), seed: chance.next())
+        (settings.isHealing, settings.hasKeptState) = (isHealing, hasKeptState)
+        settings.waitsForPromotion = isHealing && isAutomatic
+        // The model has no alarms. So these checks run where they must find nothing.
+        if cluster.administrator == nil, chance.happens(300) {
+            settings.comparesAtStart = true
+            (settings.comparisonInterval, settings.compactionComparisonInterval) = (.seconds(3), .seconds(2))
+        }
+        return Supervision(supervisor: Supervisor(settings, logger: Member.logger, at: now))
+    }
+
+    /// Has to be called at every tick. The member may be down afterwards.
     func supervise(_ running: Running) {
-        guard cluster.list != nil else { return }
-        if let (request, deadline) = running.supervision.change {
-            let proposal = cluster.referee.proposals[request]
-            if proposal?.decided != nil || proposal?.isDropped == true || cluster.now >= deadline {
-                running.supervision.change = nil
-                supervise(.changed(refusal: proposal?.decided == nil ? "it was dropped" : nil), running)
-            }
-        }
-        if var round = running.supervision.round.take() {
-            for url in round.open where chance.happens(600) { round.responses[url] = probe(url) }
-            round.open.removeAll { round.responses[$0] != nil }
-            if round.open.isEmpty {
-                supervise(.reports(round.responses), running)
+        for ending in exchange(&running.supervision.underWay, with: []) {
+            if let input = ending(self, running) {
+                supervise(input, running)
             } else {
-                running.supervision.round = round
+                running.supervision.underWay.append(ending)
             }
         }
+        guard cluster.now >= running.supervision.tickDue else { return }
         supervise(.tick, running)
+        let pause = running.supervision.supervisor.pause(at: now)
+        running.supervision.tickDue = cluster.now + UInt64(pause / .microseconds(1))
+        judge(running)
     }
 
     func supervise(_ input: Supervisor.Input, _ running: Running) {
-        var state = Supervisor.MemberState(running.membership, leader: running.replica.status.leader)
-        (state.list, state.progress) = (cluster.list, running.status.progress)
-        let peers = cluster.members.filter {
-            $0.running != nil && cluster.network.reaches(from: $0.place, to: place)
-        }
-        state.connected = Set(peers.filter { !refuses($0) }.map(\.id))
         var actions: [Supervisor.Action] = []
-        running.supervision.supervisor.handle(input, state, at: now, into: &actions)
-        for action in actions {
-            switch action {
-            case .probe(let urls): running.supervision.round = (urls, [:])
-            case .change(let change):
-                running.supervision.change = (propose(change, running), cluster.now + 2_000_000)
-            case .handOver(let heir): tell(.transferLeadership(to: heir), in: running)
-            case .announce:
-                cluster.referee.expect(isLeftOut, "member \(place) names a history that has a name")
-            }
+        running.supervision.supervisor.handle(input, state(running), at: now, into: &actions)
+        for action in actions where self.running === running { perform(action, running) }
+    }
+
+    func state(_ running: Running) -> MemberState {
+        var state = MemberState(running.store, running.status)
+        state.list = cluster.list
+        for member in running.membership.members where member.id != id {
+            let peer = cluster.member(member.id).flatMap { isConnected(to: $0) && $0.id == member.id ? $0 : nil }
+            if peer != nil { state.connected.insert(member.id) }
+            let program = peer.map { PeerProgram(isEtcd: $0.etcdVersion != nil, version: $0.etcdVersion ?? .newest) }
+            state.programs.updateValue(program, forKey: member.id)
+        }
+        return state
+    }
+
+    private func isConnected(to peer: Member) -> Bool {
+        peer.running != nil && cluster.network.reaches(from: peer.place, to: place) && !refuses(peer)
+            && cluster.strangers[peer.url] == nil
+    }
+
+    private func perform(_ action: Supervisor.Action, _ running: Running) {
+        switch action {
+        case .probe(let urls, _): running.supervision.underWay.append(round(of: urls))
+        case .ask(let question): running.supervision.underWay.append(response(to: question))
+        case .change(let change): propose(supervised: change, running)
+        case .request(.announcement(let announcement)): propose(announcement, running)
+        case .handOver(let heir): tell(.transferLeadership(to: heir), in: running)
+        case .trustState: running.status.isStateUnproved = false
+        case .serve:
+            running.isReady = true
+            if isHealing { endHealing(running) }
+        case .discardState(let reason) where isSuspect:
+            cluster.note("member \(place): \(reason)")
+            leaveHistory()
+        case .discardState, .refuseStart, .arm, .disarm, .defragment, .request:
+            cluster.referee.fail("member \(place) is sound, and decides: \(action)")
         }
     }
 
-    /// The response that this member gets at a URL now.
-    func probe(_ url: String) -> PeerReport {
-        guard let peer = cluster.process(at: url), cluster.network.reaches(from: place, to: peer.place),
-            !chance.happens(30)
-        else { return .silent(reason: "i/o timeout") }
-        if running != nil {
-            peer.waiting?.start.reports.noteCall(ofCluster: cluster.id, from: [self.url], at: peer.now)
+    private func propose(supervised change: MembershipChange, _ running: Running) {
+        let (request, deadline) = (propose(change, running), cluster.now + 2_000_000)
+        running.supervision.underWay.append { member, _ in
+            let proposal = member.cluster.referee.proposals[request]
+            if proposal?.decided != nil { return .changed(refusal: nil) }
+            let isOver = proposal?.isDropped == true || member.cluster.now >= deadline
+            return isOver ? .changed(refusal: "it was dropped") : nil
         }
-        return peer.waiting?.start.report.map(PeerReport.waiting) ?? peer.report
     }
 
-    private var report: PeerReport {
-        guard let running else { return .silent(reason: "connection refused") }
-        let (membership, leader) = (running.membership, running.replica.status.leader)
-        var report = PeerReport.Running(clusterID: cluster.id, members: membership.members)
-        let voters = report.members.filter { !$0.isLearner }.map(\.id)
-        let following = cluster.members.count {
-            voters.contains($0.id) && !$0.isHealing && $0.running?.replica.status.leader == leader
+    private func propose(_ announcement: Announcement, _ running: Running) {
+        if case .attributes(_, _, _, origin: .some) = announcement {
+            // A snapshot of etcd has no lineage.
+            let mayLackName = isSuspect || cluster.scenario.etcdPermille > 0
+            cluster.referee.expect(mayLackName, "member \(place) names a history that has a name")
         }
-        // A ReadIndex is reached when all that the leader has committed is applied.
-        let committed = leader.flatMap { cluster.member($0)?.running }.flatMap {
-            $0.leads ? $0.replica.status.committed : nil
+        let (request, deadline) = (running.ids.draw(), cluster.now + cluster.scenario.callTimeout / 6)
+        cluster.referee.proposed(request, .announcement, call: nil)
+        let data = announcement.entry(id: request, by: running.store.auth.ownIdentity, isBare: false)
+        tell(.propose([ProposedEntry(tag: request, data: data)]), in: running)
+        running.supervision.request = (request, nil)
+        running.supervision.underWay.append { member, running in
+            let succeeded = running.supervision.request?.succeeded ?? (member.cluster.now >= deadline ? false : nil)
+            return succeeded.map { .requested(succeeded: $0) }
         }
-        report.isConfirmed = following > voters.count / 2 && committed.map { $0 <= running.published } == true
-        (report.proof, report.history) = (recovery.proof, isHealing ? nil : membership.history)
-        (report.forcedRemovals, report.replacesMembers) = (membership.forcedRemovals, true)
-        report.listChecksum = cluster.list?.checksum
-        return .running(report)
+    }
+
+    /// No member is taken for diverged. Where the operator's incidents are the only faults, a member that does
+    /// not serve says for whom it waits.
+    private func judge(_ running: Running) {
+        let supervisor = running.supervision.supervisor
+        cluster.referee.expect(supervisor.toReplace.isEmpty, "member \(place) would replace \(supervisor.toReplace)")
+        let isWaiting = cluster.administrator != nil && (!running.isReady || running.replica.status.leader == nil)
+        let since = isWaiting && supervisor.waits.isEmpty ? running.supervision.unexplainedSince ?? cluster.now : nil
+        running.supervision.unexplainedSince = since
+        guard let since, cluster.now > since + 10_000_000 + 5 * cluster.scenario.electionTimeout else { return }
+        cluster.referee.fail("member \(place) waits, and does not say for whom")
     }
 
     /// Whether the transport refuses what `sender` sends, because it is of another history. In other runs the
@@ -103,11 +147,9 @@ extension Cluster {
     /// The --members-file of all machines, once the members are started with --initial-cluster-state=auto.
     var list: MemberList? {
         guard let listed = administrator?.members, members.contains(where: \.isAutomatic) else { return nil }
-        return MemberList(
-            peers: listed.map { NamedPeer(name: $0.name, urls: [$0.url]) },
-            checksum: listed.map(\.name).joined())
+        return MemberList(peers: listed.map(\.line), checksum: listed.map(\.name).joined())
     }
 
     /// A URL leads to the newest machine that has it.
-    func process(at url: String) -> Member? { members.last { $0.url == url } }
+    func process(at url: String) -> Member? { strangers[url] == nil ? members.last { $0.url == url } : nil }
 }

@@ -45,9 +45,11 @@ final class Member {
     var isAutomatic = false
     /// Set while it has no data, and asks the others.
     var waiting: Waiting?
+    /// Set while it has lost a part of its state, and waits for a peer to heal from.
+    var healingStart: HealingStart?
     /// True while it has acknowledged writes that the cluster has lost.
     var holdsLastCopy = false
-    /// True while it has its data from before a restore of the others.
+    /// True while it has its data from before a restore of the others, or from another backup.
     var isLeftOut = false
     /// What it told its peers when it last ran.
     var lastHistory: History?
@@ -59,7 +61,7 @@ final class Member {
     var isSuspect: Bool { cluster.referee.suspects.contains(id) }
     /// Whether it is whole, and has applied a request that it has made since its start.
     var isServing: Bool {
-        running?.isPublished == true && !isHealing && running?.membership.localRole != .comingVoter
+        running?.isReady == true && !isHealing && running?.membership.localRole != .comingVoter
     }
 
     /// The time until which the disk is slow.

@@ -67,8 +67,7 @@ final class Running {
     let reader: KeyspaceReader
     let loop: SimulatedLoop
     var ids: RequestIDs
-    var isPublished = false
-    var publishing: UInt64?
+    var isReady = false
     var supervision: Member.Supervision
 
     /// Puts the workers of `member` together from what its start has found.
@@ -78,10 +77,8 @@ final class Running {
         store = try MemberStore(
             booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
             minimumTTL: scenario.minimumTTL, tokens: .simple(SimpleTokens(timeToLive: .seconds(86_400))))
-        supervision = Member.Supervision(
-            supervisor: Supervisor(
-                electionTimeout: .microseconds(scenario.electionTimeout), keepUpTime: .seconds(1),
-                freshOrigin: member.id.rawValue))
+        status.isStateUnproved = member.hasKeptState
+        supervision = member.makeSupervision(isHealing: member.isHealing, hasKeptState: status.isStateUnproved)
         boot = BootID(member: member.place, number: member.boots)
         let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
         ids = source.ids(loop: RequestIDs.loopsMax - 1)

@@ -1,0 +1,47 @@
+import Raft
+import Store
+
+/// One step of a `Comparison`, which the driver puts to a peer or to this member itself.
+package struct Question: Equatable {
+    package enum Subject: Equatable {
+        /// The member responds with `caughtUp` when it has applied all that is committed.
+        case readIndex
+        /// HashKV. Revision 0 stands for the current one.
+        case hash(revision: Int64)
+        /// For an etcd before 3.4, which tells other members no hash.
+        case status
+        case authRevision
+        case members
+    }
+
+    package enum Response {
+        case caughtUp
+        case hash(KeysHash)
+        /// The member has compacted that revision, or does not have it yet.
+        case refusal
+        case status(revision: Int64, isCurrent: Bool)
+        case authRevision(UInt64)
+        case members([ClusterMember])
+    }
+
+    package let subject: Subject
+    /// Nil for this member.
+    package let peer: ClusterMember?
+    let trigger: CorruptionChecks.Trigger
+    /// The place of its comparison among those of the trigger. Nil for the own hash that they share.
+    let place: Int?
+}
+
+/// The result of HashKV.
+package struct KeysHash: Equatable, Sendable {
+    package var hash: UInt32
+    /// -1 when the store was never compacted.
+    package var compactRevision: Int64
+    package var hashRevision: Int64
+    /// Whether the member has no key. Only this member tells that.
+    package var isKeyless = false
+
+    package init(hash: UInt32, compactRevision: Int64, hashRevision: Int64) {
+        (self.hash, self.compactRevision, self.hashRevision) = (hash, compactRevision, hashRevision)
+    }
+}

@@ -1,0 +1,67 @@
+import Journal
+import Raft
+import Store
+
+/// Decides from the reports of its peers whether a member that has lost a part of its state may heal from
+/// them, and under which ids. It touches no disk, socket or clock.
+///
+/// The WAL has both ids, and so has the mark of a stop. Without them the database or a snapshot has that of the
+/// member, and only a running peer can tell that of the cluster. The member waits for one, as any start waits
+/// for a majority.
+package struct HealingStart {
+    package enum Decision: Equatable {
+        case heal(LogMetadata)
+        /// The others cannot do without the member, or do not know it.
+        case refuse
+        /// The text says for whom.
+        case wait(String)
+    }
+
+    private let own: NamedPeer
+    private let listed: [NamedPeer]
+    private var refusalCount = 0
+
+    /// A peer that has just started may not have applied all changes of the members yet, so it is asked in so
+    /// many rounds.
+    private static let refusalsMax = 5
+
+    /// `own` is this member as its flags describe it.
+    package init(as own: NamedPeer, in list: MemberList) {
+        (self.own, listed) = (own, list.peers.filter { $0.name != own.name })
+    }
+
+    /// The peers that each round has to probe: those of the stored state, and those of the list.
+    package func peers(_ survey: DirectorySurvey) -> [NamedPeer] {
+        let stored = survey.members.map(NamedPeer.init)
+        return (stored + listed.filter { line in !stored.contains { $0.urls == line.urls } })
+            .filter { !$0.isAt(own.urls) }
+    }
+
+    package mutating func decide(_ survey: DirectorySurvey, _ reports: PeerReports) -> Decision {
+        let (logged, peers) = (survey.identity, peers(survey))
+        let known = logged?.memberID ?? own.id(among: survey.members)
+        let running = peers.compactMap { reports[$0.urls].running }.filter { !$0.members.isEmpty }
+        if logged == nil, let first = running.first {
+            let strangers = reports.strangers(among: peers, to: first.clusterID, nil)
+            if !strangers.isEmpty { return .wait(PeerReports.oneCluster(unlike: strangers)) }
+        }
+        for cluster in running where cluster.clusterID == logged?.clusterID ?? cluster.clusterID {
+            // A name proves nothing here, because a neighbouring cluster may have the same.
+            guard let id = known ?? cluster.members.first(where: { own.isAt($0.peerURLs) })?.id,
+                cluster.members.contains(where: { $0.id == id }), cluster.members.canSpare(id)
+            else { continue }
+            return .heal(LogMetadata(memberID: id, clusterID: cluster.clusterID))
+        }
+        if !running.isEmpty {
+            refusalCount += 1
+            return refusalCount < Self.refusalsMax ? .wait("a peer that knows it, and can spare it") : .refuse
+        }
+        if let known, !survey.members.isEmpty {
+            guard survey.members.canSpare(known) else { return .refuse }
+            if let logged { return .heal(logged) }
+        } else if listed.count < 2 {
+            return .refuse
+        }
+        return .wait(peers.map(reports.state).joined(separator: "; "))
+    }
+}

@@ -1,0 +1,81 @@
+import Raft
+import Store
+
+/// What the supervisor and its driver tell each other. Every action that can end later is ended by exactly one
+/// input.
+extension Supervisor {
+    package struct Settings: Sendable {
+        let name: String
+        let electionTimeout: Duration
+        /// A random number.
+        let seed: UInt64
+        package var clientURLs: [String] = []
+        /// How far a learner may lag to be promoted.
+        package var keepUpTime = Duration.seconds(1)
+        package var compaction = AutoCompactor.Mode.off
+        package var reclaimsSpace = false
+        package var enablesAuthentication = false
+        /// The feature InitialCorruptCheck.
+        package var comparesAtStart = false
+        /// --corrupt-check-time and --compact-hash-check-time. Zero means never.
+        package var (comparisonInterval, compactionComparisonInterval) = (Duration.zero, Duration.zero)
+        package var isHealing = false
+        /// Whether the member heals with a state from before, which could be the wrong one.
+        package var hasKeptState = false
+        /// Whoever replaces members one by one takes the next one away when this one is ready. So a member
+        /// that returns as a learner is ready only once it votes.
+        package var waitsForPromotion = false
+
+        package init(name: String, electionTimeout: Duration, seed: UInt64) {
+            (self.name, self.electionTimeout, self.seed) = (name, electionTimeout, seed)
+        }
+    }
+
+    package enum Input {
+        case tick
+        /// Ends a `probe`, and has a report for each of its URLs.
+        case reports([String: PeerReport])
+        /// A member without data has probed this one.
+        case asked
+        /// A member of another cluster takes this one for its peer.
+        case called(byCluster: UInt64, from: [String])
+        /// Ends a `change`. It has the reason if that was refused.
+        case changed(refusal: String?)
+        /// Ends a `request`, at the latest after the request timeout.
+        case requested(succeeded: Bool)
+        /// Ends an `ask`. Nil if there was no response.
+        case responded(Question, Question.Response?)
+        case defragmented(succeeded: Bool)
+    }
+
+    package enum Action: Equatable {
+        case probe([String], asksVersions: Bool)
+        /// The driver makes the checks of `member add`, `member remove` or `member promote` first.
+        case change(MembershipChange)
+        case request(OwnRequest)
+        case ask(Question)
+        case defragment
+
+        case handOver(to: MemberID)
+        case arm(AlarmRecord)
+        case disarm(AlarmRecord)
+        /// The member may serve clients from now on.
+        case serve
+        /// The state that a healing member has kept is that of its cluster, or nothing can tell.
+        case trustState
+        /// The member sets its state aside, and gets all from the others. The text is the reason.
+        case discardState(String)
+        /// The process ends with this message.
+        case refuseStart(String)
+    }
+
+    /// What a member can wait for.
+    package enum Need: CaseIterable, Sendable {
+        case leader
+        case healing
+        /// Members that take each other for peers serve different clusters.
+        case oneCluster
+        /// The leader cannot make the next change of the members.
+        case members
+    }
+}

@@ -1,0 +1,57 @@
+import DaemonConfiguration
+import Journal
+import Logging
+import MemberCore
+import Services
+import Synchronization
+
+/// What the `Supervisor` needs to know of the disk: the list in --members-file, and the free space. Another
+/// thread reads them, because the peers thread must not wait for a disk.
+final class DiskFacts: Sendable {
+    private struct State {
+        var lastRead: Result<InitialCluster, InitialCluster.Problem>?
+        var list: MemberList?
+        var freeBytes = Int64.max
+    }
+
+    private let membersFile: String
+    private let quota: Int64
+    private let folder: String
+    private let sizes: BackendSizes
+    private let logger: Logger
+    private let state: Mutex<State>
+
+    /// `folder` is that of the database.
+    init(_ configuration: ServerConfiguration, folder: String, sizes: BackendSizes, logger: Logger) {
+        (self.folder, self.sizes, self.logger) = (folder, sizes, logger)
+        membersFile = configuration.cluster.membersFile
+        quota = Int64(configuration.storage.quotaBytes ?? .max)
+        state = Mutex(State(list: membersFile.isEmpty ? MemberList(configuration) : nil))
+    }
+
+    /// With --members-file it is nil unless the last two reads have found the same list, which a file that is
+    /// being written has not.
+    var list: MemberList? { state.withLock { $0.list } }
+
+    var space: DatabaseSpace {
+        let size = sizes.current
+        return DatabaseSpace(
+            total: size.total, inUse: size.inUse, limit: min(quota, size.capacity),
+            diskFree: state.withLock { $0.freeBytes })
+    }
+
+    /// Only one thread may call this.
+    func read() {
+        var next = state.withLock { $0 }
+        next.freeBytes = Int64(clamping: SystemDisk().freeBytes(at: folder) ?? .max)
+        if !membersFile.isEmpty {
+            let read = Result { () throws(InitialCluster.Problem) in try InitialCluster(file: membersFile) }
+            if read != next.lastRead, case .failure(let problem) = read {
+                logger.warning("the members stay as they are", metadata: ["error": "\(problem)"])
+            }
+            next.list = read == next.lastRead ? (try? read.get()).map(MemberList.init(file:)) : nil
+            next.lastRead = read
+        }
+        state.withLock { [next] in $0 = next }
+    }
+}

@@ -1,0 +1,81 @@
+import Logging
+import MemberCore
+import Net
+import Telemetry
+
+/// Says when a text that describes a wait is told: when it has changed, at most once a second, and again
+/// every half minute.
+struct Reminder {
+    private var last: (text: String, time: MonotonicTime)?
+    private let interval: Duration
+
+    init(every interval: Duration = .seconds(30)) { self.interval = interval }
+
+    var hasTold: Bool { last != nil }
+
+    mutating func isDue(_ text: String) -> Bool {
+        let now = MonotonicTime.now()
+        if let last, now - last.time < (last.text == text ? interval : .seconds(1)) { return false }
+        last = (text, now)
+        return true
+    }
+}
+
+/// Tells what a running member waits for: in the server's log, to systemd, and in the metrics, from which
+/// `etcdctl doctor` has it.
+struct WaitReporter {
+    private let logger: Logger
+    private let gauges: [Supervisor.Need: Labelled<Gauge>]
+    private let healing: HealingProgress
+    private let followsFile: Bool
+    private var reminders: [Supervisor.Need: Reminder] = [:]
+    private var told: [Supervisor.Need: String] = [:]
+
+    init(_ telemetry: MemberTelemetry, _ healing: HealingProgress, followsFile: Bool) {
+        (logger, self.healing, self.followsFile) = (telemetry.logger, healing, followsFile)
+        gauges = [
+            .oneCluster: telemetry.registry.gauges(
+                "etcd_server_foreign_peers", "1 while peers of this member serve another cluster.", "peers"),
+            .members: telemetry.registry.gauges(
+                "etcd_server_member_change_waiting", "1 while this leader cannot change the members.", "for"),
+        ]
+    }
+
+    /// Sets the line that `systemctl status` shows.
+    static func tellSystemd(_ line: String) {
+        _ = ServiceNotifier.status(line, socket: Daemon.environment("NOTIFY_SOCKET"))
+    }
+
+    mutating func report(_ waits: [Supervisor.Need: String]) {
+        for (need, text) in waits {
+            let ends = need == .healing ? healing.knownEnds : ""
+            guard reminders[need, default: Reminder()].isDue(text + ends) else { continue }
+            var fields: Logger.Metadata = ["waiting-for": "\(text)"]
+            if need == .oneCluster { fields["see"] = "docs/operating/troubleshooting.md" }
+            if !ends.isEmpty {
+                fields["logs-end"] = "\(ends)"
+                fields["advice"] = "start all members, with their disks mounted. \(LossAdvice.lastResort)"
+            }
+            logger.log(level: need == .members ? .info : .warning, "\(headline(need))", metadata: fields)
+        }
+        if waits == told { return }
+        told = waits
+        for (need, gauge) in gauges {
+            gauge.removeAll()
+            if let text = waits[need] { gauge.with(text).set(1) }
+        }
+        let lines = Supervisor.Need.allCases.compactMap { need in
+            waits[need].map { "\(headline(need)): \($0)" }
+        }
+        Self.tellSystemd(lines.joined(separator: ". "))
+    }
+
+    private func headline(_ need: Supervisor.Need) -> String {
+        switch need {
+        case .leader: "the member has no leader, and waits"
+        case .healing: "the member is healing"
+        case .oneCluster: "peers of this member serve another cluster"
+        case .members: followsFile ? "the members differ from --members-file" : "a member is not replaced yet"
+        }
+    }
+}

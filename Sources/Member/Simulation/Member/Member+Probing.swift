@@ -1,0 +1,93 @@
+import MVCC
+import MemberCore
+import Raft
+import Replication
+import Store
+
+/// Carries the probes and questions of a member. They are late, some are lost, and a stranger may respond.
+extension Member {
+    /// The member as a list has it.
+    var line: NamedPeer { NamedPeer(name: name, urls: [url]) }
+
+    func round(of urls: [String]) -> Supervision.Ending {
+        var responses: [String: PeerReport] = [:]
+        return { member, _ in
+            for url in urls where responses[url] == nil && member.chance.happens(600) {
+                responses[url] = member.probe(url)
+            }
+            return urls.allSatisfy { responses[$0] != nil } ? .reports(responses) : nil
+        }
+    }
+
+    /// The response that this member gets at a URL now.
+    func probe(_ url: String) -> PeerReport {
+        if let stranger = cluster.strangers[url] { return .running(stranger) }
+        guard let peer = reach(url) else { return .silent(reason: "i/o timeout") }
+        if running != nil {
+            peer.waiting?.start.reports.noteCall(ofCluster: cluster.id, from: [self.url], at: peer.now)
+        }
+        return peer.waiting?.start.report.map(PeerReport.waiting) ?? peer.report
+    }
+
+    private func reach(_ url: String) -> Member? {
+        guard let peer = cluster.process(at: url), cluster.network.reaches(from: place, to: peer.place),
+            cluster.now >= peer.pausedUntil, !chance.happens(30)
+        else { return nil }
+        return peer
+    }
+
+    private var report: PeerReport {
+        guard let running else { return .silent(reason: "connection refused") }
+        var report = running.supervision.supervisor.report(state(running))
+        let (voters, leader) = (report.members.filter { !$0.isLearner }.map(\.id), running.replica.status.leader)
+        let following = cluster.members.count {
+            voters.contains($0.id) && $0.running?.replica.status.healing == nil
+                && $0.running?.replica.status.leader == leader
+        }
+        // A ReadIndex is reached when all that the leader has committed is applied.
+        let committed = leader.flatMap { cluster.member($0)?.running }.flatMap {
+            $0.leads ? $0.replica.status.committed : nil
+        }
+        report.isConfirmed = following > voters.count / 2 && committed.map { $0 <= running.published } == true
+        (report.proof, report.version) = (recovery.proof, running.membership.servedVersion)
+        return .running(report)
+    }
+
+    func response(to question: Question) -> Supervision.Ending {
+        let deadline = cluster.now + 2 * cluster.scenario.electionTimeout
+        // The ReadIndex that the asked member waits for.
+        var read: (boot: BootID, token: UInt64)?
+        return { member, _ in
+            if let (boot, token) = read {
+                let asked = member.cluster.members[boot.member].lives(boot)
+                if asked?.supervision.reached.remove(token) != nil { return .responded(question, .caughtUp) }
+                return member.cluster.now >= deadline ? .responded(question, nil) : nil
+            }
+            guard member.chance.happens(800) else { return nil }
+            let asked = question.peer.map { $0.peerURLs.first.flatMap(member.reach) } ?? member
+            guard let asked, let running = asked.running else { return .responded(question, nil) }
+            guard question.subject == .readIndex else {
+                return .responded(question, asked.response(to: question.subject, running))
+            }
+            let token = running.ids.draw()
+            read = (running.boot, token)
+            asked.tell(.readIndex(token: token), in: running)
+            return nil
+        }
+    }
+
+    private func response(to subject: Question.Subject, _ running: Running) -> Question.Response? {
+        switch subject {
+        case .hash(let revision):
+            cluster.count(.membersAreCompared)
+            guard let found = try? running.keyspace.hashKV(revision: revision) else { return .refusal }
+            var hash = KeysHash(
+                hash: found.hash, compactRevision: found.compactRevision, hashRevision: found.hashRevision)
+            hash.isKeyless = running.keyspace.memory.liveKeys == 0
+            return .hash(hash)
+        case .authRevision: return .authRevision(running.store.auth.revision)
+        case .members: return .members(running.membership.members)
+        case .readIndex, .status: return nil
+        }
+    }
+}
