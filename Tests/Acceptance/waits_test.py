@@ -149,18 +149,34 @@ def test_unread_streams_hold_up_no_get_of_their_connection(kind):
 
 
 @pytest.mark.parametrize("kind", UNREAD)
-def test_unread_streams_hold_up_no_large_event_that_fits_the_window_of_its_stream(kind):
+def test_unread_streams_hold_up_no_event_whether_it_fits_the_window_of_its_stream_or_not(kind):
     with beside_unread(kind) as client:
         watcher, observer = watch(client, key=b"e/1"), observe(client, b"e")
         assert next(watcher).created
-        for size in (40_000, 41_000, 42_000):
-            client.kv("Put", PUT(key=b"e/1", value=bytes(size)))
-            assert len(next(watcher).events[0].kv.value) == len(next(observer).kv.value) == size
+        for size in (2_000, 40_000, 41_000, 70_000, 1_000_000, 2_000):
+            value = os.urandom(size)
+            client.kv("Put", PUT(key=b"e/1", value=value))
+            assert next(watcher).events[0].kv.value == next(observer).kv.value == value
+        assert len(next(observe(client, b"large")).kv.value) == 1_400_000
+
+
+def test_small_events_pass_the_unread_small_events_of_their_connection():
+    with Server(OURS, "--unsafe-no-fsync", f"--max-inflight-bytes={MIB}") as server, contextlib.ExitStack() as stack:
+        client = connect(stack, server.start().endpoint, SMALL_WINDOWS)
+        *_unread, watcher = (watch(client, key=b"k") for _ in range(100))
+        assert next(watcher).created
+        for _ in range(40):
+            value = os.urandom(10_000)
+            client.kv("Put", PUT(key=b"k", value=value))
+            assert next(watcher).events[0].kv.value == value
+        assert MIB // 2 < held_bytes(server) < 4 * MIB
 
 
 def test_unread_watch_streams_hold_up_no_backup_of_their_connection():
     with beside_unread("watches") as client:
-        assert sum(map(len, back_up(client))) > 4_000_000
+        backups = [back_up(client) for _ in range(3)]
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            assert all(pool.map(lambda each: sum(map(len, each)) > 4_000_000, backups))
 
 
 @BOTH
@@ -286,5 +302,5 @@ def test_clients_that_do_not_read_do_not_delay_a_stop():
             connection.send(b"".join(call(stream, b"/etcdserverpb." + path, b"") for stream in range(1, 40, 2)))
         eventually(lambda: held_bytes(server) > 2 * MIB)
         server.process.terminate()
-        # What follows the event loops depends on the disk, and on a backup's thread of low priority.
+        # What follows the event loops depends on the disk.
         eventually(lambda: not has_event_loops(server), 4)

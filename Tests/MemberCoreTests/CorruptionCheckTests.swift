@@ -30,7 +30,9 @@ import Testing
     }
 
     /// The alarms of two checks.
-    private func atCompaction(_ second: Question.Response?, _ third: Question.Response?) -> [Supervisor.Action] {
+    private func atCompaction(_ second: Question.Response?, _ third: Question.Response?) -> [Supervisor
+        .Action]
+    {
         var rig = rig(second, third) { $0.compactionComparisonInterval = .seconds(2) }.started()
         return rig.run(seconds: 5)
     }

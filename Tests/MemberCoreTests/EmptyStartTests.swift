@@ -69,7 +69,10 @@ import Testing
         for (name, remedy) in [("", "--initial-cluster-state=existing"), ("a", "replace it")] {
             var start = EmptyStart(ticket: 11)
             let own = ClusterMember(id: MemberID(1), peerURLs: ["url-a"], name: name)
-            #expect(decision(&start, running([own, members[2]]) { ($0.replacesMembers, $0.proof) = (false, nil) }) == nil)
+            #expect(
+                decision(
+                    &start, running([own, members[2]]) { ($0.replacesMembers, $0.proof) = (false, nil) })
+                    == nil)
             #expect(start.report?.awaited?.contains(remedy) == true)
         }
     }

@@ -25,10 +25,15 @@ import Testing
     }
 
     @Test func `the version of the cluster is the lowest, once every member has told one`() {
-        func set(_ version: ClusterVersion) -> Supervisor.Action { .request(.announcement(.clusterVersion(version))) }
+        func set(_ version: ClusterVersion) -> Supervisor.Action {
+            .request(.announcement(.clusterVersion(version)))
+        }
         var rig = SupervisorRig(version: nil)
         rig.reports["url-c"] = rig.running { ($0.clusterID, $0.version) = (8, .v3_4) }
-        #expect(rig.run(seconds: 2).filter { $0 != publication && $0 != .serve } == [set(Compatibility.provisionalVersion)])
+        #expect(
+            rig.run(seconds: 2).filter { $0 != publication && $0 != .serve } == [
+                set(Compatibility.provisionalVersion)
+            ])
         rig.reports["url-c"] = rig.running { $0.version = .v3_5 }
         #expect(rig.run(seconds: 2) == [set(.v3_5)])
         rig.probeCount = 0

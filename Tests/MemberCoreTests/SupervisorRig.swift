@@ -1,8 +1,8 @@
 import Logging
 import Raft
-import Store
 
 @testable import MemberCore
+@testable import Store
 
 /// The supervisor of member a, which leads a, b and c. Peers respond at once.
 struct SupervisorRig {
@@ -19,7 +19,8 @@ struct SupervisorRig {
     init(version: ClusterVersion? = .newest, _ edit: (inout Supervisor.Settings) -> Void = { _ in }) {
         var settings = Supervisor.Settings(name: "a", electionTimeout: .seconds(1), seed: 77)
         edit(&settings)
-        supervisor = Supervisor(settings, logger: Logger(label: "") { _ in SwiftLogNoOpLogHandler() }, at: now)
+        supervisor = Supervisor(
+            settings, logger: Logger(label: "") { _ in SwiftLogNoOpLogHandler() }, at: now)
         let membership = Membership(localID: MemberID(1), clusterID: 7)
         if let version { _ = membership.setClusterVersion(version) }
         state = MemberState(membership, leader: MemberID(1))
@@ -69,7 +70,9 @@ struct SupervisorRig {
         case .ask(let question):
             return handle(.responded(question, respond(question.peer?.name ?? "a", question.subject)))
         case .request(let request):
-            if case .announcement(.clusterVersion(let version)) = request { _ = state.membership.setClusterVersion(version) }
+            if case .announcement(.clusterVersion(let version)) = request {
+                _ = state.membership.setClusterVersion(version)
+            }
             return [action] + handle(.requested(succeeded: !failingRequests.contains(request)))
         default: return [action]
         }

@@ -13,12 +13,17 @@ package struct BoltView: ~Copyable {
     private let path: String
     private let head: BoltHead
 
-    /// Walks the records for the first time.
-    package init(of environment: Environment) throws(TransferError) {
+    /// Walks the records for the first time. Throws `cancelled` soon after `isCancelled` has become true.
+    package init(of environment: Environment, isCancelled: () -> Bool = { false }) throws(TransferError) {
         let image = try backend { () throws(BackendError) in try DatabaseImage(of: environment) }
         image.isLastWalk = false
         head = try BoltExport.run(to: .nowhere, path: environment.path) { add throws(TransferError) in
-            try StateSource.forEach(in: image, path: environment.path, add)
+            var count = 0
+            try StateSource.forEach(in: image, path: environment.path) { bucket, key, value in
+                count += 1
+                return count % 256 == 0 && isCancelled() ? false : add(bucket, key, value)
+            }
+            if isCancelled() { throw .cancelled }
         }
         path = environment.path
         image.isLastWalk = true

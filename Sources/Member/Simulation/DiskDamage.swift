@@ -78,7 +78,9 @@ struct DiskDamage {
         guard part != .state else { return }
         let before = try? LogOutline(of: member.directory.wal, disk: member.disk)
         damageLog(part, of: member, proven: part == .everything ? LogIndex(0) : flushed)
-        if part == .logZeroed, !isWriting, let before,
+        // A start on a full disk leaves no mark of the syncs.
+        let hasMark = member.disk.list(member.directory.wal)?.contains("synced") == true
+        if part == .logZeroed, !isWriting, hasMark, let before,
             let after = try? LogOutline(of: before.directory, disk: member.disk)
         {
             member.cluster.referee.expect(

@@ -20,6 +20,7 @@ package enum LongPath: CaseIterable, Sendable {
     case answerIsCutOff
     case revisionIsSentInParts
     case revisionIsSentInFragments
+    case eventIsSentInSlices
     case watcherIsCompacted
     case lockIsWon
     case lockIsRepeated

@@ -9,9 +9,6 @@ package enum Resource: Int, CaseIterable, Sendable {
     /// Bytes for answers that list nothing, such as that of a Put, until they are read. They are counted
     /// apart, so that a write does not wait behind the large answers of its connection.
     case shortAnswers
-    /// Bytes of small watch responses for which `answers` had no room. So a stream that is read goes on
-    /// beside others that are not. Once they are queued, they count as `answers` too.
-    case smallEvents
     /// Bytes of requests above `ServingLimits.unreservedRequestBytesMax`, until they are answered.
     case largeRequests
     /// The loop's one place in the pool of background threads. The amount is the size of the answer that the
@@ -20,8 +17,11 @@ package enum Resource: Int, CaseIterable, Sendable {
     /// A turn on the event loop.
     case time
 
-    // No task waits for the following ones. These bytes have arrived, and are limited by reading no more.
+    // No task waits for the following ones. Requests have arrived, and are limited by reading no more.
 
+    /// Bytes of small watch responses for which `answers` had no room. So a stream that is read goes on
+    /// beside others that are not. Once they are queued, they count as `answers` too.
+    case smallEvents
     /// Bytes of the other requests, while they wait for the log, a ReadIndex or a background thread.
     case smallRequests
     /// Bytes of requests that wait for room: whole ones for that of their answers, and the beginnings of

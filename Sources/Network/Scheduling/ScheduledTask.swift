@@ -7,8 +7,8 @@ package protocol ScheduledTask: AnyObject {
     var isAbandoned: Bool { get }
     /// While false, its lane is passed over. It is asked again at the next tick at the latest.
     var isReady: Bool { get }
-    /// True if it waits to send events or a backup that would stay in memory until its client reads them.
-    var sendsEvents: Bool { get }
+    /// True if it waits to send what would stay in memory until its client reads it, such as a fragment.
+    var staysUnread: Bool { get }
     /// Does work of at most about `ServingLimits.turnCost`. Returns true for another turn, and false when
     /// the task has ended or waits for something else, after which it may be submitted again.
     func resume(_ turn: inout Turn) -> Bool
@@ -19,7 +19,7 @@ package protocol ScheduledTask: AnyObject {
 extension ScheduledTask {
     package var isAbandoned: Bool { false }
     package var isReady: Bool { true }
-    package var sendsEvents: Bool { false }
+    package var staysUnread: Bool { false }
     package func drop(isStopping: Bool) {}
 }
 

@@ -14,7 +14,7 @@ package final class Scheduler {
 
     /// The resources that have queues, in the order in which a pass serves them.
     private static let queued: [Resource] = [
-        .shortAnswers, .smallEvents, .answers, .log, .largeRequests, .worker, .time,
+        .shortAnswers, .answers, .log, .largeRequests, .worker, .time,
     ]
 
     package let limits: ServingLimits
@@ -59,7 +59,7 @@ package final class Scheduler {
         invariant(resource.rawValue < queues.count, "No task can wait for \(resource).")
         invariant(share.scheduler === self, "A task was submitted for a connection of another event loop.")
         // These wait until their client reads other streams, so nothing else may stand behind them.
-        let isApart = resource == .worker && amount > 0 || task.sendsEvents
+        let isApart = resource == .worker && amount > 0 || task.staysUnread
         let part = isApart ? -share.number : share.number
         queues[resource.rawValue].append(
             Entry(task: task, share: share, amount: amount), to: Lane(client: share.client.number, part: part)
@@ -125,7 +125,7 @@ package final class Scheduler {
     private func isReady(_ entry: Entry, _ resource: Resource) -> Bool {
         if resource == .log, isLogPaused, entry.amount > 0 { return false }
         let memory = resource == .worker && entry.amount > 0 ? .answers : resource
-        let passesEvents = memory == .answers && entry.share.holdsOnlyEvents && !entry.task.sendsEvents
+        let passesEvents = memory == .answers && entry.share.holdsOnlyEvents && !entry.task.staysUnread
         return (passesEvents || entry.share.hasRoom(for: entry.amount, of: memory)) && entry.task.isReady
     }
 

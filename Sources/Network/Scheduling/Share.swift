@@ -65,7 +65,7 @@ package final class Share {
     }
 
     /// Whether it is below its floor but for events. Its client may need another answer before it reads them.
-    var holdsOnlyEvents: Bool { held[.answers] - eventBytes < scheduler.limits.connectionFloorBytes }
+    package var holdsOnlyEvents: Bool { held[.answers] - eventBytes < scheduler.limits.connectionFloorBytes }
 
     func add(_ amount: Int, reservations count: Int, of resource: Resource) {
         held[resource] += amount

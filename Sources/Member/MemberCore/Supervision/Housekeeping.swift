@@ -105,6 +105,8 @@ extension VersionSteering.Poll {
         let told = state.others.compactMap { member in
             reports[member.peerURLs].running.flatMap { $0.clusterID == state.clusterID ? $0.version : nil }
         }
-        self = told.count < state.others.count ? .incomplete : .told(told.reduce(own, min)...told.reduce(own, max))
+        self =
+            told.count < state.others.count
+            ? .incomplete : .told(told.reduce(own, min)...told.reduce(own, max))
     }
 }

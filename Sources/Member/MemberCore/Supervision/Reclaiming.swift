@@ -26,7 +26,9 @@ struct Reclaiming {
     private static let pauseAfterFailure = Duration.seconds(600)
 
     init(seed: UInt64, logger: Logger, at now: Instant) {
-        (stage, nextCopy, random, self.logger) = (.resting(until: now), now, SeededGenerator(seed: seed), logger)
+        (stage, nextCopy, random, self.logger) = (
+            .resting(until: now), now, SeededGenerator(seed: seed), logger
+        )
     }
 
     /// What the member tells its peers.
@@ -37,7 +39,8 @@ struct Reclaiming {
             guard now - last.time >= Self.sampleInterval else { return }
             let found = space.verdict(growth: space.inUse - last.inUse, in: now - last.time)
             if found == .diskFull, verdict != found, !isClaimed {
-                logger.warning("space is not reclaimed, because the disk has no room for a copy of the database")
+                logger.warning(
+                    "space is not reclaimed, because the disk has no room for a copy of the database")
             }
             verdict = found
         }

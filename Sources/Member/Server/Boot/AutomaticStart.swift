@@ -51,7 +51,8 @@ struct AutomaticStart {
         guard !configuration.cluster.forceNewCluster, let identity = booter.recovery.loggedIdentity else {
             return false
         }
-        let reports = booter.probe(booter.advice.namedPeers, .removal(of: identity), within: .milliseconds(500))
+        let reports = booter.probe(
+            booter.advice.namedPeers, .removal(of: identity), within: .milliseconds(500))
         return reports.values.contains { $0.running?.hasRemovedAsker == true }
     }
 
@@ -90,7 +91,8 @@ struct AutomaticStart {
 
     /// Nil while there is nothing to restore.
     private func origin(of bootstrap: Bootstrap) -> String? {
-        let cluster = "cluster \(String(bootstrap.clusterID, radix: 16)) of \(bootstrap.founders.count) members"
+        let cluster =
+            "cluster \(String(bootstrap.clusterID, radix: 16)) of \(bootstrap.founders.count) members"
         guard let restore else { return "the empty \(cluster)" }
         return restore.moment.map { "\(cluster) from \($0)" }
     }

@@ -17,7 +17,8 @@ extension Booter {
             // `AutomaticStart` has asked the others already.
             if configuration.cluster.initialState == .new { try bootstrap.checkFirstStart(security) }
             return Newcomer(
-                localID: bootstrap.localID, clusterID: bootstrap.clusterID, start: .bootstrap(bootstrap.members),
+                localID: bootstrap.localID, clusterID: bootstrap.clusterID,
+                start: .bootstrap(bootstrap.members),
                 members: bootstrap.founders)
         case .existing:
             let joining = try Joining(configuration, security, names: names)

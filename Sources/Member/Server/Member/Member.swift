@@ -72,7 +72,8 @@ final class Member: Sendable {
             flushing: FlushPolicy(
                 interval: configuration.storage.batchInterval, limit: configuration.storage.batchLimit),
             requestTimeout: configuration.requestTimeout)
-        diskFacts = DiskFacts(configuration, folder: directory.snapshots, sizes: links.sizes, logger: log.logger)
+        diskFacts = DiskFacts(
+            configuration, folder: directory.snapshots, sizes: links.sizes, logger: log.logger)
         progress = HealingProgress(
             isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
             telemetry: telemetry)
@@ -212,11 +213,14 @@ final class Member: Sendable {
         }
     }
 
-    private func supervision(_ healing: Healing?, _ published: @escaping @Sendable () -> Void) -> SupervisorDriver.Start {
+    private func supervision(_ healing: Healing?, _ published: @escaping @Sendable () -> Void)
+        -> SupervisorDriver.Start
+    {
         let keptState = healing?.hasKeptState == true ? healing : nil
         links.status.isStateUnproved = keptState != nil
         return SupervisorDriver.Start(
-            disk: diskFacts, progress: progress, proof: proof, rootPassword: rootPassword, keptState: keptState
+            disk: diskFacts, progress: progress, proof: proof, rootPassword: rootPassword,
+            keptState: keptState
         ) { [threads, telemetry] in
             do { try threads.start("ready", published) } catch { telemetry.fatal("\(error)") }
         }

@@ -50,7 +50,8 @@ enum HashAnswer: Equatable {
         let revision = value["header"]?["revision"]?.integer ?? 0
         let hashed = [value["hash_revision"]?.integer ?? 0, asked].first { $0 != 0 } ?? revision
         self = .hash(
-            KeysHash(hash: hash, compactRevision: value["compact_revision"]?.integer ?? 0, hashRevision: hashed),
+            KeysHash(
+                hash: hash, compactRevision: value["compact_revision"]?.integer ?? 0, hashRevision: hashed),
             revision: revision)
     }
 }

@@ -38,7 +38,8 @@ final class PeersThread {
     /// snapshots.
     init(
         configuration: ServerConfiguration, telemetry: MemberTelemetry, security: MemberSecurity,
-        supervision: SupervisorDriver.Start, snapshots: String, store: MemberStore, links: MemberLinks, ending: Ending,
+        supervision: SupervisorDriver.Start, snapshots: String, store: MemberStore, links: MemberLinks,
+        ending: Ending,
         sockets: [Sockets.Port], founders: [PeerAddress], budget: ConnectionBudget
     ) throws {
         self.store = store

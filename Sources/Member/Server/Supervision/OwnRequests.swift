@@ -17,7 +17,10 @@ final class OwnRequests {
     private var rootPassword: RootPassword?
     private var underWay: (id: UInt64, request: OwnRequest, timer: Timer, done: (Bool) -> Void)?
 
-    init(_ store: MemberStore, _ links: MemberLinks, _ port: PeerPort, timeout: Duration, rootPassword: RootPassword?) {
+    init(
+        _ store: MemberStore, _ links: MemberLinks, _ port: PeerPort, timeout: Duration,
+        rootPassword: RootPassword?
+    ) {
         (self.store, self.links, self.port) = (store, links, port)
         (self.timeout, self.rootPassword) = (timeout, rootPassword)
     }
@@ -28,7 +31,8 @@ final class OwnRequests {
         let timer = port.loop.schedule(after: timeout) { [weak self] in self?.end(succeeded: false) }
         underWay = (id, request, timer, done)
         links.switchboard.deliver(
-            .proposals([ProposedEntry(tag: id, data: entry(of: request, id: id))]), to: links.switchboard.replica)
+            .proposals([ProposedEntry(tag: id, data: entry(of: request, id: id))]),
+            to: links.switchboard.replica)
     }
 
     /// Has to be called with all that the peers thread is told.
@@ -36,7 +40,9 @@ final class OwnRequests {
         guard let id = underWay?.id else { return }
         switch input {
         case .applied(let batch):
-            if let reply = batch.replies.first(where: { $0.id == id }) { end(succeeded: reply.outcome.isSuccess) }
+            if let reply = batch.replies.first(where: { $0.id == id }) {
+                end(succeeded: reply.outcome.isSuccess)
+            }
         case .answered(.dropped(let ids, _)) where ids.contains(id): end(succeeded: false)
         // 1. A member that joins publishes itself while its snapshot is on the way.
         // 2. The snapshot contains the effect of that entry: no response comes, and its clients would wait.

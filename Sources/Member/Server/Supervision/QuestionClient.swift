@@ -36,7 +36,10 @@ final class QuestionClient {
     /// A hash has this much more time for each megabyte of the database.
     private static let hashTimePerMegabyte = Duration.milliseconds(100)
 
-    init(_ configuration: ServerConfiguration, _ store: MemberStore, _ engine: any Engine, _ port: PeerPort, _ logger: Logger) {
+    init(
+        _ configuration: ServerConfiguration, _ store: MemberStore, _ engine: any Engine, _ port: PeerPort,
+        _ logger: Logger
+    ) {
         (self.store, self.engine, self.port, self.logger) = (store, engine, port, logger)
         clientPorts = PeerClient(forClientPorts: configuration.security.client, loop: port.loop)
         clientPorts.latencyAllowance = configuration.latencyAllowance
@@ -51,7 +54,9 @@ final class QuestionClient {
         case .members:
             get("/members", at: peer.peerURLs, by: port.client, done) { [store] response in
                 let view = ClusterInquiry.View(url: "", response)
-                return view.flatMap { $0.clusterID == store.membership.clusterID ? .members($0.members) : nil }
+                return view.flatMap {
+                    $0.clusterID == store.membership.clusterID ? .members($0.members) : nil
+                }
             }
         case .hash(let revision):
             inTurn(peer.peerURLs, done) { [self] in hash(revision, of: peer, at: $0, $1) }
@@ -74,7 +79,9 @@ final class QuestionClient {
         }
     }
 
-    private func inTurn(_ urls: [String], _ done: @escaping Done, _ ask: @escaping (String, @escaping Done) -> Void) {
+    private func inTurn(
+        _ urls: [String], _ done: @escaping Done, _ ask: @escaping (String, @escaping Done) -> Void
+    ) {
         func attempt(_ rest: ArraySlice<String>) {
             guard let url = rest.first else { return done(nil) }
             ask(url) { [self] response in
@@ -115,7 +122,8 @@ final class QuestionClient {
                 logger.warning(
                     "failed hash kv request",
                     metadata: [
-                        "remote-peer-id": "\(peer.id.hex)", "remote-peer-endpoint": "\(url)", "error": "\(error)",
+                        "remote-peer-id": "\(peer.id.hex)", "remote-peer-endpoint": "\(url)",
+                        "error": "\(error)",
                     ])
                 done(nil)
             }

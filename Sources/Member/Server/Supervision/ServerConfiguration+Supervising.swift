@@ -20,7 +20,9 @@ extension Supervisor.Settings {
         enablesAuthentication = !configuration.security.rootPasswordFile.isEmpty
         comparesAtStart = features.isEnabled(.initialCorruptCheck)
         comparisonInterval = diagnostics.corruptCheckTime
-        if features.isEnabled(.compactHashCheck) { compactionComparisonInterval = diagnostics.compactHashCheckTime }
+        if features.isEnabled(.compactHashCheck) {
+            compactionComparisonInterval = diagnostics.compactHashCheckTime
+        }
         (self.isHealing, self.hasKeptState) = (isHealing, hasKeptState)
         waitsForPromotion = isHealing && configuration.cluster.initialState == .auto
     }

@@ -50,13 +50,17 @@ final class SupervisorDriver {
         _ start: Start, _ configuration: ServerConfiguration, _ store: MemberStore, _ links: MemberLinks,
         _ port: PeerPort, _ telemetry: MemberTelemetry
     ) {
-        (self.start, self.store, self.links, self.port, self.telemetry) = (start, store, links, port, telemetry)
+        (self.start, self.store, self.links, self.port, self.telemetry) = (
+            start, store, links, port, telemetry
+        )
         electionTimeout = configuration.consensus.electionTimeout
-        caller = PeerReport.headers(ofCaller: NamedPeer(configuration).urls, cluster: store.membership.clusterID)
+        caller = PeerReport.headers(
+            ofCaller: NamedPeer(configuration).urls, cluster: store.membership.clusterID)
         requests = OwnRequests(
             store, links, port, timeout: configuration.requestTimeout, rootPassword: start.rootPassword)
         questions = QuestionClient(configuration, store, links.engine, port, telemetry.logger)
-        waits = WaitReporter(telemetry, start.progress, followsFile: !configuration.cluster.membersFile.isEmpty)
+        waits = WaitReporter(
+            telemetry, start.progress, followsFile: !configuration.cluster.membersFile.isEmpty)
         let settings = Supervisor.Settings(
             configuration, isHealing: start.progress.isUnderWay, hasKeptState: start.keptState != nil)
         supervisor = Supervisor(settings, logger: telemetry.logger, at: .now())
@@ -119,7 +123,8 @@ final class SupervisorDriver {
         case .change(let change): propose(change)
         case .request(let request):
             requests.propose(request) { [weak self] in self?.handle(.requested(succeeded: $0)) }
-        case .ask(let question): questions.ask(question) { [weak self] in self?.handle(.responded(question, $0)) }
+        case .ask(let question):
+            questions.ask(question) { [weak self] in self?.handle(.responded(question, $0)) }
         case .defragment:
             let id = port.queries.drawID()
             defragmentation = id
@@ -171,7 +176,8 @@ final class SupervisorDriver {
             let reason = GRPCStatus(leader: failure).message
             fields["reason"] = "\(reason)"
             if refusals.updateValue(reason, forKey: id) != reason {
-                telemetry.logger.info("a member that was added as a learner is no voter yet", metadata: fields)
+                telemetry.logger.info(
+                    "a member that was added as a learner is no voter yet", metadata: fields)
             }
         } else {
             refusals[id] = nil

@@ -54,7 +54,7 @@ final class Backup: Sendable {
         platform_thread_stand_back(Self.niceness)
         let began = MonotonicTime.now()
         do throws(TransferError) {
-            send(try BoltView(of: keyspace.environment))
+            send(try BoltView(of: keyspace.environment) { copy.isCancelled })
             metrics.disk.snapshotDuration.observe(MonotonicTime.now() - began)
         } catch {
             switchboard.tell(waiterOf: id, .performed(id, .failed("snapshot: \(error)")))

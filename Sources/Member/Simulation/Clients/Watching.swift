@@ -18,6 +18,8 @@ final class Watching: GRPCResponseHandler {
     private var created: [Int] = []
     private var connection: ClientConnection?
     private var stream: GRPCClientCall?
+    /// Further streams of the connection, which are not read before this one has had all its events.
+    private var leaked: [GRPCClientCall] = []
     /// The events of a response of which more fragments follow.
     private var fragments: [WatchChecker.Seen] = []
 
@@ -34,6 +36,11 @@ final class Watching: GRPCResponseHandler {
     /// Connects the client if it is not connected. Now and then it disconnects and goes to another member.
     func act(in cluster: Cluster) -> Bool {
         cluster.queue.add(.watcherActs(number), at: cluster.now + chance.between(20_000, 800_000))
+        if cluster.now > cluster.calmBegins + cluster.scenario.calmTime,
+            awaitedRevision(in: cluster.referee.model) == nil
+        {
+            for call in exchange(&leaked, with: []) { call.cancel() }
+        }
         if stream != nil, cluster.phase.isCalm { return false }
         if stream == nil || chance.happens(100) { connect(in: cluster) }
         if cluster.phase.isCalm { return true }
@@ -49,12 +56,26 @@ final class Watching: GRPCResponseHandler {
         let usable = cluster.members.filter { !$0.isRetired && !$0.isSuspect && $0.running != nil }
         guard !usable.isEmpty else { return }
         connection?.close()
+        let leaks = cluster.serving.hasScriptedClients && !cluster.phase.isCalm && chance.happens(500)
         connection = ClientConnection(
-            to: chance.pick(usable), from: "10.3.0.\(number)", window: chance.pick([256, 1 << 20, 1 << 20]))
+            to: chance.pick(usable), from: "10.3.0.\(number)",
+            window: leaks ? 256 : chance.pick([256, 1 << 20, 1 << 20]))
+        leaked = (0..<(leaks ? 3 : 0)).compactMap { _ in leakStream(in: cluster) }
         connection?.uncontrolledBytes =
-            cluster.serving.limits.serving.sharedEventBytesMin * 2 + Self.answerBytes
+            (1 + leaked.count) * (cluster.serving.limits.serving.sharedEventBytesMin * 2 + Self.answerBytes)
         (stream, fragments) = (connection?.call(.watch, self), [])
         for place in checkers.indices { create(place, in: cluster) }
+    }
+
+    private func leakStream(in cluster: Cluster) -> GRPCClientCall? {
+        var (request, message) = ([UInt8](), [UInt8]())
+        Operation.KeySpan(first: 0, end: cluster.scenario.keys).append(to: &request)
+        request.appendField(6, true)
+        message.appendField(1, always: request)
+        let call = connection?.call(.watch, self)
+        call?.send(message)
+        call?.pauseInput()
+        return call
     }
 
     /// Sends a WatchRequest {1 create_request {3 start_revision, 6 prev_kv, 7 watch_id, 8 fragment}}.
@@ -69,7 +90,8 @@ final class Watching: GRPCResponseHandler {
         request.appendField(3, checker.next)
         request.appendField(6, checker.wantsPrevious)
         request.appendField(7, Int64(place + 1))
-        request.appendField(8, chance.happens(300))
+        // A fragment waits for the unread streams of its connection.
+        request.appendField(8, leaked.isEmpty && chance.happens(300))
         send(1, request)
     }
 

@@ -111,7 +111,9 @@ extension Administrator {
             let restored = try ArchiveChecker(cluster: cluster).replay(.revision(revision), from: span.folder)
             suspect(members)
             referee.beginHistory(from: restored.digest, voters: members.map(\.id))
-            for member in members where member !== leftOut { try restore(member, at: revision, from: span.folder) }
+            for member in members where member !== leftOut {
+                try restore(member, at: revision, from: span.folder)
+            }
         }
         start(members)
         recover(.byItself, members.filter { $0 !== leftOut })

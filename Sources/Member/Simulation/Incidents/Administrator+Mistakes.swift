@@ -136,7 +136,8 @@ extension Administrator {
             }
             start([member])
             recover(.byItself)
-            then { [self] in referee.expect(member.id != oldID, "member \(member.place) has its old id again") }
+            then { [self] in referee.expect(member.id != oldID, "member \(member.place) has its old id again")
+            }
         }
     }
 

@@ -45,7 +45,9 @@ extension Member {
             }
         case .refused(let refusal):
             cluster.referee.dropped(refusal.tag)
-            if refusal.tag == running.supervision.request?.id { running.supervision.request?.succeeded = false }
+            if refusal.tag == running.supervision.request?.id {
+                running.supervision.request?.succeeded = false
+            }
             running.loop.tell(.answered(.dropped([refusal.tag], .dropped)))
         case .readsDropped(let tokens): running.loop.tell(.answered(.readsDropped(tokens)))
         case .leaderChanged: running.loop.tell(.answered(.leaderChanged))

@@ -39,7 +39,9 @@ extension Member {
     private var report: PeerReport {
         guard let running else { return .silent(reason: "connection refused") }
         var report = running.supervision.supervisor.report(state(running))
-        let (voters, leader) = (report.members.filter { !$0.isLearner }.map(\.id), running.replica.status.leader)
+        let (voters, leader) = (
+            report.members.filter { !$0.isLearner }.map(\.id), running.replica.status.leader
+        )
         let following = cluster.members.count {
             voters.contains($0.id) && $0.running?.replica.status.healing == nil
                 && $0.running?.replica.status.leader == leader
@@ -49,7 +51,9 @@ extension Member {
             $0.leads ? $0.replica.status.committed : nil
         }
         report.isConfirmed = following > voters.count / 2 && committed.map { $0 <= running.published } == true
-        (report.proof, report.version) = (recovery.proof, running.membership.servedVersion)
+        report.proof = recovery.proof
+        // Where any member may be etcd 3.5 at its next start, the version of the cluster stays undecided.
+        if cluster.scenario.etcdPermille == 0 { report.version = running.membership.servedVersion }
         return .running(report)
     }
 

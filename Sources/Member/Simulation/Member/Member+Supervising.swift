@@ -62,9 +62,13 @@ extension Member {
         var state = MemberState(running.store, running.status)
         state.list = cluster.list
         for member in running.membership.members where member.id != id {
-            let peer = cluster.member(member.id).flatMap { isConnected(to: $0) && $0.id == member.id ? $0 : nil }
+            let peer = cluster.member(member.id).flatMap {
+                isConnected(to: $0) && $0.id == member.id ? $0 : nil
+            }
             if peer != nil { state.connected.insert(member.id) }
-            let program = peer.map { PeerProgram(isEtcd: $0.etcdVersion != nil, version: $0.etcdVersion ?? .newest) }
+            let program = peer.map {
+                PeerProgram(isEtcd: $0.etcdVersion != nil, version: $0.etcdVersion ?? .newest)
+            }
             state.programs.updateValue(program, forKey: member.id)
         }
         return state
@@ -116,7 +120,8 @@ extension Member {
         tell(.propose([ProposedEntry(tag: request, data: data)]), in: running)
         running.supervision.request = (request, nil)
         running.supervision.underWay.append { member, running in
-            let succeeded = running.supervision.request?.succeeded ?? (member.cluster.now >= deadline ? false : nil)
+            let succeeded =
+                running.supervision.request?.succeeded ?? (member.cluster.now >= deadline ? false : nil)
             return succeeded.map { .requested(succeeded: $0) }
         }
     }
@@ -125,11 +130,16 @@ extension Member {
     /// not serve says for whom it waits.
     private func judge(_ running: Running) {
         let supervisor = running.supervision.supervisor
-        cluster.referee.expect(supervisor.toReplace.isEmpty, "member \(place) would replace \(supervisor.toReplace)")
-        let isWaiting = cluster.administrator != nil && (!running.isReady || running.replica.status.leader == nil)
-        let since = isWaiting && supervisor.waits.isEmpty ? running.supervision.unexplainedSince ?? cluster.now : nil
+        cluster.referee.expect(
+            supervisor.toReplace.isEmpty, "member \(place) would replace \(supervisor.toReplace)")
+        let isWaiting =
+            cluster.administrator != nil && (!running.isReady || running.replica.status.leader == nil)
+        let since =
+            isWaiting && supervisor.waits.isEmpty ? running.supervision.unexplainedSince ?? cluster.now : nil
         running.supervision.unexplainedSince = since
-        guard let since, cluster.now > since + 10_000_000 + 5 * cluster.scenario.electionTimeout else { return }
+        guard let since, cluster.now > since + 10_000_000 + 5 * cluster.scenario.electionTimeout else {
+            return
+        }
         cluster.referee.fail("member \(place) waits, and does not say for whom")
     }
 

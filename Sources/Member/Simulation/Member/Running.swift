@@ -78,7 +78,8 @@ final class Running {
             booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
             minimumTTL: scenario.minimumTTL, tokens: .simple(SimpleTokens(timeToLive: .seconds(86_400))))
         status.isStateUnproved = member.hasKeptState
-        supervision = member.makeSupervision(isHealing: member.isHealing, hasKeptState: status.isStateUnproved)
+        supervision = member.makeSupervision(
+            isHealing: member.isHealing, hasKeptState: status.isStateUnproved)
         boot = BootID(member: member.place, number: member.boots)
         let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
         ids = source.ids(loop: RequestIDs.loopsMax - 1)

@@ -109,6 +109,7 @@ final class SimulatedLoop {
         if waiting[.log] > 0 { cluster.count(.entryWaitsForTheLog) }
         if waiting[.time] > 0 { cluster.count(.taskOutlastsItsPass) }
         if spool.byteCount > 0 { cluster.count(.answerIsSpooled) }
+        if services.watchHub.isSendingSlices { cluster.count(.eventIsSentInSlices) }
         if services.watchHub.isSendingParts { cluster.count(.revisionIsSentInParts) }
     }
 

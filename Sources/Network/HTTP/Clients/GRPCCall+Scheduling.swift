@@ -28,6 +28,9 @@ extension GRPCCall {
     /// Whether its client takes nothing of this stream now, whatever it does with the others.
     package var isWindowClosed: Bool { !isInner && sendWindow <= 0 }
 
+    /// The bytes that its client takes without reading this stream.
+    package var windowBytes: Int { max(0, Int(sendWindow)) }
+
     /// Whether a message of this size can leave without its client reading this stream.
     package func fitsWindow(messageOf size: Int) -> Bool {
         isInner || queuedBytes + OutboundMessages.prefixBytes + size <= sendWindow

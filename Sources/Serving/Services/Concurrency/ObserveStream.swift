@@ -59,10 +59,7 @@ final class ObserveStream: InnerCall {
                 state = .awaiting(watch(queue.range, from: revision, wantsDeletes: false))
                 return
             }
-            // The lookup may have passed the unread streams of the connection.
-            if wouldKeep(leader), lacksRoom(for: leader) {
-                return awaitRoom(for: leader) { [self] _ in find() }
-            }
+            // The lookup has waited for its room.
             send(leader, revision: revision)
             if call.isOpen { follow(leader.key, from: revision + 1) }
         }
@@ -134,14 +131,10 @@ final class ObserveStream: InnerCall {
 
     private func mustPause() -> Bool { call.queuedBytes >= Self.queuedBytesMax || call.mustDrain() }
 
-    private func wouldKeep(_ pair: KeyValue) -> Bool {
-        call.wouldKeep(eventsOf: pair.key.count + pair.value.count)
-    }
-
     private func awaitRoom(for pair: KeyValue, proceed: @escaping (inout Turn) -> Void) {
         stopWatching()
         state = .reserving
-        let task = WaitingCall(call, sendsEvents: wouldKeep(pair), proceed: proceed)
+        let task = WaitingCall(call, staysUnread: { [call] in call.isInner }, proceed: proceed)
         call.schedule(task, needing: pair.value.count, of: .answers)
     }
 
@@ -155,6 +148,15 @@ final class ObserveStream: InnerCall {
     private func send(_ leader: KeyValue, revision: Int64) {
         grant = nil
         let header = service.responder.responses.begin(revision: revision)
+        // The room may have been granted beyond the unread streams of the connection.
+        if !call.isInner, call.wouldKeep(eventsOf: leader.key.count + leader.value.count),
+            lacksRoom(for: leader),
+            let stored = StoredLeader(header: header, leader, service.kv.reader)
+        {
+            call.mayStall = true
+            service.responder.countSent(.observe, size: stored.size)
+            return call.send(stored)
+        }
         service.responder.send(call, .observe, header + LeaderResponse.with { $0.kv = leader }.encoded)
     }
 

@@ -46,9 +46,10 @@ final class MaintenanceService {
 
     /// Only one backup of a connection passes its unread streams, so that their memory has a bound.
     func snapshot(_ call: GRPCCall) {
-        let isFurther = requests.unread.add(backup: call)
+        requests.unread.add(backup: call)
         requests.reserveAnswer(
-            for: call, .snapshot, bytes: SnapshotStream.workingBytes, sendsEvents: isFurther
+            for: call, .snapshot, bytes: SnapshotStream.workingBytes,
+            staysUnread: { [requests] in requests.unread.isFurther(backup: call) }
         ) { [self] in perform(.snapshot, for: call, .snapshot) }
     }
 

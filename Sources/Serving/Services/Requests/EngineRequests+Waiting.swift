@@ -6,27 +6,29 @@ import Scheduling
 
 /// The rest of a call that waits for a resource.
 final class WaitingCall: ScheduledTask {
-    let sendsEvents: Bool
     private let call: GRPCCall
     private var request: Reservation?
+    private let wouldStayUnread: () -> Bool
     private let isOverdue: () -> Bool
     private let refused: (GRPCStatus) -> Void
     private let proceed: (inout Turn) -> Void
 
     /// `request` is the memory that the closures hold. `refused` is also called when the call has ended.
     init(
-        _ call: GRPCCall, holding request: consuming Reservation? = nil, sendsEvents: Bool = false,
+        _ call: GRPCCall, holding request: consuming Reservation? = nil,
+        staysUnread: @escaping () -> Bool = { false },
         isOverdue: @escaping () -> Bool = { false }, refused: @escaping (GRPCStatus) -> Void = { _ in },
         proceed: @escaping (inout Turn) -> Void
     ) {
         self.call = call
         self.request = request
-        self.sendsEvents = sendsEvents
+        wouldStayUnread = staysUnread
         self.isOverdue = isOverdue
         self.refused = refused
         self.proceed = proceed
     }
 
+    var staysUnread: Bool { wouldStayUnread() }
     var isAbandoned: Bool { !call.isOpen || isOverdue() }
 
     func resume(_ turn: inout Turn) -> Bool {
@@ -64,7 +66,8 @@ extension EngineRequests {
     /// client goes on reading. `size` is the number of bytes that `then` holds.
     func awaitRoom(
         for call: GRPCCall, _ method: Method, bytes: Int, of resource: Resource = .answers, holding size: Int,
-        sendsEvents: Bool = false, refused: ((GRPCStatus) -> Void)? = nil, then: @escaping () -> Void
+        staysUnread: @escaping () -> Bool = { false }, refused: ((GRPCStatus) -> Void)? = nil,
+        then: @escaping () -> Void
     ) {
         let refused = refusal(of: call, method, refused)
         guard call.share.client.held[.waitingRequests] < scheduler.limits.waitingBytesMax else {
@@ -73,7 +76,7 @@ extension EngineRequests {
         call.reserveAnswer(bytes: 0)
         let task = WaitingCall(
             call,
-            holding: call.reserveWaiting(bytes: size), sendsEvents: sendsEvents,
+            holding: call.reserveWaiting(bytes: size), staysUnread: staysUnread,
             isOverdue: { [self, deadline] in call.account?.hasStoppedReading() == true && now >= deadline },
             refused: refused,
             proceed: { [responder] turn in
@@ -90,7 +93,7 @@ extension EngineRequests {
     /// Reserves `bytes` for the answer, at once or as `awaitRoom` does, and then calls `then`.
     func reserveAnswer(
         for call: GRPCCall, _ method: Method, bytes: Int, of resource: Resource = .answers,
-        holding size: Int = 0, sendsEvents: Bool = false,
+        holding size: Int = 0, staysUnread: @escaping () -> Bool = { false },
         refused: ((GRPCStatus) -> Void)? = nil, then: @escaping () -> Void
     ) {
         func proceed() {
@@ -99,7 +102,7 @@ extension EngineRequests {
         }
         if call.share.admits(bytes, of: resource) { return proceed() }
         awaitRoom(
-            for: call, method, bytes: bytes, of: resource, holding: size, sendsEvents: sendsEvents,
+            for: call, method, bytes: bytes, of: resource, holding: size, staysUnread: staysUnread,
             refused: refused, then: proceed)
     }
 

@@ -9,10 +9,11 @@ struct UnreadStreams {
     /// The backups that wait for memory or hold some, by the number of their connection.
     private var backups: [Int: [GRPCCall]] = [:]
 
-    /// Returns whether the connection has another one.
-    mutating func add(backup call: GRPCCall) -> Bool {
-        defer { backups[call.share.number, default: []].append(call) }
-        return backups[call.share.number]?.contains(where: \.holdsBackup) == true
+    mutating func add(backup call: GRPCCall) { backups[call.share.number, default: []].append(call) }
+
+    /// Whether an earlier backup of its connection is not read to its end.
+    func isFurther(backup call: GRPCCall) -> Bool {
+        backups[call.share.number]?.first(where: \.holdsBackup) !== call
     }
 
     /// Has to be called at every tick. `streams` gives the calls of the watch streams and observers.

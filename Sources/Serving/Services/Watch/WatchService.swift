@@ -57,6 +57,11 @@ final class WatchService: WatchSink {
         return unsafe stream.takeUnretainedValue()
     }
 
+    func takesSlices(_ watcher: WatcherID) -> Bool {
+        guard case .stream(let stream, _) = watchers.router[watcher] else { return false }
+        return unsafe stream.takeUnretainedValue().isSliced(watcher)
+    }
+
     func deliver(_ watcher: WatcherID, revision: Int64, part: WatchEvents, of size: Int) {
         switch watchers.router[watcher] {
         case .stream(let stream, let id):

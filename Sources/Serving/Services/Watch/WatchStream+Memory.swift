@@ -4,43 +4,40 @@ import MVCC
 import Scheduling
 
 /// Finds the memory for a response before it is made. A watcher that gets none is resumed when there is some.
+///
+/// A client may need this response before it reads the other streams of its connection, so it must not wait
+/// for their memory. It passes them if it fits the window of its stream, because it then leaves by itself.
+/// Otherwise it is *sliced*: the stream takes only what fits, and the hub reads the events again for the rest.
 extension WatchStream {
-    private var smallBytesMax: Int { 2 * limits.sharedEventBytesMin }
-
     /// Whether there is room for a response of `size` bytes that begins with `part`.
     func mayBegin(_ watcher: WatcherID, id: Int64, with part: WatchEvents, of size: Int) -> Bool {
+        // Each slice has had its room.
+        if isSliced(watcher) { return true }
         // Fragments are gathered in memory of their own.
         let isCopied = mustFragment(id, size: size)
         let bytes = isCopied ? service.context.limits.fragmentBytes : part.byteCount
-        if bytes <= smallBytesMax { return admitsSmall(bytes, for: watcher) }
-        let staysUnread = call.wouldKeep(eventsOf: size)
-        // Room that was granted beyond unread streams is only for a response that leaves by itself.
-        let isGranted = grant?.resource == .answers && !(passesUnread && staysUnread)
-        grant = nil
+        if bytes <= 2 * limits.sharedEventBytesMin { return admitsSmall(bytes, of: size, watcher, id: id) }
         guard
-            isGranted || !isCopied && service.admittedEvents.sharesBytes(with: part)
-                || call.hasRoom(forAnswer: bytes)
-        else {
-            wait(for: bytes, of: .answers, watcher, passesUnread: !staysUnread)
-            return false
-        }
+            !isCopied && service.admittedEvents.sharesBytes(with: part)
+                || admitsInTurn(bytes, of: size, watcher, id: id)
+        else { return false }
         service.admittedEvents = part
         return true
     }
 
-    /// Whether there is room for a small response, which has to be queued in the same step.
-    @inline(__always) func admitsSmall(_ bytes: Int, for watcher: WatcherID) -> Bool {
-        call.queuedBytes + bytes <= limits.streamFloorBytes || reserveSmall(bytes, for: watcher)
+    /// Whether there is room for a small response, or for the small first part of one of `size` bytes. It has to
+    /// be queued in the same step.
+    @inline(__always) func admitsSmall(_ bytes: Int, of size: Int, _ watcher: WatcherID, id: Int64) -> Bool {
+        call.queuedBytes + bytes <= limits.streamFloorBytes || reserveSmall(bytes, of: size, watcher, id: id)
     }
 
-    private func reserveSmall(_ bytes: Int, for watcher: WatcherID) -> Bool {
-        let isGranted = grant?.resource == .smallEvents
-        if isGranted { grant = nil }
-        if call.hasRoom(forAnswer: bytes) { return true }
+    private func reserveSmall(_ bytes: Int, of size: Int, _ watcher: WatcherID, id: Int64) -> Bool {
+        if grant == nil, call.hasRoom(forAnswer: bytes) { return true }
         releaseReadEvents()
         let held = unreadEvents?.amount ?? 0
-        guard isGranted || call.share.admits(bytes, of: .smallEvents) else {
-            if held > 0 { block(watcher) } else { wait(for: smallBytesMax, of: .smallEvents, watcher) }
+        guard grant == nil, call.share.admits(bytes, of: .smallEvents) else {
+            if held == 0 || grant != nil { return admitsInTurn(bytes, of: size, watcher, id: id) }
+            block(watcher)
             return false
         }
         unreadEvents = Reservation(held + bytes, of: .smallEvents, for: call.share)
@@ -56,9 +53,39 @@ extension WatchStream {
         call.expectDrained()
     }
 
-    private func wait(for bytes: Int, of resource: Resource, _ watcher: WatcherID, passesUnread: Bool = false)
-    {
+    private func admitsInTurn(_ bytes: Int, of size: Int, _ watcher: WatcherID, id: Int64) -> Bool {
+        let isGranted = grant.take() != nil
+        if call.hasRoom(forAnswer: bytes) { return true }
+        let staysUnread = call.wouldKeep(eventsOf: size)
+        if isGranted, !passesUnread || !staysUnread { return true }
+        // A fragment is made whole, and so is the JSON of an event.
+        let maySlice = !call.isInner && watching[id]?.mayFragment == false
+        guard isGranted, maySlice else {
+            wait(for: bytes, watcher, passesUnread: maySlice || !staysUnread)
+            return false
+        }
+        sliced.insert(watcher)
         blocked.append(watcher)
+        schedule()
+        return false
+    }
+
+    @inline(__always) func isSliced(_ watcher: WatcherID) -> Bool {
+        !sliced.isEmpty && sliced.contains(watcher)
+    }
+
+    /// The size of the next slice while memory is short. What does not leave at once fills the floor of the
+    /// stream, so that the stream learns when its client reads on.
+    func sliceRoom(for watcher: WatcherID) -> Int {
+        let bytes =
+            min(call.windowBytes, limits.connectionFloorBytes) + limits.streamFloorBytes - call.queuedBytes
+        if grant != nil || call.hasRoom(forAnswer: bytes) || call.share.holdsOnlyEvents { return bytes }
+        wait(for: bytes, watcher, passesUnread: true)
+        return 0
+    }
+
+    private func wait(for bytes: Int, _ watcher: WatcherID, passesUnread: Bool) {
+        if sending?.watcher == watcher { sending?.isBlocked = true } else { blocked.append(watcher) }
         if awaitsMemory { return }
         (awaitsMemory, self.passesUnread) = (true, passesUnread)
         let proceed = { [self] (turn: inout Turn) in
@@ -66,7 +93,7 @@ extension WatchStream {
             grant = turn.grant.take()
             schedule()
         }
-        let task = WaitingCall(call, sendsEvents: !passesUnread, proceed: proceed)
-        call.schedule(task, needing: bytes, of: resource)
+        let task = WaitingCall(call, staysUnread: { !passesUnread }, proceed: proceed)
+        call.schedule(task, needing: bytes, of: .answers)
     }
 }

@@ -52,7 +52,8 @@ extension WatchStream {
             block(watcher)
             return 0
         }
-        return isShortOfMemory ? min(room, limits.sharedEventBytesMin) : room
+        guard isShortOfMemory else { return room }
+        return isSliced(watcher) ? sliceRoom(for: watcher) : min(room, limits.sharedEventBytesMin)
     }
 
     func block(_ watcher: WatcherID) {
@@ -70,6 +71,8 @@ extension WatchStream {
             return false
         }
         let size = events.byteCount
+        // The watcher had no event in the revisions that it has passed, and is no longer read in slices.
+        if isSliced(watcher) { sliced.remove(watcher) }
         if size >= limits.sharedEventBytesMin
             || hasAskedForFragments && mustFragment(id, size: size + Self.headBytesMax)
         {
@@ -77,7 +80,7 @@ extension WatchStream {
             deliver(watcher, id: id, revision: revision, part: events, of: size)
             return true
         }
-        guard admitsSmall(size + Self.headBytesMax, for: watcher) else { return false }
+        guard admitsSmall(size + Self.headBytesMax, of: size, watcher, id: id) else { return false }
         service.responder.counters.events += UInt64(events.count)
         let message = service.lastEvents.message(service.responder, id: id, revision: revision, events)
         service.responder.send(call, .watch, message)
@@ -101,7 +104,7 @@ extension WatchStream {
                 call.reserveAnswer(bytes: service.context.limits.fragmentBytes)
             } else if head.count + size > Responder.messageBytesMax {
                 return end(.answerTooLarge(head.count + size))
-            } else if part.byteCount < size {
+            } else if part.byteCount < size, !isSliced(watcher) {
                 // The further parts do not wait for memory.
                 call.reserveAnswer(bytes: limits.sharedEventBytesMin)
             }
@@ -114,6 +117,7 @@ extension WatchStream {
         guard var sending = sending.take() else { return }
         invariant(sending.watcher == watcher, "Events were put into the response of another watcher.")
         service.responder.counters.events += UInt64(part.count)
+        if isSliced(watcher) { grant = nil }
         sending.response.add(part, to: call, isQueueFull: room == 0, service.responder)
         if sending.response.hasSpooled {
             call.expectDrained()
@@ -122,6 +126,7 @@ extension WatchStream {
         }
         if sending.response.isComplete {
             (sending.watcher, sending.pressedSince) = (nil, nil)
+            if isSliced(watcher) { sliced.remove(watcher) }
             if watching[id]?.watcher != watcher { service.watchers.end(watcher) }
         }
         self.sending = consume sending

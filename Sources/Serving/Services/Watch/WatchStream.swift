@@ -56,10 +56,12 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     private var isScheduled = false
     /// True while a response waits for room in the budget.
     var awaitsMemory = false
-    /// Whether that response fits the stream's window, and so does not wait for other streams to be read.
+    /// Whether that response does not wait for other streams to be read.
     var passesUnread = false
     /// The room for it, until the hub brings the response again or the next tick comes.
     var grant: Reservation?
+    /// The watchers whose next or present response is sliced.
+    var sliced: Set<WatcherID> = []
     /// What it holds of `Resource.smallEvents`.
     var unreadEvents: Reservation?
     private var looksLeft = looksPerTick
@@ -176,7 +178,10 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     private func cancel(_ id: Int64) {
         if let watched = watching.removeValue(forKey: id) {
             // A response that is partly sent needs its watcher to the end.
-            if watched.watcher != sending?.watcher { service.watchers.end(watched.watcher) }
+            if watched.watcher != sending?.watcher {
+                service.watchers.end(watched.watcher)
+                sliced.remove(watched.watcher)
+            }
             service.responder.noteWatches(1, of: call, .cancelledByClient)
         } else if compactedIDs.remove(id) == nil {
             return
@@ -204,6 +209,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     func compacted(_ watcher: WatcherID, id: Int64, compactRevision: Int64) {
         if sending?.watcher == watcher { return abandonResponse() }
         watching[id] = nil
+        sliced.remove(watcher)
         compactedIDs.insert(id)
         service.responder.noteWatches(1, of: call, .compacted)
         var answer = response(revision: 0, id: id)

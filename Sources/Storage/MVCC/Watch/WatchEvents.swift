@@ -9,6 +9,8 @@ import Wire
         @usableFromInline var bytes: [UInt8]
         /// Where each event but the last ends.
         @usableFromInline var borders: [Int] = []
+        /// Whether it is a slice whose last event goes on in the next one.
+        @usableFromInline var isCut = false
 
         init(_ bytes: [UInt8]) { self.bytes = bytes }
 
@@ -35,7 +37,7 @@ import Wire
     /// Where each event ends in `bytes`, ascending; a response may be split there (`fragment`).
     package var ends: [Int] { content.map { $0.borders + [$0.bytes.count] } ?? [] }
     @inlinable package var isEmpty: Bool { content == nil }
-    @inlinable package var count: Int { content.map { $0.borders.count + 1 } ?? 0 }
+    @inlinable package var count: Int { content.map { $0.borders.count + ($0.isCut ? 0 : 1) } ?? 0 }
     @inlinable package var byteCount: Int { content?.bytes.count ?? 0 }
 
     /// Whether both are copies of one value. The bytes are not compared, so it may be false for equal ones.
@@ -50,6 +52,18 @@ import Wire
         }
         if !isKnownUniquelyReferenced(&content) { content = content?.copy() }
         content?.append(added)
+    }
+
+    /// Up to `count` bytes from `start` on, which may begin and end inside an event. It counts the events that
+    /// end in it.
+    func slice(from start: Int, count: Int) -> WatchEvents {
+        let end = min(byteCount, start + count)
+        var slice = WatchEvents()
+        guard start < end else { return slice }
+        slice.content = Content(Array(bytes[start..<end]))
+        slice.content?.borders = ends.filter { start < $0 && $0 < end }.map { $0 - start }
+        slice.content?.isCut = !ends.contains(end)
+        return slice
     }
 
     /// One event of the log: `record` is the stored KeyValue, for a tombstone its key only (the answer
@@ -82,6 +96,8 @@ package protocol WatchSink: AnyObject {
     func room(for watcher: WatcherID) -> Int
     /// Asked before the first part of a delivery of `size` bytes. After false the watcher waits for `resume`.
     func mayBegin(_ watcher: WatcherID, with part: WatchEvents, of size: Int) -> Bool
+    /// Whether the watcher's next revision has to come in parts, of which none is larger than its `room`.
+    func takesSlices(_ watcher: WatcherID) -> Bool
     /// The size of events in the form in which the watcher's client gets them; 0 if that is protobuf.
     func textSize(of part: WatchEvents, for watcher: WatcherID) -> Int
     /// Tells the sum of `textSize` over all parts, right before the first one is delivered.
@@ -103,6 +119,7 @@ package protocol WatchSink: AnyObject {
 
 extension WatchSink {
     package func mayBegin(_ watcher: WatcherID, with part: WatchEvents, of size: Int) -> Bool { true }
+    package func takesSlices(_ watcher: WatcherID) -> Bool { false }
     package func textSize(of part: WatchEvents, for watcher: WatcherID) -> Int { 0 }
     package func announce(textSize: Int, for watcher: WatcherID) {}
 }

@@ -35,6 +35,8 @@ extension WatchHub {
         var textSize = 0
         /// The bytes that the second reading has delivered; nil during the first.
         var sent: Int?
+        /// The bytes from `cursor` on that earlier slices have had.
+        var sliced = 0
 
         init(_ subs: ClosedRange<Int64>, hasPrevious: Bool) {
             self.subs = subs
@@ -153,7 +155,7 @@ extension WatchHub {
         _ member: Admitted, above floor: WatchFloor, _ budget: Budget, into sink: any WatchSink
     ) throws(MVCCError) {
         guard var read = keptRead(of: member) else { return endCompacted(member, sink) }
-        let isFromStart = read.cursor == read.subs.lowerBound
+        let isWhole = read.cursor == read.subs.lowerBound && !member.takesSlices
         let events: WatchEvents
         do throws(MVCCError) {
             guard let portion = try readPortion(&read, of: member, above: floor, budget) else {
@@ -179,7 +181,7 @@ extension WatchHub {
             read.sent = sent
             watchers[member.slot]?.isIdle = false
             if !events.isEmpty { sink.deliver(id, revision: header, part: events, of: read.size) }
-        } else if isRead, isFromStart || read.size + events.byteCount == 0 {
+        } else if isRead, isWhole || read.size + events.byteCount == 0 {
             read.sent = 0
             if !events.isEmpty {
                 deliveries.append(Delivery(watcher: id, from: member.next, revision: header, events: events))
@@ -217,7 +219,7 @@ extension WatchHub {
     ) throws(MVCCError) -> WatchEvents? {
         guard let watcher = watchers[member.slot], let range = details[member.slot]?.range else { return nil }
         let (start, end, hasPrevious) = (read.cursor, read.subs.upperBound + 1, read.hasPrevious)
-        let room = read.sent == nil ? max(member.room, limits.watchBatchBytes) : member.room
+        let room = read.sent == nil ? max(member.room, limits.watchBatchBytes) : read.sliced + member.room
         var cursor = end
         var events = WatchEvents()
         let body = { (revision: Revision, isTombstone: Bool, record: borrowing RawSpan) -> Bool in
@@ -238,8 +240,17 @@ extension WatchHub {
         let from = Revision(main: member.next, sub: start)
         let isRead = try reader.changes(from: from, through: member.next, above: floor, body)
         if let failure = failedRead.take() { throw failure }
-        read.cursor = cursor
-        return isRead ? events : nil
+        guard isRead else { return nil }
+        guard read.sent != nil, member.takesSlices else {
+            read.cursor = cursor
+            return events
+        }
+        let slice = events.slice(from: read.sliced, count: member.room)
+        read.sliced += slice.byteCount
+        if read.sliced >= events.byteCount {
+            (read.cursor, read.sliced) = (cursor, read.sliced - events.byteCount)
+        }
+        return slice
     }
 
     /// The event of a change; with a floor it has the pair that it replaced.

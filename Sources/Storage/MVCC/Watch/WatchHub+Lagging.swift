@@ -13,6 +13,8 @@ extension WatchHub {
         let turn: DrawnTurn
         let next: Int64
         let room: Int
+        /// See `WatchSink.takesSlices`.
+        let takesSlices: Bool
 
         var slot: Int { turn.watcher.slot }
     }
@@ -72,10 +74,12 @@ extension WatchHub {
                 guard let first = admit(turn, sink) else { continue }
                 if isCompacted(first) {
                     endCompacted(first, sink)
-                } else if heavyReads[first.slot] == nil {
-                    try readOn(from: first, above: floor, &budget, into: sink)
-                } else {
+                } else if heavyReads[first.slot] != nil {
                     try readHeavy(first, above: floor, budget, into: sink)
+                } else if first.takesSlices {
+                    beginSurvey(of: first.next, for: [first])
+                } else {
+                    try readOn(from: first, above: floor, &budget, into: sink)
                 }
             } else {
                 break
@@ -94,7 +98,9 @@ extension WatchHub {
             return nil
         }
         let room = sink.room(for: turn.watcher)
-        if room > 0 { return Admitted(turn: turn, next: next, room: room) }
+        if room > 0 {
+            return Admitted(turn: turn, next: next, room: room, takesSlices: sink.takesSlices(turn.watcher))
+        }
         block(slot, at: next)
         return nil
     }
@@ -149,7 +155,7 @@ extension WatchHub {
             guard missed.count < Party.missesMax, let turn = drawTurn() else { break }
             guard let member = admit(turn, sink), let details = details[member.slot] else { continue }
             let fits = span.contains(member.next) && heavyReads[member.slot] == nil && !isCompacted(member)
-            if !fits || !party.add(member, details) { missed.append(turn) }
+            if !fits || member.takesSlices || !party.add(member, details) { missed.append(turn) }
         }
         unusedTurns += missed
         return party

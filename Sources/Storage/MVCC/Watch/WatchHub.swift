@@ -121,6 +121,8 @@ package final class WatchHub {
 
     /// Whether a watcher has got some parts of a heavy revision, and not the rest.
     package var isSendingParts: Bool { !heavyReads.isEmpty && heavyReads.values.contains { $0.hasBegun } }
+    /// Whether one has got only the beginning of an event.
+    package var isSendingSlices: Bool { !heavyReads.isEmpty && heavyReads.values.contains { $0.sliced > 0 } }
 
     /// Watchers behind the current revision, those whose stream is full included.
     package var laggingCount: Int { count - syncedCount }

@@ -53,7 +53,8 @@ struct Comparison {
         if program.tellsHash {
             let catchesUp = (program.isEtcd || isHealing) && program.version >= .v3_5
             let hasAccounts = state.revisions.auth ?? 0 > 1 && peer.isStarted
-            asked = (catchesUp ? [.readIndex] : []) + [.hash(revision: 0)] + (hasAccounts ? [.authRevision] : [])
+            asked =
+                (catchesUp ? [.readIndex] : []) + [.hash(revision: 0)] + (hasAccounts ? [.authRevision] : [])
         }
         self.peer = peer
         steps = (asked + [.members]).map { ($0, false) } + [(.readIndex, true)]
@@ -73,7 +74,8 @@ struct Comparison {
             if let own, let hash { return result = compare(own, hash) }
             theirs = Revisions(keys: found.hashRevision, compaction: found.compactRevision)
         case (.hash, .refusal): result = .unknown
-        case (.status, .status(let revision, let hasCaughtUp)): (theirs.keys, isCurrent) = (revision, hasCaughtUp)
+        case (.status, .status(let revision, let hasCaughtUp)):
+            (theirs.keys, isCurrent) = (revision, hasCaughtUp)
         case (.status, _):
             if peer.isStarted {
                 warnings.append("a member is not compared: its client URLs do not tell its status")

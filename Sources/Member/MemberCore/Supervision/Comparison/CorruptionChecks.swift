@@ -45,7 +45,8 @@ struct CorruptionChecks {
     mutating func tick(_ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]) {
         if state.others.isEmpty { awaitsStartCheck = false }
         if awaitsStartCheck, checks[.start] == nil {
-            logger.info("starting initial corruption check", metadata: ["local-member-id": "\(state.localID.hex)"])
+            logger.info(
+                "starting initial corruption check", metadata: ["local-member-id": "\(state.localID.hex)"])
             hashOwnKeys(at: 0, for: .start, into: &actions)
         }
         if period.isDue(at: now, while: state.leads) { hashOwnKeys(at: 0, for: .period, into: &actions) }
@@ -54,7 +55,8 @@ struct CorruptionChecks {
         {
             hashOwnKeys(at: revision, for: .compaction, into: &actions)
         }
-        if healing?.isDue(at: now) == true, checks[.healing] == nil, state.healing == nil, state.leader != nil {
+        if healing?.isDue(at: now) == true, checks[.healing] == nil, state.healing == nil, state.leader != nil
+        {
             beginHealingRound(state, at: now, into: &actions)
         }
         for (peer, program) in divergence.tick(state, at: now, into: &actions) {
@@ -77,7 +79,8 @@ struct CorruptionChecks {
                 logger.info(
                     "comparing the hashes of all members",
                     metadata: [
-                        "revision": .stringConvertible(own.hashRevision), "hash": .stringConvertible(own.hash),
+                        "revision": .stringConvertible(own.hashRevision),
+                        "hash": .stringConvertible(own.hash),
                     ])
             }
             ownHashes[trigger] = own
@@ -94,7 +97,8 @@ struct CorruptionChecks {
     ) {
         guard checks[trigger] == nil else { return }
         checks[trigger] = []
-        actions.append(.ask(Question(subject: .hash(revision: revision), peer: nil, trigger: trigger, place: nil)))
+        actions.append(
+            .ask(Question(subject: .hash(revision: revision), peer: nil, trigger: trigger, place: nil)))
     }
 
     private mutating func beginHealingRound(
@@ -177,7 +181,8 @@ extension CorruptionChecks {
                 "found different hash values from remote peer",
                 metadata: [
                     "remote-peer-id": "\(peer.hex)", "revision": .stringConvertible(own.hashRevision),
-                    "local-member-hash": .stringConvertible(own.hash), "remote-peer-hash": .stringConvertible(hash),
+                    "local-member-hash": .stringConvertible(own.hash),
+                    "remote-peer-hash": .stringConvertible(hash),
                 ])
             raiseAlarm(for: peer, state, into: &actions)
         }
@@ -237,6 +242,7 @@ extension CorruptionChecks {
 
 extension [Comparison] {
     fileprivate var differingHashes: [(member: MemberID, hash: UInt32)] {
-        filter { $0.result?.difference != nil }.compactMap { each in each.hash.map { (each.peer.id, $0.hash) } }
+        filter { $0.result?.difference != nil }.compactMap { each in each.hash.map { (each.peer.id, $0.hash) }
+        }
     }
 }

@@ -43,7 +43,9 @@ struct Divergence {
             guard let program = state.program(of: peer.id) else { continue }
             if program.isEtcd { etcdMembers.insert(peer.id) }
             let megabytes = program.tellsHash ? state.space.inUse >> 20 : 0
-            if schedules[peer.id, default: ComparisonSchedule(at: now)].begin(at: now, doubt, megabytes: megabytes) {
+            if schedules[peer.id, default: ComparisonSchedule(at: now)].begin(
+                at: now, doubt, megabytes: megabytes)
+            {
                 due.append((peer, program))
             }
         }
