@@ -56,7 +56,8 @@ package final class MemberStatus: Sendable {
         set { unproved.store(newValue, ordering: .relaxed) }
     }
 
-    /// A member with an unproved state tells none, so that it gets a leader and can be compared with a majority.
+    /// A member with an unproved state tells none, so that it gets a leader and can be compared with a
+    /// majority.
     package func toldHistory(of membership: Membership) -> History? {
         isStateUnproved ? nil : membership.history
     }

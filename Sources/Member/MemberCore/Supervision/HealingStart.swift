@@ -5,9 +5,9 @@ import Store
 /// Decides from the reports of its peers whether a member that has lost a part of its state may heal from
 /// them, and under which ids. It touches no disk, socket or clock.
 ///
-/// The WAL has both ids, and so has the mark of a stop. Without them the database or a snapshot has that of the
-/// member, and only a running peer can tell that of the cluster. The member waits for one, as any start waits
-/// for a majority.
+/// The WAL has both ids, and so has the mark of a stop. Without them the database or a snapshot has that of
+/// the member, and only a running peer can tell that of the cluster. The member waits for one, as any start
+/// waits for a majority.
 package struct HealingStart {
     package enum Decision: Equatable {
         case heal(LogMetadata)

@@ -1,8 +1,8 @@
 import Raft
 import Store
 
-/// What the supervisor and its driver tell each other. Every action that can end later is ended by exactly one
-/// input.
+/// What the supervisor and its driver tell each other. Every action that can end later is ended by exactly
+/// one input.
 extension Supervisor {
     package struct Settings: Sendable {
         let name: String

@@ -8,7 +8,8 @@ import Store
 import SwiftProtobuf
 import Wire
 
-/// Proposes the supervisor's requests, one at a time, and says how each has ended. Belongs to the peers thread.
+/// Proposes the supervisor's requests, one at a time, and says how each has ended. Belongs to the peers
+/// thread.
 final class OwnRequests {
     private let store: MemberStore
     private let links: MemberLinks

@@ -126,8 +126,8 @@ extension Member {
         }
     }
 
-    /// No member is taken for diverged. Where the operator's incidents are the only faults, a member that does
-    /// not serve says for whom it waits.
+    /// No member is taken for diverged. Where the operator's incidents are the only faults, a member that
+    /// does not serve says for whom it waits.
     private func judge(_ running: Running) {
         let supervisor = running.supervision.supervisor
         cluster.referee.expect(

@@ -7,7 +7,8 @@ import Scheduling
 ///
 /// A client may need this response before it reads the other streams of its connection, so it must not wait
 /// for their memory. It passes them if it fits the window of its stream, because it then leaves by itself.
-/// Otherwise it is *sliced*: the stream takes only what fits, and the hub reads the events again for the rest.
+/// Otherwise it is *sliced*: the stream takes only what fits, and the hub reads the events again for the
+/// rest.
 extension WatchStream {
     /// Whether there is room for a response of `size` bytes that begins with `part`.
     func mayBegin(_ watcher: WatcherID, id: Int64, with part: WatchEvents, of size: Int) -> Bool {
@@ -25,8 +26,8 @@ extension WatchStream {
         return true
     }
 
-    /// Whether there is room for a small response, or for the small first part of one of `size` bytes. It has to
-    /// be queued in the same step.
+    /// Whether there is room for a small response, or for the small first part of one of `size` bytes. It has
+    /// to be queued in the same step.
     @inline(__always) func admitsSmall(_ bytes: Int, of size: Int, _ watcher: WatcherID, id: Int64) -> Bool {
         call.queuedBytes + bytes <= limits.streamFloorBytes || reserveSmall(bytes, of: size, watcher, id: id)
     }

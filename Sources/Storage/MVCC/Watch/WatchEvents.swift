@@ -54,8 +54,8 @@ import Wire
         content?.append(added)
     }
 
-    /// Up to `count` bytes from `start` on, which may begin and end inside an event. It counts the events that
-    /// end in it.
+    /// Up to `count` bytes from `start` on, which may begin and end inside an event. It counts the events
+    /// that end in it.
     func slice(from start: Int, count: Int) -> WatchEvents {
         let end = min(byteCount, start + count)
         var slice = WatchEvents()

@@ -97,7 +97,8 @@ struct Comparison {
         if let what = excess ?? differingVoters(state) {
             result = .different(what: what, revision: max(theirs.keys, before.revisions.keys))
         } else if hash != nil {
-            // Asked for by its number, the revision of a compaction gives the hash from before that compaction.
+            // Asked for by its number, the revision of a compaction gives the hash from before that
+            // compaction.
             steps = [(.hash(revision: theirs.keys == now.compaction ? 0 : theirs.keys), true)]
         } else {
             // Writes that are under way may hide a difference of a few revisions.
