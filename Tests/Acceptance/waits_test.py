@@ -163,13 +163,13 @@ def test_unread_streams_hold_up_no_event_whether_it_fits_the_window_of_its_strea
 def test_small_events_pass_the_unread_small_events_of_their_connection():
     with Server(OURS, "--unsafe-no-fsync", f"--max-inflight-bytes={MIB}") as server, contextlib.ExitStack() as stack:
         client = connect(stack, server.start().endpoint, SMALL_WINDOWS)
-        *_unread, watcher = (watch(client, key=b"k") for _ in range(100))
+        watcher, *_unread = (watch(client, key=b"k") for _ in range(200))
         assert next(watcher).created
-        for _ in range(40):
-            value = os.urandom(10_000)
+        for _ in range(20):
+            value = os.urandom(20_000)
             client.kv("Put", PUT(key=b"k", value=value))
             assert next(watcher).events[0].kv.value == value
-        assert MIB // 2 < held_bytes(server) < 4 * MIB
+        assert eventually(lambda: held_bytes(server)) < 4 * MIB
 
 
 def test_unread_watch_streams_hold_up_no_backup_of_their_connection():

@@ -167,6 +167,7 @@ final class ObserveStream: InnerCall {
     func failed(_ status: GRPCStatus) {
         close()
         service.responder.finish(call, .observe, status.asInnerClientError)
+        service.requests.unread.add(ended: call)
     }
 
     func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {}

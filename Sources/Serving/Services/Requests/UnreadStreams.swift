@@ -8,6 +8,10 @@ struct UnreadStreams {
     private var counted: [Share] = []
     /// The backups that wait for memory or hold some, by the number of their connection.
     private var backups: [Int: [GRPCCall]] = [:]
+    /// The watch streams and observers that this member has ended, and whose last bytes are not read.
+    private var ended: [GRPCCall] = []
+
+    mutating func add(ended call: GRPCCall) { if call.heldAnswerBytes > 0 { ended.append(call) } }
 
     mutating func add(backup call: GRPCCall) { backups[call.share.number, default: []].append(call) }
 
@@ -21,9 +25,10 @@ struct UnreadStreams {
         for share in counted { share.eventBytes = 0 }
         counted.removeAll()
         backups = backups.mapValues { $0.filter(\.holdsBackup) }.filter { !$0.value.isEmpty }
+        ended.removeAll { $0.heldAnswerBytes == 0 }
         guard scheduler.freeAnswerBytes < scheduler.limits.wholeAnswerBytes else { return }
         // The others drain by themselves. If they were counted, ever more events could pass them.
-        let unread = streams().filter { $0.isWindowClosed || $0.isInner }
+        let unread = (streams() + ended).filter { $0.isWindowClosed || $0.isInner }
         for call in unread + backups.values.joined() where call.heldAnswerBytes > 0 {
             if call.share.eventBytes == 0 { counted.append(call.share) }
             call.share.eventBytes += call.heldAnswerBytes

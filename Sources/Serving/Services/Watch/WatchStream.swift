@@ -295,6 +295,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     func end(_ status: GRPCStatus, because reason: EndReason? = nil) {
         forgetWatchers(reason ?? EndReason(status))
         service.responder.finish(call, .watch, status, because: reason)
+        service.requests.unread.add(ended: call)
     }
 
     private func forgetWatchers(_ reason: EndReason) {
