@@ -16,7 +16,7 @@ from doctor_test import findings
 from last_copy_test import FORCE, LAZY
 from other_history_test import check, put_foreign
 from servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports
-from tools import PROGRAMS
+from tools import PROGRAMS, run_tool
 
 MISMATCH = "cluster history mismatch"
 FOREIGN = "peers of this member serve another cluster"
@@ -233,7 +233,7 @@ def test_a_machine_that_was_started_once_without_its_settings_is_named_everywher
 
 
 @pytest.mark.parametrize("state", ["new", "auto"])
-def test_the_first_of_three_says_to_its_log_and_to_systemd_for_whom_it_waits(tmp_path, state):
+def test_the_first_of_three_says_to_its_log_to_systemd_and_to_doctor_for_whom_it_waits(tmp_path, state):
     with unstarted(Cluster(*QUICK)) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind(str(tmp_path / "notify"))
         systemd.settimeout(30)
@@ -242,6 +242,8 @@ def test_the_first_of_three_says_to_its_log_and_to_systemd_for_whom_it_waits(tmp
         awaited = f"m3, which does not answer ({third.peer_url}: "
         first.start(wait=False).logged(awaited)
         eventually(lambda: (said := systemd.recv(4096).decode()).startswith("STATUS=") and awaited in said)
+        assert "only once a majority runs" in run_tool(
+            "etcdctl", "--endpoints", first.endpoint, "--command-timeout=1s", "doctor")[1]
 
 
 @pytest.mark.release

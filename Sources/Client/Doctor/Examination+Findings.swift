@@ -34,9 +34,12 @@ extension Examination {
 
     /// The finding about a member that is silent.
     var silence: Finding {
-        .problem(
+        // Its port is open from the start, and clients wait there until the member has a leader.
+        let hint = obstacle == .slow ? ". After a start, a member answers only once a majority runs" : ""
+        return .problem(
             name,
-            "does not answer\(member.name == endpoint ? "" : " at \(endpoint)"): \(failure ?? "no answer")",
+            "does not answer\(member.name == endpoint ? "" : " at \(endpoint)"): \(failure ?? "no answer")"
+                + hint,
             next: Supervisor.local.status(of: name))
     }
 
