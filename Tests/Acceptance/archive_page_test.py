@@ -1,13 +1,8 @@
 """docs/operating/archive.md, every command as it is written there, on the machines of `operations_page_test`."""
 
-import os
-import pathlib
-import subprocess
-import tempfile
 
-from operations_page_test import MACHINES, PLACES, blocks
+from operations_page_test import MACHINES, PLACES, blocks, run_on_machines
 from rights import needs_namespaces
-from servers import OURS, REPOSITORY
 
 # What happens before the first block under a heading.
 BEFORE = {
@@ -57,13 +52,4 @@ def script():
 
 @needs_namespaces
 def test_a_deletion_is_found_and_undone_as_the_page_says():
-    with tempfile.TemporaryDirectory(prefix="etcd-page-") as folder:
-        os.chmod(folder, 0o755)
-        program = pathlib.Path(folder, "script")
-        program.write_text("".join(script()))
-        done = subprocess.run(
-            ["unshare", "--net", "--mount", "--propagation=private", "--pid", "--fork", "--kill-child", "--mount-proc",
-             "bash", program, folder, OURS, REPOSITORY / "conf/three-nodes"],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200,
-            cwd=folder, check=False)
-    assert done.returncode == 0 and done.stdout.endswith("== the end\n"), done.stdout[-4000:]
+    run_on_machines(script())

@@ -1,14 +1,10 @@
 """Rows of docs/operating/disaster.md, from the disaster to three healthy members, with the commands of the pages."""
 
-import os
-import pathlib
 import re
-import subprocess
-import tempfile
 
-from operations_page_test import MACHINES, PLACES, blocks
+from operations_page_test import MACHINES, PLACES, blocks, run_on_machines
 from rights import needs_namespaces
-from servers import OURS, REPOSITORY
+from servers import REPOSITORY
 
 PAGE = REPOSITORY / "docs/operating/disaster.md"
 HELPERS = r"""
@@ -48,16 +44,7 @@ def section(page, heading):
 def walk(*parts):
     script = [MACHINES, HELPERS, *section("install", "Three members"), step("export ETCDCTL_ENDPOINTS"),
               "etcdctl put early value\n", *parts, "echo '== the end'\n"]
-    with tempfile.TemporaryDirectory(prefix="etcd-page-") as folder:
-        os.chmod(folder, 0o755)
-        program = pathlib.Path(folder, "script")
-        program.write_text("".join(script))
-        done = subprocess.run(
-            ["unshare", "--net", "--mount", "--propagation=private", "--pid", "--fork", "--kill-child", "--mount-proc",
-             "bash", program, folder, OURS, REPOSITORY / "conf/three-nodes"],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200,
-            cwd=folder, check=False)
-    assert done.returncode == 0 and done.stdout.endswith("== the end\n"), done.stdout[-4000:]
+    run_on_machines(script)
 
 
 @needs_namespaces

@@ -126,16 +126,21 @@ def script(pages):
     yield "echo '== the end'\n"
 
 
-@needs_namespaces
-def test_every_command_of_the_pages_on_operations_works_in_its_order():
-    pages = ["install", "monitoring", "backup", "upgrade", "space", "members"]
+def run_on_machines(parts):
+    """Runs the parts of a script, which begins with MACHINES and prints `== the end` last."""
     with tempfile.TemporaryDirectory(prefix="etcd-page-") as folder:
         os.chmod(folder, 0o755)
         program = pathlib.Path(folder, "script")
-        program.write_text("".join(script(pages)))
+        program.write_text("".join(parts))
         done = subprocess.run(
             ["unshare", "--net", "--mount", "--propagation=private", "--pid", "--fork", "--kill-child", "--mount-proc",
              "bash", program, folder, OURS, REPOSITORY / "conf/three-nodes"],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200,
-            cwd=folder)
+            cwd=folder, check=False)
     assert done.returncode == 0 and done.stdout.endswith("== the end\n"), done.stdout[-4000:]
+
+
+@needs_namespaces
+def test_every_command_of_the_pages_on_operations_works_in_its_order():
+    pages = ["install", "monitoring", "backup", "upgrade", "space", "members"]
+    run_on_machines(script(pages))

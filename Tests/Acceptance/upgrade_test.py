@@ -1,6 +1,7 @@
-"""A cluster of the release with format 1 is upgraded member by member under load.
+"""Clusters of earlier releases are upgraded member by member under load.
 
-EARLIER_ETCD names the server of that release; `tools/test upgrade` builds it.
+EARLIER_ETCD names the server of the release with format 1, and PREVIOUS_ETCD that of the last release with the present
+format. `tools/test upgrade` builds them.
 """
 
 import os
@@ -18,7 +19,7 @@ class UpgradedMember(MovingMember):
     is_ours = True
 
     def change_program(self):
-        self.binary = OURS
+        self.binary = os.environ["PREVIOUS_ETCD"] if self.binary == OURS else OURS
 
     def format(self):
         mark = self.data / "d/member/format"
@@ -49,3 +50,16 @@ def test_three_members_are_upgraded_with_snapshots_in_both_directions(tmp_path):
         second.swap()
         third.swap()
         assert [each.format() for each in cluster.members] == [3, 3, 3] and cluster.ids() == identities
+
+
+def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path):
+    with UpgradedCluster(tmp_path, os.environ["PREVIOUS_ETCD"]) as cluster, under_load(cluster):
+        identities, (first, second, _) = cluster.ids(), cluster.members
+        for _ in ("there", "back"):
+            first.swap()
+            cluster.send_snapshot(second, first)
+            cluster.send_snapshot(first, second)
+            for each in cluster.members[1:]:
+                each.swap()
+        assert cluster.ids() == identities
+        cluster.assert_equal_hashes()
