@@ -62,6 +62,10 @@ package final class LoadRun: GRPCResponseHandler {
 
     /// So long before an operation's time the loop is to wake up: what it may come too late by.
     private static let wakeUpNanoseconds: Int64 = 30_000
+    /// From this rate on, spinning for each operation would take a third of a core or all of it, which a
+    /// server on the same machine then lacks. Operations are gathered instead, and their latency includes
+    /// that.
+    private static let gathering = (rate: 10_000.0, nanoseconds: Int64(100_000))
     /// How long answers are waited for after the end of the duration, or an interruption.
     private static let grace: Duration = .seconds(10)
 
@@ -212,6 +216,9 @@ package final class LoadRun: GRPCResponseHandler {
     }
 
     private func rest(until due: Int64, _ now: Int64) {
+        if case .rate(Self.gathering.rate...) = pace {
+            return loop.beginPass(by: MonotonicTime(nanoseconds: due + Self.gathering.nanoseconds))
+        }
         // The end of the next pass, which begins when anything happens, calls `pump` again.
         if due - now <= Self.wakeUpNanoseconds { return loop.doorbell.ring() }
         loop.beginPass(by: MonotonicTime(nanoseconds: due - Self.wakeUpNanoseconds))
