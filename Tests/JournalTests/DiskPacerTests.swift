@@ -61,6 +61,14 @@ import Testing
         #expect(pacer.flushed(records: 50, compactedPages: 50, at: now) == .zero)
     }
 
+    @Test mutating func `a snapshot does not pay for a compaction that keeps pace with the writes`() {
+        run(diskRate: 5, hasSnapshot: false)
+        run(diskRate: 5)
+        let before = pacer.pause(of: .snapshot, .awaited, at: now)
+        #expect(pacer.flushed(records: 600, compactedPages: 2400, at: now) == .zero)
+        #expect(pacer.pause(of: .snapshot, .awaited, at: now) == before)
+    }
+
     @Test(arguments: [(DiskPacer.Urgency.routine, 45.0), (.pressing, 5), (.awaited, 0)])
     mutating func `work is stretched to its share of a core`(urgency: DiskPacer.Urgency, expected: Double) {
         let step = Duration.milliseconds(5)

@@ -145,10 +145,11 @@ package struct DiskPacer: Sendable {
     }
 
     /// Has to be called after each transaction of the database. Returns the pause of the compaction, which
-    /// pays for the pages that the records do not cover.
+    /// pays for the pages that the records do not cover. Beside many records it keeps pace and does not
+    /// pause, so its pages count as theirs: other work would pay for them otherwise, and starve.
     package mutating func flushed(records: Int, compactedPages: Int, at now: Duration) -> Duration {
         flushedRecords = records
-        guard compactedPages > records else { return .zero }
+        guard records < Self.compactionPagesMin, compactedPages > records else { return .zero }
         let cost = (compactedPages - records) * Self.requestCost
         return pause(of: .compaction, cost: cost, lasting: .zero, at: now)
     }
