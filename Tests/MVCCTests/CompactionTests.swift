@@ -192,6 +192,27 @@ import Testing
         #expect(try write().deleted == deleted)
     }
 
+    @Test func `it makes up for the time in which a snapshot has held it back`() throws {
+        let scratch = Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        let keyspace = try Keyspace(in: scratch)
+        var flusher = Flusher(keyspace, compactionBatch: 10)
+        func write() throws -> Int {
+            for number in 0..<110 { keyspace.put(bytes("k\(number)"), [UInt8](repeating: 7, count: 10_000)) }
+            keyspace.enqueueFlush([], position: 1)
+            return try flusher.flush().deleted
+        }
+        for _ in 0..<15 { _ = try write() }
+        try keyspace.compact(at: keyspace.currentRevision)
+        _ = try write()
+        do {
+            let held = HeldRecords(of: keyspace.environment)
+            defer { withExtendedLifetime(held) {} }
+            #expect(try [write(), write(), write()] == [0, 0, 0])
+        }
+        #expect(try [write(), write(), write()] == [660, 440, 220])
+    }
+
     @Test func `an interrupted one is resumed by the next opening`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }

@@ -19,9 +19,8 @@ struct PageCount {
 /// The progress of one compaction.
 struct CompactionScan {
     let compaction: Compaction
-    /// The superseded records in pieces, in reverse order, so that the next piece is at the end.
-    private var due: [[SupersededRecords.Item]]
-    /// The records of the present piece in the order of revisions.
+    private var due: DeletionOrder
+    /// What is left of the last run of `due`.
     private var run: ArraySlice<SupersededRecords.Item> = []
     /// The records that were found and that no flush has deleted yet.
     private(set) var doomed: [RevisionKey] = []
@@ -29,12 +28,14 @@ struct CompactionScan {
     private var bounds: (first: RevisionKey, last: RevisionKey)?
     /// The pages of the database that they lie on.
     var pages = PageCount()
+    /// The records that it should have deleted by now to keep pace with the writes, less those that it has.
+    var arrears = 0
     /// On the monotonic clock.
     let began: Int64
 
     init(_ compaction: Compaction, _ due: [[SupersededRecords.Item]], began: Int64) {
         self.compaction = compaction
-        self.due = due.reversed()
+        self.due = DeletionOrder(due)
         self.began = began
     }
 
@@ -51,40 +52,22 @@ struct CompactionScan {
 
     /// The next records in the order of revisions, at most `limit`. They stay the next until `doom`.
     mutating func next(_ limit: Int) -> ArraySlice<SupersededRecords.Item> {
-        if run.isEmpty { run = takeRun()[...] }
+        if run.isEmpty { run = due.takeRun()[...] }
         return run.prefix(limit)
-    }
-
-    /// Sorts the next pieces. That takes up to 20 ms, during which other threads must get the processor.
-    private mutating func takeRun() -> [SupersededRecords.Item] {
-        var items: [SupersededRecords.Item] = []
-        items.reserveCapacity(min(due.reduce(0) { $0 + $1.count }, 2 * Limits.compactionRunMax))
-        while items.count < Limits.compactionRunMax, let piece = due.popLast() {
-            items += piece
-            platform_thread_yield()
-        }
-        var comparisons = 0
-        items.sort {
-            comparisons += 1
-            if comparisons % Limits.yieldComparisons == 0 { platform_thread_yield() }
-            return $0.revision < $1.revision
-        }
-        return items
     }
 
     /// Gives the next `count` records to the next flush.
     mutating func doom(_ count: Int) {
         let items = run.prefix(count)
-        guard var first = items.first?.key, var last = items.last?.key else { return }
-        if let bounds, bounds.first.revision < first.revision { first = bounds.first }
-        if let bounds, bounds.last.revision > last.revision { last = bounds.last }
-        bounds = (first, last)
+        guard let first = items.first?.key, let last = items.last?.key else { return }
+        bounds = (bounds?.first ?? first, last)
         doomed += items.lazy.map(\.key)
         run = run.dropFirst(count)
     }
 
     /// Has to be called when a flush has deleted what was found.
     mutating func flushed() {
+        arrears -= doomed.count
         doomed.removeAll(keepingCapacity: true)
         (bounds, pages) = (nil, PageCount())
     }
@@ -113,16 +96,19 @@ extension Flusher {
     }
 
     /// Under heavy load, finds two records for each that the next transaction writes, whatever the pauses
-    /// between slices are, and four if a later compaction waits already. So a compaction takes at most half
-    /// of the time in which its records were written. One that cannot makes the flushes longer, which slows
-    /// the writes down.
+    /// between slices are. It finds up to six if it was held back, or if a later compaction waits already. So
+    /// a compaction takes about half of the time in which its records were written. One that cannot makes the
+    /// flushes longer, which slows the writes down.
     ///
     /// Records that have piled up only once do not count, because they would make one large transaction.
     mutating func keepPace(_ report: inout FlushReport) throws(BackendError) {
-        guard keyspace.unflushedBytes >= Limits.flushWorthwhileBytes,
-            let compaction = scan?.compaction, mayDelete(compaction)
-        else { return }
-        let wanted = min(keyspace.unflushedRecordCount, 2 * lastRecordCount) * (compactions.count > 1 ? 4 : 2)
+        guard keyspace.unflushedBytes >= Limits.flushWorthwhileBytes else { return }
+        let records = min(keyspace.unflushedRecordCount, 2 * lastRecordCount)
+        scan?.arrears += 2 * records
+        guard let compaction = scan?.compaction, let arrears = scan?.arrears, mayDelete(compaction) else {
+            return
+        }
+        let wanted = compactions.count > 1 ? 6 * records : min(max(2 * records, arrears), 6 * records)
         while scan?.isAtEnd == false, let found = scan?.doomed.count, found < wanted,
             let pages = scan?.pages.count, pages < Limits.compactionPagesMax, !isHeldBack
         {

@@ -6,9 +6,8 @@ enum Limits {
     static let flushDueBytes = 8 << 20
     /// Unflushed bytes from which `Keyspace.isOverfull`: the apply thread waits.
     static let unflushedBytesMax = 64 << 20
-    /// Records of a compaction that are put in order at a time, so that neighbours in the database are
-    /// deleted together: some 20 ms of the flush thread, 4 MiB.
-    static let compactionRunMax = 1 << 18
+    /// Records of a compaction that are sorted at a time: some 2 ms of the flush thread.
+    static let compactionRunMax = 1 << 15
     /// Found records from which a compaction waits for a flush: those of 100 ms at the pace of etcd.
     static let compactionDoomedMax = 10_000
     /// Pages at which a transaction stops deleting, even if the compaction is behind the writes: 40 MiB.

@@ -30,7 +30,7 @@ struct SupersededRecords {
         }
     }
 
-    private static let chunkItems = 4096
+    static let chunkItems = 4096
 
     private var chunks: [Chunk] = []
     /// Tombstones of the newest revision: the first compaction that deletes them is one above it.
