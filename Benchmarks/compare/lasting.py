@@ -20,7 +20,8 @@ from servers import Server
 
 # The second is as kubeadm sets it.
 LASTING_FLAGS = [*FLAGS, f"--quota-backend-bytes={32 << 30}", "--snapshot-count=10000"]
-PERIODS = 12
+# The file of the snapshots grows for up to ten periods, and is then begun anew. The middle third has to see that.
+PERIODS = 18
 SATURATED_SECONDS = 600
 
 
