@@ -1,3 +1,4 @@
+import Backend
 import TestSupport
 import Testing
 
@@ -14,7 +15,7 @@ import Testing
         return runs
     }
 
-    @Test(arguments: [0, 1, 100, 101, 20_000], [Int64(5), .max / 2])
+    @Test(arguments: [0, 1, 100, 101, 20_000], [5, Int64.max / 2] as [Int64])
     func `records come in short runs, in the order of the database`(count: Int, newest: Int64) {
         // They are scattered, and one is much older than the others.
         let mains = (0..<Int64(count)).map { $0 == 7 ? 1 : newest + $0 * 7919 % 20_011 }
