@@ -16,7 +16,8 @@ from doctor_test import findings
 from last_copy_test import FORCE, LAZY
 from other_history_test import check, put_foreign
 from servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports
-from tools import PROGRAMS, run_tool
+from tools import PROGRAMS
+from tools import run as run_tool
 
 MISMATCH = "cluster history mismatch"
 FOREIGN = "peers of this member serve another cluster"
