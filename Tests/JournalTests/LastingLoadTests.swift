@@ -7,6 +7,8 @@ import Testing
     private struct Outcome {
         /// The most that was written during one snapshot, in the second half of the run.
         var walMax = 0
+        /// The same for the whole run.
+        var walPeak = 0
         /// The least and the most that clients wrote in a second of that half.
         var rates = (min: Int.max, max: 0)
         var processorShare = 0.0
@@ -36,6 +38,7 @@ import Testing
                     + pacer.pause(of: .snapshot, .routine, logBytes: written, processorTime: step, at: now)
                 (left, steps) = (left - readSize, steps + 1)
             }
+            outcome.walPeak = max(outcome.walPeak, written >> 20)
             if tick > 60_000 { outcome.walMax = max(outcome.walMax, written >> 20) }
             if left <= 0 {
                 pacer.snapshots.end(at: now)
@@ -58,7 +61,7 @@ import Testing
         #expect(outcome.processorShare < 0.11 && outcome.slowedShare == 0)
     }
 
-    @Test(arguments: [25.0, 60, 140])
+    @Test(arguments: [25.0, 60, 95])
     func `snapshots keep pace with writes that the machine can sustain, and none is slowed`(offered: Double) {
         let outcome = run(offered: offered, speed: 200, storeSize: 3000)
         #expect(outcome.walMax < 256)
@@ -73,6 +76,10 @@ import Testing
         #expect(outcome.slowedShare > 0.5)
     }
 
+    @Test func `during a whole snapshot the WAL grows by little more than half of the store`() {
+        #expect(run(offered: 300, speed: 200, storeSize: 3000).walPeak < 1500 + 300)
+    }
+
     @Test func `the backlog ends when no snapshot follows`() {
         var backlog = SnapshotBacklog()
         backlog.begin(at: .seconds(100))
@@ -80,6 +87,6 @@ import Testing
         backlog.read(400)
         backlog.end(at: .seconds(101))
         backlog.logged(5000)
-        #expect(backlog.size(at: .seconds(102)) == 700 && backlog.size(at: .seconds(104)) == 0)
+        #expect(backlog.size(at: .seconds(102)) == 800 && backlog.size(at: .seconds(104)) == 0)
     }
 }

@@ -2,8 +2,9 @@
 ///
 /// No segment can be removed before the snapshot that is being written ends, and the next one has to
 /// compress all that is written meanwhile. So snapshots stay short only if less is written during one than it
-/// reads itself. The backlog is what was written beyond three quarters of that. A long snapshot of a large
-/// store therefore has none as long as it is faster than the writes.
+/// reads itself. The backlog is what was written beyond half of that. A long snapshot of a large store
+/// therefore has none as long as it is twice as fast as the writes. With less of a margin the snapshots behind
+/// a whole one stay long, and the compactions that wait for them let the store grow.
 package struct SnapshotBacklog: Sendable {
     /// A snapshot that begins within this time after the last one inherits its backlog.
     private static let gapMax = Duration.seconds(2)
@@ -30,7 +31,7 @@ package struct SnapshotBacklog: Sendable {
     }
 
     /// Has to be called when the snapshot has read so many more bytes of the database.
-    package mutating func read(_ bytes: Int) { size = max(0, size - bytes * 3 / 4) }
+    package mutating func read(_ bytes: Int) { size = max(0, size - bytes / 2) }
 
     /// Has to be called when the snapshot is complete or has failed. Slower writes would not help one that
     /// fails, so it leaves no more backlog than a complete one.
