@@ -1,10 +1,15 @@
 """The files of a member stay level while writes, compactions and snapshots go on."""
 
+import contextlib
+import pathlib
+import socket
+import time
+
 from clusters import Cluster
 from damage import PUT, count_keys, put_many, segments, snapshots
 from metrics_test import Metrics
 from rpc import message
-from servers import eventually
+from servers import OURS, Server, eventually
 
 KEYS, SIZE, ROUNDS = 200, 100_000, 15
 
@@ -41,3 +46,19 @@ def test_a_start_after_an_orderly_stop_takes_the_index_that_it_has_left():
         eventually(lambda: not index.exists())
         assert count_keys(member) == 150
         assert member.client().maintenance("HashKV", message("HashKVRequest")()).hash == expected
+
+
+def test_connections_that_come_to_a_quiet_member_are_spread_over_its_event_loops():
+    with Server(OURS).start() as server, contextlib.ExitStack() as stack:
+        folder = pathlib.Path(f"/proc/{server.process.pid}")
+        loops = sum(each.read_text().startswith("loop") for each in folder.glob("task/*/comm"))
+        polls = [each.name for each in folder.glob("fd/*") if "eventpoll" in str(each.resolve())]
+
+        def registered():
+            return [(folder / "fdinfo" / each).read_text().count("tfd:") for each in polls]
+
+        before = registered()
+        for _ in range(24):
+            stack.enter_context(socket.create_connection(("127.0.0.1", server.client_port)))
+            time.sleep(0.02)
+        eventually(lambda: sum(now - then >= 8 // loops for now, then in zip(registered(), before)) == loops)

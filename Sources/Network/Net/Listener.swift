@@ -3,9 +3,9 @@ import CPlatform
 /// Accepts connections from a listening socket on one event loop.
 ///
 /// The socket is registered level-triggered and exclusively, and each pass accepts one connection. So the
-/// loops that share a socket share its connections according to the time they have. When there are no
-/// descriptors, no memory in the kernel or no connections left in the budget, the listener pauses for 100 ms.
-/// Clients then wait in the backlog, and the loop does not spin.
+/// loops that share a socket share its connections according to the time they have, and idle ones take turns.
+/// When there are no descriptors, no memory in the kernel or no connections left in the budget, the listener
+/// pauses for 100 ms. Clients then wait in the backlog, and the loop does not spin.
 package final class Listener: ReadinessHandler {
     private let loop: EventLoop
     private let socket: ListeningSocket
@@ -41,7 +41,7 @@ package final class Listener: ReadinessHandler {
         let result = unsafe platform_accept(socket.descriptor.number, &peer)
         if result >= 0 {
             accepted(Descriptor(owning: result), SocketAddress(peer))
-            return
+            return queueAgain()
         }
         budget.giveBack()
         switch -result {
@@ -50,6 +50,14 @@ package final class Listener: ReadinessHandler {
             rest()
         default: break  // another loop has accepted it, or the client has closed it already
         }
+    }
+
+    /// Linux wakes the idle loop that has registered first. That one would get all the few connections that
+    /// come to a quiet member, and have all their work later.
+    private func queueAgain() {
+        guard let registration = registration.take() else { return }
+        loop.deregister(registration, socket.descriptor.number)
+        resume()
     }
 
     private func rest() {
