@@ -38,7 +38,7 @@ GROUPS = {
     "redis": ("One member at saturation, beside etcd and a Redis that syncs every write.", beside_redis.saturated),
     "catch-up": ("Three members, of which one was down.", clusters_of_three.catching_up),
     "distant": ("A member that catches up by a snapshot from far away.", distant.by_snapshot),
-    "lasting": ("Puts at a fixed rate on one member, for 18 periods of compaction.", lasting.paced),
+    "lasting": ("Puts at a fixed rate on one member, for 18 periods of compaction or more.", lasting.paced),
     "lasting-full": ("Puts as fast as they go for ten minutes, with compactions and a watcher.", lasting.saturated),
     "away": ("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
     "replaced": ("A follower that is replaced by an empty one, under the same load.", returning.replaced),

@@ -4,12 +4,14 @@ import contextlib
 import dataclasses
 import operator
 import pathlib
+import subprocess
 import threading
+import typing
 from collections.abc import Callable, Iterator
 
 import grpc
 
-from loads import Report, benchmark, benchmark_text
+from loads import Call, Report, benchmark, benchmark_text
 from rows import Sheet, Target, at_least, at_most, ours_at_most
 from run import FLAGS, Options, metric
 
@@ -20,8 +22,6 @@ from servers import Server
 
 # The second is as kubeadm sets it.
 LASTING_FLAGS = [*FLAGS, f"--quota-backend-bytes={32 << 30}", "--snapshot-count=10000"]
-# The file of the snapshots grows for up to ten periods, and is then begun anew. The middle third has to see that.
-PERIODS = 18
 SATURATED_SECONDS = 600
 
 
@@ -55,6 +55,7 @@ class Round:
     report: Report
     # MiB over time, by what was measured.
     sizes: dict[str, list[float]]
+    lost_watches: int
 
     def largest(self, name: str) -> float:
         return max(self.sizes[name])
@@ -100,21 +101,40 @@ def compacted(server: Server, period: int) -> Iterator[None]:
         yield
 
 
+class Watcher:
+    """One watcher of all keys, with their previous values. It is nghttp, which takes little from the servers' cores."""
+
+    def __init__(self, server: Server) -> None:
+        self.server = server
+        self.losses = 0
+        self.start()
+
+    def start(self) -> None:
+        create = message("WatchCreateRequest")(key=b"\0", range_end=b"\0", prev_kv=True)
+        call = Call("etcdserverpb.Watch/Watch", message("WatchRequest")(create_request=create), "")
+        self.process = subprocess.Popen(
+            ["nghttp", "--null-out", "--window-bits=24", "--connection-window-bits=24", "--data=-", *call.headers,
+             f"http://{self.server.endpoint}/{call.path}"], stdin=subprocess.PIPE)
+        with typing.cast(typing.BinaryIO, self.process.stdin) as request:
+            request.write(call.frame())
+
+    def renew(self) -> None:
+        """Watches again if a compaction has overtaken the watch, so that no server gets rid of the work."""
+        with contextlib.suppress(OSError):
+            if not metric(self.server, "etcd_debugging_mvcc_watcher_total"):
+                self.losses += 1
+                self.close()
+                self.start()
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+
 @contextlib.contextmanager
-def watched(server: Server) -> Iterator[None]:
-    """One watcher of all keys, with their previous values. Its responses are not decoded."""
-    create = message("WatchCreateRequest")(key=b"\0", range_end=b"\0", prev_kv=True)
-    request = message("WatchRequest")(create_request=create).SerializeToString()
-
-    def read(responses: Iterator[bytes]) -> None:
-        with contextlib.suppress(grpc.RpcError):
-            for _ in responses:
-                pass
-
-    with contextlib.closing(Client(server.endpoint)) as client:
-        call = client.channel.stream_stream("/etcdserverpb.Watch/Watch")(iter([request]))
-        threading.Thread(target=read, args=[call], daemon=True).start()
-        yield
+def watched(server: Server) -> Iterator[Watcher]:
+    with contextlib.closing(Watcher(server)) as watcher, every(1, watcher.renew):
+        yield watcher
 
 
 def disk_use(folder: pathlib.Path) -> int:
@@ -142,9 +162,9 @@ def measure(binary: str, load: Load, seconds: int) -> Round:
                 }.items():
                     sizes.setdefault(name, []).append(size / 2**20)
 
-        watcher = contextlib.nullcontext() if load.rate else watched(server)
-        with watcher, compacted(server, load.period), every(1, sample):
-            return Round(benchmark(server, *load.lasting(seconds)), sizes)
+        watching = contextlib.nullcontext() if load.rate else watched(server)
+        with watching as watcher, compacted(server, load.period), every(1, sample):
+            return Round(benchmark(server, *load.lasting(seconds)), sizes, watcher.losses if watcher else 0)
 
 
 def compare(options: Options, sheet: Sheet, load: Load, seconds: int, rate: Target | None = None) -> None:
@@ -158,6 +178,8 @@ def compare(options: Options, sheet: Sheet, load: Load, seconds: int, rate: Targ
 
     add("", "requests/s", lambda each: each.report.json["requestsPerSecond"], rate)
     add(": p99", "us", lambda each: each.report.microseconds("99"))
+    if not load.rate:
+        add(": watches that were lost", "", operator.attrgetter("lost_watches"))
     for name in ("memory", "database", "WAL", "directory"):
         add(f": {name}, largest", "MiB", operator.methodcaller("largest", name), at_most(1) if name == "WAL" else None)
         add(f": {name}, last ÷ middle third", "", operator.methodcaller("growth", name), ours_at_most(1.15))
@@ -165,10 +187,11 @@ def compare(options: Options, sheet: Sheet, load: Load, seconds: int, rate: Targ
 
 
 def paced(options: Options, sheet: Sheet) -> None:
-    for whole in (Load(2_500, 10_000, 20_000, 10), Load(40_000, 485, 100_000, 15), Load(60_000, 485, 1_000_000, 20),
-                  Load(250, 100_000, 2_000, 10)):
+    # The file of the snapshots grows and is then begun anew, which each of the last two thirds has to see.
+    for whole, periods in ((Load(2_500, 10_000, 20_000, 10), 18), (Load(40_000, 485, 100_000, 15), 18),
+                           (Load(60_000, 485, 1_000_000, 20), 39), (Load(250, 100_000, 2_000, 10), 18)):
         load = whole.scaled(options)
-        compare(options, sheet, load, max(4, options.seconds(PERIODS * whole.period)))
+        compare(options, sheet, load, max(4, options.seconds(periods * whole.period)))
 
 
 def saturated(options: Options, sheet: Sheet) -> None:
