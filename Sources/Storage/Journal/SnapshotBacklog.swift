@@ -3,8 +3,8 @@
 /// No segment can be removed before the snapshot that is being written ends, and the next one has to
 /// compress all that is written meanwhile. So snapshots stay short only if less is written during one than it
 /// reads itself. The backlog is what was written beyond half of that. A long snapshot of a large store
-/// therefore has none as long as it is twice as fast as the writes. With less of a margin the snapshots behind
-/// a whole one stay long, and the compactions that wait for them let the store grow.
+/// therefore has none as long as it is twice as fast as the writes. With a smaller margin the snapshots
+/// behind a whole one stay long, and the compactions that wait for them let the store grow.
 package struct SnapshotBacklog: Sendable {
     /// A snapshot that begins within this time after the last one inherits its backlog.
     private static let gapMax = Duration.seconds(2)
