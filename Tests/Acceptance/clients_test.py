@@ -5,7 +5,6 @@ import ctypes
 import itertools
 import json
 import os
-import pathlib
 import re
 
 import pytest
@@ -163,8 +162,7 @@ def test_doctor_names_a_client_that_is_refused():
 
 def loops(server):
     """The thread ids of its event loops."""
-    tasks = pathlib.Path(f"/proc/{server.process.pid}/task").iterdir()
-    return sorted(int(task.name) for task in tasks if (task / "comm").read_text().startswith("loop-"))
+    return sorted(int(task.name) for task in server.threads("loop-"))
 
 
 def test_probes_fail_while_one_loop_hangs():

@@ -1,6 +1,7 @@
 """The files of a member stay level while writes, compactions and snapshots go on."""
 
 import contextlib
+import os
 import pathlib
 import socket
 import time
@@ -51,8 +52,8 @@ def test_a_start_after_an_orderly_stop_takes_the_index_that_it_has_left():
 def test_connections_that_come_to_a_quiet_member_are_spread_over_its_event_loops():
     with Server(OURS).start() as server, contextlib.ExitStack() as stack:
         folder = pathlib.Path(f"/proc/{server.process.pid}")
-        loops = sum(each.read_text().startswith("loop") for each in folder.glob("task/*/comm"))
-        polls = [each.name for each in folder.glob("fd/*") if "eventpoll" in str(each.resolve())]
+        loops = len(server.threads("loop-"))
+        polls = [each.name for each in folder.glob("fd/*") if "eventpoll" in os.path.realpath(each)]
 
         def registered():
             return [(folder / "fdinfo" / each).read_text().count("tfd:") for each in polls]

@@ -1,7 +1,6 @@
 """A client that is alone: its writes go the short way (`ShortPath`), and are what they are on the long one."""
 
 import os
-import pathlib
 import re
 import signal
 import threading
@@ -29,10 +28,7 @@ def get(client, key):
 
 def turns(server, thread):
     """How often a thread of the server has run."""
-    for task in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir():
-        if (task / "comm").read_text().strip() == thread:
-            return int((task / "schedstat").read_text().split()[2])
-    raise KeyError(thread)
+    return int((server.threads(f"{thread}\n")[0] / "schedstat").read_text().split()[2])
 
 
 def sync_seconds(server):

@@ -1,6 +1,7 @@
 """Starts our etcd and real ones on ephemeral loopback ports, and talks to them as their users do."""
 
 import collections
+import contextlib
 import functools
 import json
 import os
@@ -204,6 +205,15 @@ class Server:
             if key in ("RssAnon", "RssFile"):
                 values[key] = int(rest.split()[0]) * 1024
         return values["RssAnon"], values["RssFile"]
+
+    def threads(self, prefix):
+        """The folders in /proc of its threads whose names begin so. Others may end while they are listed."""
+        found = []
+        for task in pathlib.Path(f"/proc/{self.process.pid}/task").iterdir():
+            with contextlib.suppress(OSError):
+                if (task / "comm").read_text().startswith(prefix):
+                    found.append(task)
+        return found
 
     def remove(self):
         if self.process is not None and self.process.poll() is None:

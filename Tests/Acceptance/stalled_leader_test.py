@@ -180,8 +180,7 @@ def paused_thread(member, name):
     seize, interrupt, detach, any_thread = 0x4206, 0x4207, 17, 0x40000000  # sys/ptrace.h, bits/waitflags.h
     ptrace = ctypes.CDLL(None, use_errno=True).ptrace
     ptrace.argtypes = [ctypes.c_long] * 4
-    tasks = pathlib.Path(f"/proc/{member.process.pid}/task").iterdir()
-    thread = next(int(each.name) for each in tasks if (each / "comm").read_text().strip() == name)
+    thread = int(member.threads(f"{name}\n")[0].name)
     for request in (seize, interrupt):
         assert ptrace(request, thread, 0, 0) == 0, os.strerror(ctypes.get_errno())
     os.waitpid(thread, any_thread)

@@ -165,15 +165,13 @@ def test_processors_with_numbers_beyond_1024_count(faults):
     faults.begin("many processors")
     with Server(OURS, environment=faults.environment) as server:
         server.start()
-        names = [path.read_text() for path in pathlib.Path(f"/proc/{server.process.pid}/task").glob("*/comm")]
-        assert sum(name.startswith("loop") for name in names) == 4, names
+        assert len(server.threads("loop-")) == 4
 
 
 def test_the_allocator_is_jemalloc_with_one_thread_that_returns_memory():
     with Server(OURS) as server:
         server.start()
-        names = [path.read_text() for path in pathlib.Path(f"/proc/{server.process.pid}/task").glob("*/comm")]
-        assert names.count("jemalloc_bg_thd\n") == 1, names
+        assert len(server.threads("jemalloc_bg_thd")) == 1
 
 
 def test_a_new_data_directory_is_durable_with_its_parents(faults):

@@ -1,7 +1,6 @@
 """Watchers that come and go: what they see from their first revision on, and whom a write wakes."""
 
 import os
-import pathlib
 import queue
 import threading
 import time
@@ -89,12 +88,7 @@ def test_a_loops_first_watcher_misses_nothing_though_all_is_compacted_at_once(se
 
 def turns(server):
     """How often each event loop has run."""
-    found = {}
-    for task in pathlib.Path(f"/proc/{server.process.pid}/task").iterdir():
-        name = (task / "comm").read_text().strip()
-        if name.startswith("loop-"):
-            found[name] = int((task / "schedstat").read_text().split()[2])
-    return found
+    return {task.name: int((task / "schedstat").read_text().split()[2]) for task in server.threads("loop-")}
 
 
 @pytest.mark.timed
