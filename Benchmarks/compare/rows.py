@@ -57,12 +57,12 @@ class Row:
     @property
     def ratio(self):
         other = self.median(self.other)
-        return self.median(self.ours) / other if other else float("inf")
+        return quotient(self.median(self.ours), other)
 
     @property
     def spread(self):
         """The least and the greatest ratio of one round."""
-        ratios = [ours / other if other else float("inf") for ours, other in zip(self.ours, self.other)]
+        ratios = [quotient(ours, other) for ours, other in zip(self.ours, self.other)]
         return min(ratios), max(ratios)
 
     @property
@@ -102,6 +102,13 @@ class Sheet:
     def add_values(self, what, unit, values, command, target=None, beside="etcd"):
         """One value of "ours" and one of the other."""
         self.add(what, unit, {name: [value] for name, value in values.items()}, float, command, target, beside)
+
+
+def quotient(ours: float, other: float) -> float:
+    """Two counts of zero are equal."""
+    if other:
+        return ours / other
+    return float("inf") if ours else 1.0
 
 
 def number(value):
