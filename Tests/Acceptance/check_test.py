@@ -16,7 +16,7 @@ from clusters import Cluster, in_own_network
 from full_disk_test import leave_free, on_small_disk
 from load import Writers
 from name_service import NameService
-from servers import ETCDCTL, OURS, REAL, REAL_3_4, Server, free_ports
+from servers import ETCDCTL, OURS, REAL, REAL_3_4, Server, eventually, free_ports
 
 POINTS = ["flags", "addresses", "certificates", "data directory", "disk space", "peers", "releases"]
 QUICK = ("--heartbeat-interval=50", "--election-timeout=500")
@@ -64,10 +64,12 @@ def assert_refused_untouched(member, flags, reason):
 def test_a_cluster_of_etcd_is_checked_while_it_serves_and_is_taken_over_only_if_that_can_work(tmp_path):
     with SecureCluster(tmp_path, *QUICK, binary=REAL) as cluster:
         first, second, third = cluster.members
+        # A new cluster of etcd serves before its version is in the database.
+        eventually(lambda: "of etcd, in a cluster of version" in check(first)[1])
         wrong, text = check(first)
         assert not wrong and re.findall(r"^(.*): fine$", text, re.MULTILINE) == POINTS, text
-        for fact in ("of etcd, in a cluster of version", f"m3 answers at {third.peer_url}", "m2 runs etcd 3.",
-                     "this member runs etcd 3.", "safest releases to come from are 3.5."):
+        for fact in (f"m3 answers at {third.peer_url}", "m2 runs etcd 3.", "this member runs etcd 3.",
+                     "safest releases to come from are 3.5."):
             assert fact in text
         # The certificate may have been made within this second.
         assert re.search("expires in (19|20) days", text)
