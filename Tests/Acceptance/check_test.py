@@ -32,6 +32,11 @@ def check(server, *flags, prefix=(), environment=None):
     return wrong, done.stdout
 
 
+def wait_for_stored_version(member):
+    """A new cluster of etcd serves before its version is in the database."""
+    eventually(lambda: "of etcd, in a cluster of version" in check(member)[1])
+
+
 def assert_wrong(server, flags, /, **expected):
     wrong, text = check(server, *flags)
     assert set(wrong) == {point.replace("_", " ") for point in expected}, text
@@ -64,8 +69,7 @@ def assert_refused_untouched(member, flags, reason):
 def test_a_cluster_of_etcd_is_checked_while_it_serves_and_is_taken_over_only_if_that_can_work(tmp_path):
     with SecureCluster(tmp_path, *QUICK, binary=REAL) as cluster:
         first, second, third = cluster.members
-        # A new cluster of etcd serves before its version is in the database.
-        eventually(lambda: "of etcd, in a cluster of version" in check(first)[1])
+        wait_for_stored_version(first)
         wrong, text = check(first)
         assert not wrong and re.findall(r"^(.*): fine$", text, re.MULTILINE) == POINTS, text
         for fact in (f"m3 answers at {third.peer_url}", "m2 runs etcd 3.", "this member runs etcd 3.",

@@ -11,7 +11,7 @@ import pytest
 
 from beside_etcd_test import PUT, cluster_version, enable_auth, run, swap, token
 from certificates import SecureCluster
-from check_test import assert_refused_untouched, check
+from check_test import assert_refused_untouched, check, wait_for_stored_version
 from clusters import Cluster, Member
 from differential_test import Generator, flat
 from divergence_test import ODD, QUICK, TXN, alarm
@@ -314,6 +314,7 @@ def test_the_check_and_the_start_agree(old):
     with cluster_of(old) as cluster:
         first, second, third = cluster.members
         run(first, "put", "k", "v")
+        wait_for_stored_version(first)
         wrong, text = check(first)
         warnings = [line.split("warning: ")[1] for line in text.splitlines() if "warning: " in line]
         assert not wrong and "serves the v2 API" in text
