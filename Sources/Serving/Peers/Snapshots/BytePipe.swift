@@ -117,7 +117,8 @@ final class BytePipe: Sendable {
         let hasRoom = contents.withLock { contents in
             contents.pieces.append(piece)
             contents.bytes += piece.count
-            contents.isLoopWaiting = contents.bytes >= capacity
+            // Pieces that the loop had read already still come while it waits, and must not end that.
+            if contents.bytes >= capacity { contents.isLoopWaiting = true }
             return !contents.isLoopWaiting
         }
         bell.ring()
