@@ -129,6 +129,22 @@ import Testing
         #expect(village.run { members[1].directory.names.count == 2 })
     }
 
+    @Test(arguments: [(2, true), (3, true), (4, false)] as [(UInt64, Bool)])
+    func `a snapshot ends another only if its term is later`(term: UInt64, goesOn: Bool) throws {
+        let village = try Village()
+        let members = try village.settleAll(3) { $0.snapshotBytesPerSecond = 1 << 20 }
+        try #require(village.runUntilConnected())
+        let first = try makeSnapshot(in: members[0].directory, megabytes: 2)
+        let second = try makeSnapshot(in: members[2].directory, index: 200, megabytes: 1)
+        members[0].transport.sendSnapshot(snapshotMessage(first), path: first.path)
+        #expect(village.run { !members[1].directory.names.isEmpty })
+        let offer = message(3, 2, term: term, .snapshot(second.metadata))
+        members[2].transport.sendSnapshot(offer, path: second.path)
+        #expect(village.run { !members[0].sent.isEmpty && !members[2].sent.isEmpty })
+        #expect(members[0].sent.map(\.hasArrived) == [goesOn])
+        #expect(members[2].sent.map(\.hasArrived) == [true])
+    }
+
     @Test func `without a member, a file or a peer the failure is told, later`() throws {
         let village = try Village()
         let members = try village.settleAll(2) { $0.snapshotStallTimeout = .milliseconds(300) }

@@ -11,7 +11,8 @@ import Transfer
 /// `SnapshotForm`.
 ///
 /// The loop passes the bytes to a thread, which makes a verified and synced `.snap` file of them. The owner
-/// is told after that, and the sender gets its answer. A new snapshot from the same sender ends an older one.
+/// is told after that, and the sender gets its answer. A new snapshot ends an older one from the same sender,
+/// and one from the leader of an earlier term, which Raft would ignore.
 final class SnapshotReceiver {
     private let context: PeerContext
     private let events: TransferEvents
@@ -54,6 +55,7 @@ final class SnapshotReceiver {
             self?.downloads[download.number] = nil
             if let refusal { self?.warn(of: refusal, download) }
         }
+        download.began = { [weak self] term in self?.endDownloads(before: term) }
         downloads[download.number] = download
         return download
     }
@@ -81,6 +83,12 @@ final class SnapshotReceiver {
         return nil
     }
 
+    private func endDownloads(before term: Term) {
+        for download in downloads.values where download.term ?? term < term {
+            download.refuse(503, "superseded by a snapshot of a later term")
+        }
+    }
+
     private func warn(of refusal: String, _ download: SnapshotDownload) {
         let now = context.loop.now
         if download.form == .etcd, let lastWarning, now - lastWarning < Self.warningPause { return }
@@ -96,6 +104,8 @@ final class SnapshotDownload: WebBodyReceiver {
     let number: UInt64
     let form: SnapshotForm
     let sender: MemberID?
+    /// Is called with the term of the message when its file begins.
+    var began: (Term) -> Void = { _ in }
     private let context: PeerContext
     private let events: TransferEvents
     private let directory: SnapshotDirectory
@@ -134,6 +144,9 @@ final class SnapshotDownload: WebBodyReceiver {
         transfers?.inFlight.add(1)
     }
 
+    /// Nil until the file begins.
+    var term: Term? { message?.term }
+
     func received(_ piece: [UInt8]) {
         guard responder != nil else { return }
         lastProgress = context.loop.now
@@ -161,6 +174,7 @@ final class SnapshotDownload: WebBodyReceiver {
             return refuse(409, "the configuration at index \(index) does not hold \(message.to.hex)")
         }
         self.message = message
+        began(message.term)
         do throws(NetError) {
             let pipe = try events.pipe(number, capacity: Self.pipeBytes)
             self.pipe = pipe
