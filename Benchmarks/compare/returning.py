@@ -116,6 +116,7 @@ def replaced(options: Options, sheet: Sheet) -> None:
         title = f"a follower that was replaced, {gigabytes} GB"
         sheet.add(f"{title}: back after", "s", rounds, "seconds", command)
         sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(1))
+        sheet.add(f"{title}: p99 meanwhile", "us", rounds, lambda each: each.during.microseconds("99"), command)
         sheet.add(
             f"{title}: p99 meanwhile ÷ before", "", rounds,
             lambda each: each.during.microseconds("99") / each.before.microseconds("99"), command, ours_at_most(2))

@@ -57,6 +57,12 @@ void platform_futex_wait(const void *word, uint32_t expected, int64_t timeout_ns
 
 void platform_futex_wake(const void *word) { syscall(SYS_futex, word, FUTEX_WAKE_PRIVATE, 1); }
 
+int64_t platform_thread_disk_reads(void) {
+    struct rusage usage = {0};
+    getrusage(RUSAGE_THREAD, &usage);
+    return usage.ru_majflt + usage.ru_inblock;
+}
+
 void platform_thread_stand_back(int steps) {
     // On Linux 0 is the calling thread.
     setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + steps);

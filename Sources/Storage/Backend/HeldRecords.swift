@@ -18,7 +18,7 @@ package final class HeldRecords {
         case through([UInt8])
     }
 
-    /// A transaction ends with the record that reaches one of these.
+    /// A transaction ends with the record that reaches one of these, or the last block that was asked for.
     private static let portion = (size: 512 << 10, count: 1024)
 
     private let environment: Environment
@@ -28,6 +28,7 @@ package final class HeldRecords {
     private var released: [UInt8] = []
     /// Nil in format 1.
     private var totals: Ledger.Totals?
+    private var blocksAhead = BlocksAhead()
     private var readAhead = ReadAhead()
     /// The one transaction of a tool. A member in another process may write, and knows nothing of its holds.
     private var kept: ReadTransaction?
@@ -110,18 +111,20 @@ package final class HeldRecords {
         above place: [UInt8], in transaction: borrowing ReadTransaction, hasValues: Bool,
         into copies: inout RecordCopies, _ found: inout Ledger.Totals
     ) throws(BackendError) {
+        // No key lies between the place and this one.
+        let first = place + [0]
+        let asked = try blocksAhead.ask(
+            from: first, size: Self.portion.size, hasValues: hasValues, in: transaction)
         var cursor = try Cursor(transaction, .key)
         cursor.readAhead = readAhead
-        // No key lies between the place and this one.
-        var next = try unsafe (place + [0]).withBuffer { (key) throws(BackendError) in
-            try unsafe cursor.seek(key)
-        }
+        var next = try unsafe first.withBuffer { (key) throws(BackendError) in try unsafe cursor.seek(key) }
         while let record = unsafe next {
             let order = unsafe end.withUnsafeBytes { unsafe record.key.order(to: $0) }
             if order > 0 { break }
             unsafe copies.append(key: record.key, value: record.value, checksum: record.checksum)
             unsafe found.add(record.checksum)
             if order == 0 || copies.size >= Self.portion.size || copies.count >= Self.portion.count { break }
+            if let asked, unsafe !record.key.lexicographicallyPrecedes(asked) { break }
             unsafe next = try unsafe hasValues ? cursor.next() : cursor.skim()
         }
         readAhead = cursor.readAhead

@@ -75,12 +75,14 @@ import Glibc
 
     /// Has a large value read at once, and not page by page.
     @inline(__always) static func found(_ value: UnsafeRawBufferPointer) {
-        if value.count >= largeValue { unsafe askWhole(value) }
+        if value.count >= largeValue { unsafe ask(for: value) }
     }
 
-    private static func askWhole(_ value: UnsafeRawBufferPointer) {
-        let start = UInt(bitPattern: value.baseAddress)
-        ask(for: start >> pageShift..<((start + UInt(value.count) - 1) >> pageShift) + 1)
+    /// Has the pages of these bytes read, and does not wait for them.
+    static func ask(for bytes: UnsafeRawBufferPointer) {
+        guard bytes.count > 0 else { return }
+        let start = UInt(bitPattern: bytes.baseAddress)
+        ask(for: start >> pageShift..<((start + UInt(bytes.count) - 1) >> pageShift) + 1)
     }
 
     /// Judges by the first pages. Those beyond the end of the file count as missing.

@@ -28,6 +28,7 @@ struct CompactionScan {
     private var bounds: (first: RevisionKey, last: RevisionKey)?
     /// The pages of the database that they lie on.
     var pages = PageCount()
+    var blocksAhead = BlocksAhead()
     /// The records that it should have deleted by now to keep pace with the writes, less those that it has.
     var arrears = 0
     /// On the monotonic clock.
@@ -98,7 +99,7 @@ extension Flusher {
     /// Under heavy load, finds two records for each that the next transaction writes, whatever the pauses
     /// between slices are. It finds up to six if it was held back, or if a later compaction waits already. So
     /// a compaction takes about half of the time in which its records were written. One that cannot makes the
-    /// flushes longer, which slows the writes down.
+    /// flushes longer, which slows the writes down. It stops before the apply thread has to wait for long.
     ///
     /// Records that have piled up only once do not count, because they would make one large transaction.
     mutating func keepPace(_ report: inout FlushReport) throws(BackendError) {
@@ -109,11 +110,15 @@ extension Flusher {
             return
         }
         let wanted = compactions.count > 1 ? 6 * records : min(max(2 * records, arrears), 6 * records)
+        let began = clock()
         while scan?.isAtEnd == false, let found = scan?.doomed.count, found < wanted,
             let pages = scan?.pages.count, pages < Limits.compactionPagesMax, !isHeldBack
         {
             let count = min(compactionBatch, wanted - found)
             try slice(of: count, pagesMax: Limits.compactionPagesMax, since: clock(), &report)
+            if clock() - began >= Limits.slowSearch, keyspace.unflushedBytes >= Limits.nearlyFullBytes {
+                break
+            }
         }
     }
 
@@ -124,7 +129,7 @@ extension Flusher {
         guard var scan = scan.take() else { return }
         defer { self.scan = scan }
         let items = scan.next(countMax)
-        let (keys, count) = try look(at: items, within: &scan.pages, pagesMax: pagesMax)
+        let (keys, count) = try look(at: items, for: &scan, pagesMax: pagesMax)
         prune(keys, through: scan.compaction.revision, &report)
         scan.doom(count)
         report.sliceShare = Double(count) / Double(compactionBatch)
@@ -177,9 +182,8 @@ extension Flusher {
     /// Reads the keys of the records, and notes the records for the hashes before they are deleted.
     /// It stops at `pagesMax`; `count` says how many of the items it has read.
     private func look(
-        at items: ArraySlice<SupersededRecords.Item>, within pages: inout PageCount, pagesMax: Int
-    )
-        throws(BackendError) -> (keys: [[UInt8]], count: Int)
+        at items: ArraySlice<SupersededRecords.Item>, for scan: inout CompactionScan, pagesMax: Int
+    ) throws(BackendError) -> (keys: [[UInt8]], count: Int)
     {
         let transaction = try keyspace.environment.read(.vital)
         var cursor = try Cursor(transaction, .key)
@@ -187,8 +191,12 @@ extension Flusher {
         keys.reserveCapacity(items.count)
         var deleted: [DeletedRecord] = []
         var count = 0
-        for item in items where pages.count < pagesMax {
+        for item in items where scan.pages.count < pagesMax {
             if count % Limits.yieldRecords == 0 { platform_thread_yield() }
+            if count % BlocksAhead.count == 0 {
+                let next = items.dropFirst(count).prefix(BlocksAhead.count)
+                try scan.blocksAhead.ask(toDelete: next.lazy.map(\.key.storedBytes), in: transaction)
+            }
             count += 1
             let key = item.key
             let found = unsafe try key.withBytes { (key) throws(BackendError) in try unsafe cursor.seek(key) }
@@ -196,7 +204,7 @@ extension Flusher {
             guard let record = unsafe found, unsafe RevisionKey(record.key)?.revision == key.revision,
                 let head = unsafe RecordHead(record.value)
             else { continue }
-            pages.add(at: unsafe UInt(bitPattern: record.key.baseAddress), size: unsafe record.value.count)
+            unsafe scan.pages.add(at: UInt(bitPattern: record.key.baseAddress), size: record.value.count)
             // One pruning removes all superseded revisions of a key.
             if unsafe keys.last?.elementsEqual(head.key) != true { unsafe keys.append(Array(head.key)) }
             unsafe deleted.append(DeletedRecord(key, record.value))

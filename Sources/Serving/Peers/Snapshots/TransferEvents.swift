@@ -1,3 +1,4 @@
+import CPlatform
 import Net
 import Synchronization
 
@@ -27,6 +28,8 @@ final class TransferEvents {
 
     /// A pipe wakes the loop once until it has looked, so a transfer has at most three events waiting.
     private static let eventsMax = 4096
+    /// The steps by which the priority of a transfer is lower than that of the threads that serve clients.
+    private static let niceness: Int32 = 5
 
     init(loop: EventLoop) {
         mailbox = Mailbox(doorbell: loop.doorbell, capacity: Self.eventsMax)
@@ -50,6 +53,7 @@ final class TransferEvents {
     ) throws(NetError) {
         let transfer = Transfer(woken: woken, finished: finished)
         transfer.thread = try Thread(name: "snapshot-\(number)") { [mailbox] in
+            platform_thread_stand_back(Self.niceness)
             _ = mailbox.push(.finished(number, body()))
         }
         transfers[number] = transfer
