@@ -115,7 +115,7 @@ let package = Package(
             "Peers",
             [
                 "Net", "HTTP", "TLS", "Transfer", "Raft", "Journal", "Store", "EtcdAPI", "Wire", "Telemetry",
-                "CPlatform", logging,
+                logging,
             ]),
         module(
             "Transfer",

@@ -43,7 +43,8 @@ import Testing
     }
 
     private func expectInMemory(_ expected: [Int: Int]) {
-        for _ in 0..<3000 where inMemory() != expected { usleep(10_000) }
+        let end = ContinuousClock.now + .seconds(30)
+        while inMemory() != expected, .now < end { sched_yield() }
         #expect(inMemory() == expected)
     }
 

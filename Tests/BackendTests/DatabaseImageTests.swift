@@ -40,6 +40,20 @@ import Testing
         #expect(image.value(.meta, bytes("k")) == [1] && !environment.holds.holdsBack(all))
     }
 
+    @Test func `removed records are noted at their commit, up to a limit`() throws {
+        var aborted = try environment.write()
+        try aborted.apply(makeEdits([(1, nil)]))
+        aborted.abort()
+        try environment.edit([(30, nil), (5000, nil)])
+        try environment.edit([(2, nil)])
+        let removed = environment.removed.take()
+        #expect(removed.map(\.key) == [revision(2), revision(30)] && removed.map(\.valueSize) == [7, 8])
+        environment.removed.add(Array(repeating: removed[0], count: RemovedRecords.countMax - 1))
+        try environment.edit([(3, nil)])
+        try environment.edit([(4, nil)])
+        #expect(environment.removed.take().suffix(2).map(\.key) == [revision(2), revision(3)])
+    }
+
     @Test func `a tool keeps one transaction, because a member knows nothing of its holds`() throws {
         let copy = Scratch()
         defer { withExtendedLifetime(copy) {} }

@@ -1,3 +1,4 @@
+import Backend
 import Journal
 import MVCC
 import MemberCore
@@ -61,10 +62,30 @@ import Testing
         #expect(large.sum.compressedSize * 4 <= small.sum.compressedSize * 5)
         #expect(large.sum.writtenSize * 4 <= small.sum.writtenSize * 5)
         #expect(large.sum.readCount * 4 <= small.sum.readCount * 5)
-        // The keys are compared once for each compaction.
-        #expect(large.sum.visitedCount <= small.sum.visitedCount + 16 * 6000)
+        #expect(large.sum.visitedCount * 4 <= small.sum.visitedCount * 5)
         // With its history the store has up to twice its first size, and five whole files would be kept.
         #expect(large.roomMax < 6 * 2 * large.firstSize)
+    }
+
+    /// Removals are unknown after a restart, or after a snapshot that has failed.
+    @Test(arguments: [true, false])
+    func `a compaction costs a walk of the store only if its removals are unknown`(areKnown: Bool) throws {
+        let (store, rig) = (try ChangingStore(), try SnapshotRig(partSizes: Self.partSizes))
+        let value = [UInt8](repeating: 97, count: 1000)
+        for key in 0..<3000 { store.put(key, value) }
+        try store.flush()
+        try rig.snapshot(of: store)
+        // The second compaction removes earlier records than the first.
+        for first in [1500, 0] {
+            for key in stride(from: first, to: first + 1500, by: 30) { store.put(key, value) }
+            try store.keyspace.compact(at: store.keyspace.currentRevision)
+            try store.flush()
+            if !areKnown, first > 0 { #expect(store.keyspace.environment.removed.take().count == 50) }
+        }
+        let summary = try rig.snapshot(of: store)
+        #expect(rig.cost.isAppended)
+        #expect(areKnown ? rig.cost.visitedCount < 400 : rig.cost.visitedCount > 3000)
+        #expect(try rig.records(in: summary.path) == store.records)
     }
 
     @Test func `leases that stay or are revoked are not written again`() throws {

@@ -23,6 +23,9 @@ package struct Thread: ~Copyable, Sendable {
     /// Releases the thread, so that nothing has to wait for its end.
     package consuming func detach() { platform_thread_detach(handle) }
 
+    /// Makes the calling thread nicer. Beside a busy thread, five steps leave it a quarter of a processor.
+    package static func standBack(by steps: Int32) { platform_thread_stand_back(steps) }
+
     /// Blocks the calling thread, which must have nothing else to do.
     package static func pause(for time: Duration) {
         let end = MonotonicTime.now() + time

@@ -11,6 +11,7 @@ import CPlatform
 
     private let tree: Tree
     private(set) var ledger: Ledger
+    private(set) var removed: [RemovedRecords.Record] = []
     /// The run. Its bytes are those of the edits, or copies in `arena`: LMDB may reuse what was taken out.
     private var records: [StoredRecord] = unsafe []
     private var floor = unsafe UnsafeRawBufferPointer.empty
@@ -125,6 +126,8 @@ import CPlatform
             }
             if isReplaced {
                 unsafe ledger[.key].remove(record.checksum)
+                unsafe removed.append(
+                    .init(key: Array(record.key), valueSize: record.value.count, checksum: record.checksum))
             } else {
                 unsafe records.append(copy(record))
             }

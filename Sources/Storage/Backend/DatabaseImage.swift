@@ -18,7 +18,7 @@ package final class DatabaseImage: DatabaseView {
     package private(set) var records: HeldRecords
     /// While this is true, a walk of bucket `key` releases what it has passed, and so cannot be repeated.
     package var isLastWalk = true
-    private let environment: Environment
+    package let environment: Environment
     private var copies: [Bucket: RecordCopies] = [:]
 
     /// The image of the newest commit.

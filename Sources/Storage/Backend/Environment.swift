@@ -28,6 +28,7 @@ package final class Environment: Sendable {
     private let current: Mutex<Generation>
     let watch: DamageWatch
     package let holds = RecordHolds()
+    package let removed = RemovedRecords()
     /// What the opening has found, until it is taken.
     private let indexFile = Mutex<IndexFile?>(nil)
     private let isWriting = Atomic(false)

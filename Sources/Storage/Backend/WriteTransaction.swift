@@ -12,6 +12,7 @@ import Synchronization
     private var transaction: OpaquePointer?
     /// Nil in format 1.
     private var ledger: Ledger?
+    private var removed: [RemovedRecords.Record] = []
 
     init(_ environment: Environment, _ generation: Generation) throws(BackendError) {
         environment.beginWriting()
@@ -105,6 +106,7 @@ import Synchronization
         var editor = BlockEditor(try tree(.key), ledger: before)
         try editor.apply(edits)
         ledger = editor.ledger
+        removed += editor.removed
     }
 
     /// Removes the record of `key`; answers whether there was one.
@@ -142,6 +144,7 @@ import Synchronization
         // LMDB says EIO when the disk took a part only.
         if code == EIO, isDiskFull(environment.path) { throw .full }
         try generation.check("mdb_txn_commit", code)
+        environment.removed.add(removed)
         environment.measure(generation)
     }
 

@@ -1,9 +1,14 @@
 import Glibc
 import Wire
 
-/// Compares the parts of one bucket with the records that the database has now, to find the dead records and
-/// the stale parts. A part stands for the keys above the part before it, up to its own last key.
+/// Finds the dead records and the stale parts of one bucket. It is told either all records that the database
+/// has now (`meet`) or those that it has lost (`remove`), in the order of their keys. A part stands for the
+/// keys above the part before it, up to its own last key.
 package final class PartSurvey {
+    package enum Kind {
+        case ofPresent, ofRemoved
+    }
+
     private let contents: SnapshotContents
     private var parts: [SnapshotPart]
     /// The part that is being compared, and the number of its records that were passed.
@@ -12,18 +17,21 @@ package final class PartSurvey {
     private var blocks: BlockReader?
     private var block = ItemReader()
 
-    init(_ parts: [SnapshotPart], in contents: SnapshotContents) {
+    init(_ parts: [SnapshotPart], in contents: SnapshotContents, _ kind: Kind) {
         self.contents = contents
         self.parts = parts.map { part in
             var part = part
+            let size = (part.recordCount + 7) / 8
+            if part.dead.isEmpty { part.dead = [UInt8](repeating: 0, count: size) }
+            guard kind == .ofPresent else { return part }
             (part.liveSize, part.liveSum) = (0, 0)
-            part.dead = [UInt8](repeating: 0xff, count: (part.recordCount + 7) / 8)
+            part.dead = [UInt8](repeating: 0xff, count: size)
             part.dead[part.dead.count - 1] >>= UInt8((8 - part.recordCount % 8) % 8)
             return part
         }
     }
 
-    /// The parts, with all records dead that were not met.
+    /// The parts, with all records dead that were not met, or that were removed.
     package var result: [SnapshotPart] {
         parts.map { part in
             var part = part
@@ -34,18 +42,38 @@ package final class PartSurvey {
 
     /// Takes the next record of the database, in a bucket without outlines.
     package func meet(key: borrowing RawSpan, value: borrowing RawSpan) throws(JournalError) {
-        if try find(key, with: value) { parts[place].liveSize += key.byteCount + value.byteCount }
+        if try revive(key, with: value) { parts[place].liveSize += key.byteCount + value.byteCount }
     }
 
     /// Takes the next record of the database, in a bucket with outlines.
     package func meet(key: borrowing RawSpan, valueSize: Int, checksum: UInt32) throws(JournalError) {
         let bytes = CollectionOfOne(checksum.littleEndian)
-        guard try unsafe find(key, with: bytes.span.bytes) else { return }
+        guard try unsafe revive(key, with: bytes.span.bytes) else { return }
         parts[place].liveSize += key.byteCount + valueSize
         parts[place].liveSum += Int(checksum)
     }
 
+    /// Takes the next record that was removed, in a bucket with outlines. Only its part is read.
+    package func remove(key: borrowing RawSpan, valueSize: Int, checksum: UInt32) throws(JournalError) {
+        let bytes = CollectionOfOne(checksum.littleEndian)
+        guard try unsafe find(key, with: bytes.span.bytes), !parts[place].isDead(passed - 1) else { return }
+        parts[place].dead[(passed - 1) / 8] |= 1 << UInt8((passed - 1) % 8)
+        parts[place].liveSize -= key.byteCount + valueSize
+        parts[place].liveSum -= Int(checksum)
+    }
+
     /// Marks the record as live, or the part of its range as stale. Returns whether it did the first.
+    private func revive(_ key: borrowing RawSpan, with value: borrowing RawSpan) throws(JournalError) -> Bool
+    {
+        guard try find(key, with: value) else {
+            if place < parts.count { parts[place].isStale = true }
+            return false
+        }
+        parts[place].dead[(passed - 1) / 8] &= ~(1 << UInt8((passed - 1) % 8))
+        return true
+    }
+
+    /// Goes on to the part of the key's range, and past the record if that part has it.
     private func find(_ key: borrowing RawSpan, with value: borrowing RawSpan) throws(JournalError) -> Bool {
         while place < parts.count, parts[place].endsBefore(key) {
             (place, passed, blocks, block) = (place + 1, 0, nil, ItemReader())
@@ -54,11 +82,8 @@ package final class PartSurvey {
         while passed < parts[place].recordCount {
             try advance()
             guard block.withRecord({ own, _ in isEqual(key, own) }) else { continue }
-            guard block.withRecord({ _, own in isEqual(value, own) }) else { break }
-            parts[place].dead[(passed - 1) / 8] &= ~(1 << UInt8((passed - 1) % 8))
-            return true
+            return block.withRecord { _, own in isEqual(value, own) }
         }
-        parts[place].isStale = true
         return false
     }
 

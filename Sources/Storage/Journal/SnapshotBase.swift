@@ -33,7 +33,9 @@ package final class SnapshotBase {
         contents.summary.parts.filter { $0.bucket == bucket }
     }
 
-    package func survey(of bucket: String) -> PartSurvey { PartSurvey(parts(of: bucket), in: contents) }
+    package func survey(of bucket: String, _ kind: PartSurvey.Kind = .ofPresent) -> PartSurvey {
+        PartSurvey(parts(of: bucket), in: contents, kind)
+    }
 
     /// Whether the file has so few dead bytes that it goes on, if these are its parts now.
     package func isWorthKeeping(for parts: some Sequence<SnapshotPart>) -> Bool {

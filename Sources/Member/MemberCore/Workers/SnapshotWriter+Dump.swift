@@ -68,10 +68,13 @@ private final class Dump {
     var unreportedSize = 0
     private let image: DatabaseImage
     private let directory: SnapshotDirectory
+    /// What the database has probably lost since the snapshot before.
+    private let removed: [RemovedRecords.Record]
 
     init(_ image: DatabaseImage, into directory: SnapshotDirectory) {
         self.image = image
         self.directory = directory
+        removed = image.environment.removed.take()
     }
 
     /// Returns nil if a new file has to be begun.
@@ -132,7 +135,7 @@ private final class Dump {
     private func updateRevisions(
         of base: SnapshotBase, isReleasing: Bool, pace: () throws -> Void
     ) throws -> [SnapshotPart] {
-        let parts = base.parts(of: Bucket.key.name)
+        let parts = try partsWithoutRemoved(of: base, pace: pace)
         guard let floor = parts.last?.lastKey else { return parts }
         defer { if isReleasing { image.records.release(through: floor) } }
         if try areCurrent(parts, pace: pace) { return parts }
@@ -146,7 +149,21 @@ private final class Dump {
         return survey.result
     }
 
-    /// The same for another bucket.
+    private func partsWithoutRemoved(
+        of base: SnapshotBase, pace: () throws -> Void
+    ) throws -> [SnapshotPart] {
+        if removed.isEmpty { return base.parts(of: Bucket.key.name) }
+        let survey = base.survey(of: Bucket.key.name, .ofRemoved)
+        for record in removed {
+            try visited(size: 0, pace: pace)
+            let key = record.key
+            try unsafe survey.remove(
+                key: key.span.bytes, valueSize: record.valueSize, checksum: record.checksum)
+        }
+        return survey.result
+    }
+
+    /// Returns the parts that `base` has of another bucket, with what is dead or stale in them now.
     private func update(
         _ bucket: Bucket, of base: SnapshotBase, pace: () throws -> Void
     ) throws -> [SnapshotPart] {
@@ -157,7 +174,7 @@ private final class Dump {
     }
 
     /// Whether these parts of bucket `key` and the records behind them add up to the totals of the database.
-    /// They do until a compaction, because the bucket grows only at its end.
+    /// They do if every removed record is known, because the bucket grows only at its end.
     private func areCurrent(_ parts: [SnapshotPart], pace: () throws -> Void) throws -> Bool {
         var count = parts.reduce(0) { $0 + $1.liveCount }
         // The ledger's sum wraps too.

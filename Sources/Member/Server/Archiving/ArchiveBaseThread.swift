@@ -1,5 +1,4 @@
 import Archive
-import CPlatform
 import Glibc
 import Journal
 import Logging
@@ -40,7 +39,7 @@ struct ArchiveBaseThread {
     /// Runs until the member stops. `first` is the database before anything was applied: with it as the base,
     /// a new archive has every moment from the start on.
     mutating func run(beginningWith first: OwnershipTransfer<ArchiveBase>) {
-        platform_thread_stand_back(Self.niceness)
+        Thread.standBack(by: Self.niceness)
         var view: ArchiveBase? = first.take()
         let deadline = MonotonicTime.now() + Self.patienceAtStart
         var wasUndecided = false

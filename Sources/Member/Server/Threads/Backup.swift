@@ -1,4 +1,3 @@
-import CPlatform
 import Journal
 import MVCC
 import Net
@@ -51,7 +50,7 @@ final class Backup: Sendable {
     func join() { thread.withLock { $0.take() }?.join() }
 
     private func run() {
-        platform_thread_stand_back(Self.niceness)
+        Thread.standBack(by: Self.niceness)
         let began = MonotonicTime.now()
         do throws(TransferError) {
             send(try BoltView(of: keyspace.environment) { copy.isCancelled })

@@ -1,5 +1,4 @@
 import Backend
-import CPlatform
 import DaemonConfiguration
 import Journal
 import Logging
@@ -44,7 +43,7 @@ final class ScrubThread: Sendable {
 
     /// Runs until `stop` is called. It begins with a pause, in which the member has other work to do.
     func run() {
-        platform_thread_stand_back(Self.niceness)
+        Thread.standBack(by: Self.niceness)
         var unpaid = 0
         var scrubber = Scrubber(directory: directory, environment: environment) { [self] size in
             unpaid += size

@@ -1,5 +1,4 @@
 import Backend
-import CPlatform
 import Journal
 import MVCC
 import MemberCore
@@ -35,7 +34,7 @@ struct SnapshotThread {
 
     /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
     mutating func run(in directory: DirectoryWatch) {
-        platform_thread_stand_back(Self.niceness)
+        Thread.standBack(by: Self.niceness)
         var inspection = MonotonicTime.now()
         while !worker.isStopping {
             if MonotonicTime.now() >= inspection {

@@ -1,4 +1,3 @@
-import CPlatform
 import Net
 import Synchronization
 
@@ -53,7 +52,7 @@ final class TransferEvents {
     ) throws(NetError) {
         let transfer = Transfer(woken: woken, finished: finished)
         transfer.thread = try Thread(name: "snapshot-\(number)") { [mailbox] in
-            platform_thread_stand_back(Self.niceness)
+            Thread.standBack(by: Self.niceness)
             _ = mailbox.push(.finished(number, body()))
         }
         transfers[number] = transfer
