@@ -4,6 +4,8 @@ import Synchronization
 ///
 /// They spare the next snapshot a walk of the whole database, which reads a page of each block. They are only
 /// a hint: some are missing after a restart, after a snapshot that failed, and when there were too many.
+/// After `Environment.replace` some may be of the database before. Whoever uses them has to compare the
+/// result with the totals of the bucket.
 package final class RemovedRecords: Sendable {
     package struct Record: Sendable {
         package let key: [UInt8]
@@ -11,13 +13,13 @@ package final class RemovedRecords: Sendable {
         package let checksum: UInt32
     }
 
-    /// So many take 9 MiB.
+    /// So many take about 9 MiB.
     package static let countMax = 1 << 17
 
     private let records = Mutex<[Record]>([])
 
-    /// Returns the records in the order of their keys, and forgets them. A caller that holds all records of a
-    /// commit (`HeldRecords`) gets none that this commit still has.
+    /// Returns the records in the order of their keys, and forgets them. The caller should hold all records
+    /// of its commit (`HeldRecords`), so that it gets no removals of a later one.
     package func take() -> [Record] {
         let taken = records.withLock { exchange(&$0, with: []) }
         return taken.sorted { $0.key.lexicographicallyPrecedes($1.key) }
