@@ -1,9 +1,10 @@
-import Backend
 import Journal
 import MVCC
 import MemberCore
 import TestSupport
 import Testing
+
+@testable import Backend
 
 /// The loads are those of a cluster with 60,000 or 600,000 keys and 1000 Puts a second, a hundredth in size.
 @Suite struct `The cost of a snapshot` {
@@ -85,6 +86,30 @@ import Testing
         let summary = try rig.snapshot(of: store)
         #expect(rig.cost.isAppended)
         #expect(areKnown ? rig.cost.visitedCount < 400 : rig.cost.visitedCount > 3000)
+        #expect(try rig.records(in: summary.path) == store.records)
+    }
+
+    /// After a received snapshot, the noted removals may be of the database that it has replaced.
+    @Test(arguments: [true, false])
+    func `removals of another database change no snapshot`(areGoneAlready: Bool) throws {
+        let (store, other) = (try ChangingStore(), try ChangingStore())
+        let value = [UInt8](repeating: 97, count: 1000)
+        for each in [store, other] {
+            for key in Array(0..<3000) + stride(from: 0, to: 3000, by: 30) { each.put(key, value) }
+            if each === other || areGoneAlready {
+                try each.keyspace.compact(at: each.keyspace.currentRevision)
+            }
+            try each.flush()
+        }
+        let rig = try SnapshotRig(partSizes: Self.partSizes)
+        try rig.snapshot(of: store)
+        let foreign = other.keyspace.environment.removed.take()
+        #expect(foreign.count == 100)
+        store.keyspace.environment.removed.add(foreign)
+        store.put(0, value)
+        try store.flush()
+        let summary = try rig.snapshot(of: store)
+        #expect(rig.cost.isAppended)
         #expect(try rig.records(in: summary.path) == store.records)
     }
 
