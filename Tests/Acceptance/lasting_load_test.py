@@ -32,6 +32,7 @@ def test_database_and_wal_do_not_grow_with_time():
         assert sizes[-1] <= 1.15 * sizes[ROUNDS * 2 // 3 - 1]
         eventually(lambda: len(segments(member)) <= 2 and len(snapshots(member)) <= 2)
         eventually(lambda: Metrics(member)["etcd_disk_snapshot_backlog_bytes"] == 0)
+        assert Metrics(member)["etcd_disk_compaction_backlog_bytes"] == 0
         assert Metrics(member)["etcd_mvcc_db_open_read_transactions"] == 0
 
 

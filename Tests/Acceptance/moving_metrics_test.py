@@ -25,7 +25,7 @@ REASONS = {
     "etcd_debugging_store_.*": "etcd's version 2 store, which does not exist here",
     "etcd_server_heartbeat_send_failures_total": "the machine of the test may be quick enough",
     "etcd_server_slow_read_indexes_total": "answers to read rounds come in time",
-    "etcd_disk_snapshot_backlog_bytes|etcd_disk_writes_slowed_ratio": "the load is light: see lasting_load_test.py",
+    "etcd_disk_(.*_backlog_bytes|writes_slowed_ratio)": "the load is light: see lasting_load_test.py",
     "etcd_disk_broken_snapshots": "no snapshot is damaged: see own_files_test.py",
     "etcd_server_certificate_expiry_(days|seconds)": "the members have no certificates",
     "etcd_network_peer_received_failures_total": "no member sends what cannot be read",

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Journal
 
-/// A model of a member whose snapshots follow each other at once, under the real pacer. Sizes are in MiB.
+/// Models of a member whose background work never ends, under the real pacer. Sizes are in MiB.
 @Suite struct LastingLoadTests {
     private struct Outcome {
         /// The most that was written during one snapshot, in the second half of the run.
@@ -78,6 +78,24 @@ import Testing
 
     @Test func `during a whole snapshot the WAL grows by little more than half of the store`() {
         #expect(run(offered: 300, speed: 200, storeSize: 3000).walPeak < 1500 + 300)
+    }
+
+    /// Clients offer 60 a second for two minutes, beside a compaction that deletes `speed` a second.
+    @Test(arguments: [8, 30, 60])
+    func `writes are slowed to what a compaction can delete`(speed: Int) {
+        var (pacer, now, due, lastSecond) = (DiskPacer(), Duration.zero, Duration.zero, 0)
+        let lane = WriteThrottle.Lane(loop: 0, of: 1, isLarge: false)
+        for tick in 1...120_000 {
+            now += .milliseconds(1)
+            let size = now >= due ? (60 << 20) / 1000 : 0
+            if size > 0 {
+                due = now + pacer.pause(afterProposing: size, in: lane, unflushedBytes: 0, at: now)
+            }
+            pacer.compactionBacklog = max(0, pacer.compactionBacklog + size - (speed << 20) / 1000)
+            if tick > 119_000 { lastSecond += size }
+        }
+        #expect(abs(lastSecond >> 20 - speed) <= 1 && pacer.compactionBacklog < 448 << 20)
+        #expect((pacer.throttle.slowedShare(at: now) == 0) == (speed == 60))
     }
 
     @Test func `the backlog ends when no snapshot follows`() {

@@ -60,6 +60,8 @@ package struct DiskPacer: Sendable {
     private static let freeingStepsMax = 128
 
     package var snapshots = SnapshotBacklog()
+    /// The bytes by which compactions are behind the writes, as the last flush has reported them.
+    package var compactionBacklog = 0
     package var throttle = WriteThrottle()
     /// The bytes a second of the log in the last window.
     private var logRate = 0.0
@@ -158,7 +160,8 @@ package struct DiskPacer: Sendable {
     package mutating func pause(
         afterProposing bytes: Int, in lane: WriteThrottle.Lane, unflushedBytes: Int, at now: Duration
     ) -> Duration {
-        let behind = WriteThrottle.Backlog(unflushed: unflushedBytes, snapshots: snapshots.size(at: now))
+        let behind = WriteThrottle.Backlog(
+            unflushed: unflushedBytes, snapshots: snapshots.size(at: now), compactions: compactionBacklog)
         return throttle.pause(afterProposing: bytes, in: lane, behind, at: now)
     }
 

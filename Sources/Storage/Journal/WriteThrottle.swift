@@ -7,13 +7,10 @@ import Glibc
 /// a small write does not wait behind large ones. It reads no clock.
 package struct WriteThrottle: Sendable {
     /// What is behind, in bytes.
-    package struct Backlog: Sendable {
+    struct Backlog {
         var unflushed: Int
         var snapshots: Int
-
-        package init(unflushed: Int, snapshots: Int) {
-            (self.unflushed, self.snapshots) = (unflushed, snapshots)
-        }
+        var compactions: Int
     }
 
     /// The entries of one event loop that have a rate of their own.
@@ -46,24 +43,23 @@ package struct WriteThrottle: Sendable {
     ///     backlog                       limit begins          falls
     ///     database, for large entries   16 MiB:   64 MiB/s    with the square of the backlog
     ///     database, for small entries   32 MiB:  256 MiB/s    by half every 5 MiB
-    ///     snapshots                     128 MiB: 512 MiB/s    by half every 48 MiB
+    ///     snapshots or compactions      128 MiB: 512 MiB/s    by half every 48 MiB
     ///
     /// Without the first two, the transactions of the database grow until every sync of the WAL waits for
     /// them, and at 64 MiB the apply thread.
     static func rate(isLarge: Bool, _ backlog: Backlog) -> Double? {
         let mebibyte = Double(1 << 20)
-        let (unflushed, snapshots) = (
-            Double(backlog.unflushed) / mebibyte, Double(backlog.snapshots) / mebibyte
-        )
+        let unflushed = Double(backlog.unflushed) / mebibyte
+        let background = Double(max(backlog.snapshots, backlog.compactions)) / mebibyte
         var rate = Double.infinity
         if isLarge, unflushed >= 16 { rate = 64 * (16 / unflushed) * (16 / unflushed) }
         if !isLarge, unflushed >= 32 { rate = 256 * exp2((32 - unflushed) / 5) }
-        if snapshots >= 128 { rate = min(rate, 512 * exp2((128 - snapshots) / 48)) }
+        if background >= 128 { rate = min(rate, 512 * exp2((128 - background) / 48)) }
         return rate.isFinite ? max(rate * mebibyte, rateMin) : nil
     }
 
     /// How long the lane waits after it has proposed so many bytes.
-    package mutating func pause(
+    mutating func pause(
         afterProposing bytes: Int, in lane: Lane, _ backlog: Backlog, at now: Duration
     ) -> Duration {
         guard let rate = Self.rate(isLarge: lane.isLarge, backlog) else { return .zero }

@@ -18,6 +18,8 @@ package struct FlushReport: Sendable, Equatable {
     package var isFlushDue = false
     /// Whether a compaction has more to do, so that another flush should follow soon.
     package var hasMore = false
+    /// The bytes by which compactions are behind the writes after a flush; 0 when none is left.
+    package var compactionBacklog = 0
     /// Nanoseconds of the transaction that wrote; nil when there was nothing to write.
     package var writeTime: Int64? = nil
     /// Nanoseconds of the slice of compaction; nil when there was none.
@@ -45,6 +47,7 @@ package struct Flusher: ~Copyable {
     private var position: UInt64? = nil
     var compactions: [Compaction] = []
     var scan: CompactionScan? = nil
+    private var backlog = CompactionBacklog()
     /// The pages from which the next transaction may delete records. Each is written again, and a sync of the
     /// log waits meanwhile. A member asks the pacer of its disk for this number.
     package var compactionPagesMax = 32
@@ -85,10 +88,14 @@ package struct Flusher: ~Copyable {
         do throws(BackendError) {
             try lookForDeletions(&report)
             try keepPace(&report)
+            let isFree = scan.map { mayDelete($0.compaction) && !isHeldBack } ?? false
             try write(&report)
+            backlog.add(report, wasHeldBack: !isFree, isLate: compactions.count > 1)
         } catch {
             throw .backend(error)
         }
+        if compactions.isEmpty { backlog = CompactionBacklog() }
+        report.compactionBacklog = backlog.size
         report.position = position
         finish(&report)
         return report

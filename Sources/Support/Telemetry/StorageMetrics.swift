@@ -12,6 +12,7 @@ package struct DiskMetrics: Sendable {
     package let databaseBytesInUse: ComputedGauge
     package let openReadTransactions: ComputedGauge
     package let snapshotBacklog: ComputedGauge
+    package let compactionBacklog: ComputedGauge
     package let writesSlowed: ComputedGauge
 
     init(_ r: MetricsRegistry) {
@@ -46,6 +47,8 @@ package struct DiskMetrics: Sendable {
             "etcd_mvcc_db_open_read_transactions", "Read transactions that are open.")
         snapshotBacklog = r.computed(
             "etcd_disk_snapshot_backlog_bytes", "Bytes of the WAL by which snapshots are behind the writes.")
+        compactionBacklog = r.computed(
+            "etcd_disk_compaction_backlog_bytes", "Bytes by which compactions are behind the writes.")
         writesSlowed = r.computed(
             "etcd_disk_writes_slowed_ratio",
             "Share of about the last minute in which writes waited for the database or for snapshots.")

@@ -53,6 +53,7 @@ final class MemberFeed: Sendable {
         disk.databaseBytesInUse.compute { Double(sizes.current.inUse) }
         disk.openReadTransactions.compute { Double(keyspace.environment.openReads) }
         disk.snapshotBacklog.compute { Double(SharedPacer.system.withTime { $0.snapshots.size(at: $1) }) }
+        disk.compactionBacklog.compute { Double(SharedPacer.system.with { $0.compactionBacklog }) }
         disk.writesSlowed.compute { SharedPacer.system.withTime { $0.throttle.slowedShare(at: $1) } }
     }
 

@@ -134,7 +134,8 @@ struct FlushThread: ~Copyable {
         let report = writeWhenThereIsSpace()
         waitingSince = nil
         let pause = SharedPacer.system.withTime {
-            $0.flushed(records: report.records, compactedPages: report.compactedPages, at: $1)
+            $0.compactionBacklog = report.compactionBacklog
+            return $0.flushed(records: report.records, compactedPages: report.compactedPages, at: $1)
         }
         sliceDue = max(sliceDue, MonotonicTime.now() + pause)
         isCompacting = report.hasMore
