@@ -5,7 +5,7 @@ import Testing
 @testable import MVCC
 
 /// A flush deletes ten records here, because it is too small for the compaction to keep pace with it.
-@Suite struct CompactionBacklogTests: ~Copyable {
+@Suite final class CompactionBacklogTests {
     private let scratch = Scratch()
     private let keyspace: Keyspace
     private var flusher: Flusher
@@ -21,7 +21,7 @@ import Testing
     }
 
     /// The backlog in records.
-    private mutating func backlog(afterWriting count: Int) throws -> Int {
+    private func backlog(afterWriting count: Int) throws -> Int {
         for _ in 0..<count { keyspace.put(bytes("k"), [UInt8](repeating: 7, count: 1000)) }
         keyspace.enqueueFlush([], position: 1)
         let report = try flusher.flush()
@@ -29,25 +29,25 @@ import Testing
         return (report.compactionBacklog + size / 2) / size
     }
 
-    @Test mutating func `it is what was written beyond what was deleted`() throws {
+    @Test func `it is what was written beyond what was deleted`() throws {
         #expect(
             try [10, 30, 30, 10, 0, 5, 0, 0, 0].map { try backlog(afterWriting: $0) }
                 == [0, 20, 40, 40, 30, 25, 15, 5, 0])
     }
 
-    @Test mutating func `deletions count half while a later compaction waits`() throws {
+    @Test func `deletions count half while a later compaction waits`() throws {
         try keyspace.compact(at: keyspace.currentRevision)
         #expect(try [10, 10, 5].map { try backlog(afterWriting: $0) } == [5, 10, 10])
     }
 
-    @Test mutating func `writes do not count while a walk holds the compaction back`() throws {
+    @Test func `writes do not count while a walk holds the compaction back`() throws {
         #expect(try backlog(afterWriting: 30) == 20)
         let held = HeldRecords(of: keyspace.environment)
         defer { withExtendedLifetime(held) {} }
         #expect(try [30, 30].map { try backlog(afterWriting: $0) } == [20, 20])
     }
 
-    @Test mutating func `it ends with the last compaction`() throws {
+    @Test func `it ends with the last compaction`() throws {
         #expect(try (0..<20).map { _ in try backlog(afterWriting: 30) }.suffix(2) == [380, 0])
     }
 }
