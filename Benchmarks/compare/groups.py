@@ -39,6 +39,7 @@ GROUPS = {
     "catch-up": ("Three members, of which one was down.", clusters_of_three.catching_up),
     "distant": ("A member that catches up by a snapshot from far away.", distant.by_snapshot),
     "lasting": ("Puts at a fixed rate on one member, for 18 periods of compaction or more.", lasting.paced),
+    "lasting-million": ("60,000 Puts a second on a million keys, for 13 minutes", lasting.on_a_million_keys),
     "lasting-full": ("Puts as fast as they go for ten minutes, with compactions and a watcher.", lasting.saturated),
     "away": ("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
     "replaced": ("A follower that is replaced by an empty one, under the same load.", returning.replaced),

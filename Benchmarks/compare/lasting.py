@@ -186,12 +186,18 @@ def compare(options: Options, sheet: Sheet, load: Load, seconds: int, rate: Targ
     add(": database ÷ in use", "", lambda each: each.largest("database") / each.largest("in use"), ours_at_most(1.3))
 
 
+def for_periods(options: Options, sheet: Sheet, whole: Load, periods: int) -> None:
+    """The file of the snapshots grows and is then begun anew, which each of the last two thirds has to see."""
+    compare(options, sheet, whole.scaled(options), max(4, options.seconds(periods * whole.period)))
+
+
 def paced(options: Options, sheet: Sheet) -> None:
-    # The file of the snapshots grows and is then begun anew, which each of the last two thirds has to see.
-    for whole, periods in ((Load(2_500, 10_000, 20_000, 10), 18), (Load(40_000, 485, 100_000, 15), 18),
-                           (Load(60_000, 485, 1_000_000, 20), 39), (Load(250, 100_000, 2_000, 10), 18)):
-        load = whole.scaled(options)
-        compare(options, sheet, load, max(4, options.seconds(periods * whole.period)))
+    for load in (Load(2_500, 10_000, 20_000, 10), Load(40_000, 485, 100_000, 15), Load(250, 100_000, 2_000, 10)):
+        for_periods(options, sheet, load, 18)
+
+
+def on_a_million_keys(options: Options, sheet: Sheet) -> None:
+    for_periods(options, sheet, Load(60_000, 485, 1_000_000, 20), 39)
 
 
 def saturated(options: Options, sheet: Sheet) -> None:
