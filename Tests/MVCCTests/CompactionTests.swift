@@ -192,22 +192,25 @@ import Testing
         #expect(try write().deleted == deleted)
     }
 
-    @Test func `it keeps pace also when it is slow and the apply thread will have to wait`() throws {
+    @Test(arguments: [(47, 1000, 94), (49, 1, 98), (49, 1000, 4)])
+    func `a slow one lets the flush begin before the apply thread has to wait`(
+        mebibytes: Int, milliseconds: Int, deleted: Int
+    ) throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
         let keyspace = try Keyspace(in: scratch)
         let readings = Counter()
         var flusher = Flusher(keyspace, compactionBatch: 2) {
             readings.add()
-            return Int64(readings.value) * 500_000_000
+            return Int64(readings.value * milliseconds) * 500_000
         }
         for _ in 0..<200 { keyspace.put("k", "small") }
         try keyspace.compact(at: keyspace.currentRevision)
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
-        for _ in 0..<60 { keyspace.put(bytes("large"), [UInt8](repeating: 7, count: 1 << 20)) }
+        for _ in 0..<mebibytes { keyspace.put(bytes("large"), [UInt8](repeating: 7, count: 1 << 20)) }
         keyspace.enqueueFlush([], position: 2)
-        #expect(try flusher.flush().deleted == 120)
+        #expect(try flusher.flush().deleted == deleted)
     }
 
     @Test func `it makes up for the time in which a snapshot has held it back`() throws {

@@ -99,7 +99,8 @@ extension Flusher {
     /// Under heavy load, finds two records for each that the next transaction writes, whatever the pauses
     /// between slices are. It finds up to six if it was held back, or if a later compaction waits already. So
     /// a compaction takes about half of the time in which its records were written. One that cannot makes the
-    /// flushes longer, or gets a `CompactionBacklog`. Both slow the writes down.
+    /// flushes longer or gets a `CompactionBacklog`, and both slow the writes down. It stops before the apply
+    /// thread has to wait for long: a search on the disk can take ten seconds, and cost a leader its office.
     ///
     /// Records that have piled up only once do not count, because they would make one large transaction.
     mutating func keepPace(_ report: inout FlushReport) throws(BackendError) {
@@ -110,11 +111,15 @@ extension Flusher {
             return
         }
         let wanted = compactions.count > 1 ? 6 * records : min(max(2 * records, arrears), 6 * records)
+        let began = clock()
         while scan?.isAtEnd == false, let found = scan?.doomed.count, found < wanted,
             let pages = scan?.pages.count, pages < Limits.compactionPagesMax, !isHeldBack
         {
             let count = min(compactionBatch, wanted - found)
             try slice(of: count, pagesMax: Limits.compactionPagesMax, since: clock(), &report)
+            if clock() - began >= Limits.slowSearch, keyspace.unflushedBytes >= Limits.nearlyFullBytes {
+                break
+            }
         }
     }
 

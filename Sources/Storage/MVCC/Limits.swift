@@ -6,6 +6,9 @@ enum Limits {
     static let flushDueBytes = 8 << 20
     /// Unflushed bytes from which `Keyspace.isOverfull`: the apply thread waits.
     static let unflushedBytesMax = 64 << 20
+    /// Unflushed bytes from which a flush waits for a compaction to look only for `slowSearch` nanoseconds.
+    static let nearlyFullBytes = 48 << 20
+    static let slowSearch: Int64 = 200_000_000
     /// Records of a compaction that are sorted at a time: some 2 ms of the flush thread.
     static let compactionRunMax = 1 << 15
     /// Found records from which a compaction waits for a flush: those of 100 ms at the pace of etcd.
