@@ -114,7 +114,7 @@ import Testing
         #expect(members[1].snapshots.isEmpty && members[1].directory.names.isEmpty)
     }
 
-    @Test func `a newer snapshot for the same member ends the older`() throws {
+    @Test func `a newer snapshot for the same member ends the older, which is not reported`() throws {
         let village = try Village()
         let members = try village.settleAll(2) { $0.snapshotBytesPerSecond = 1 << 20 }
         try #require(village.runUntilConnected())
@@ -123,8 +123,8 @@ import Testing
         members[0].transport.sendSnapshot(snapshotMessage(older), path: older.path)
         #expect(village.run { members[1].metrics.snapshotsReceived.inFlight.with("1").value == 1 })
         members[0].transport.sendSnapshot(snapshotMessage(newer), path: newer.path)
-        #expect(village.run { members[0].sent.count == 2 })
-        #expect(members[0].sent.map(\.hasArrived) == [false, true])
+        #expect(village.run { !members[0].sent.isEmpty })
+        #expect(members[0].sent.map(\.hasArrived) == [true])
         #expect(members[1].snapshots.map(\.message) == [snapshotMessage(newer)])
         #expect(village.run { members[1].directory.names.count == 2 })
     }

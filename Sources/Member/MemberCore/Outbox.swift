@@ -35,7 +35,7 @@ package enum Letter: Sendable {
     /// Messages for other members, none of them a snapshot. They may be lost.
     case messages([Message])
     /// A snapshot message and the file that holds its state. However the transfer ends, the driver answers
-    /// with the event `snapshotSent` and with `SnapshotInput.sent`.
+    /// with the event `snapshotSent` and with `SnapshotInput.sent`, unless a later one has superseded it.
     case snapshotMessage(Message, path: String)
     case membershipChanged
 

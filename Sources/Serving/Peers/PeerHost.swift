@@ -16,8 +16,8 @@ package protocol PeerHost: AnyObject {
     func received(snapshot message: Message, at path: String)
     /// A message to this member was dropped, or its last stream was lost.
     func unreachable(_ id: MemberID)
-    /// A `PeerTransport.sendSnapshot` has ended. There is exactly one such call for each, in any order, and
-    /// never from within `sendSnapshot`.
+    /// A `PeerTransport.sendSnapshot` has ended. There is one such call for each that no later one for the
+    /// same member has superseded. It never comes from within `sendSnapshot`.
     func snapshotSent(to id: MemberID, hasArrived: Bool)
     /// `id` said (403 to a message, 410 to a stream) that this member was removed from the cluster for good.
     /// It is called once for each member that says so. This member has to stop.

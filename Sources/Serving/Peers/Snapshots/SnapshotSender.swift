@@ -28,7 +28,7 @@ final class SnapshotSender {
 
     /// Sends the file at `path` to a URL of `peer`, the member `id` when it is known.
     func send(_ message: Message, path: String, to id: MemberID, _ peer: Peer?) {
-        for upload in uploads.values where upload.id == id { upload.fail("superseded by a newer snapshot") }
+        for upload in uploads.values where upload.id == id { upload.supersede() }
         let count = uploads.count
         let upload = SnapshotUpload(id, path: path, context, events) { [weak self] upload, failure in
             self?.ended(upload, failure)
@@ -65,6 +65,8 @@ final class SnapshotSender {
             metrics.duration.with(id.hex).observe(upload.seconds)
             context.logger.info("snapshot sent", metadata: ["to": "\(id.hex)"])
         }
+        // Raft would take the report for the newer transfer, and would supersede that one in turn, for ever.
+        if upload.isSuperseded { return }
         // Never from within `sendSnapshot`.
         context.loop.schedule(after: .zero) { [context] in
             context.host?.snapshotSent(to: id, hasArrived: failure == nil)
@@ -83,6 +85,7 @@ final class SnapshotUpload: HTTPExchange {
     let id: MemberID
     let path: String
     let number: UInt64
+    private(set) var isSuperseded = false
     private let context: PeerContext
     private let events: TransferEvents
     private let start: MonotonicTime
@@ -117,6 +120,11 @@ final class SnapshotUpload: HTTPExchange {
     }
 
     var seconds: Double { Double((context.loop.now - start).saturatedNanoseconds) / 1e9 }
+
+    func supersede() {
+        isSuperseded = true
+        fail("superseded by a newer snapshot")
+    }
 
     func begin(_ message: Message, _ url: PeerURL) {
         whenIdentified = { [weak self] form in
