@@ -3,6 +3,7 @@
 import os
 import random
 
+import grpc
 import pytest
 
 from clusters import Cluster
@@ -15,6 +16,7 @@ from servers import OURS, REAL, eventually
 EITHER = pytest.mark.parametrize("program", [OURS, REAL], ids=["ours", "etcd"])
 FEW_IN_MEMORY = "--snapshot-catchup-entries=10"
 FROM_THE_WAL = "a member catches up from the WAL"
+SUPERSEDED = "superseded by a newer snapshot"
 
 
 def put_at_once(member, count):
@@ -75,6 +77,29 @@ def test_one_snapshot_is_enough_however_much_is_written_while_it_is_on_its_way(p
         eventually(lambda: len(segments(leader)) == 1)
         assert_caught_up(cluster, member)
         assert len(leader.logged("snapshot sent")) == 1
+
+
+def test_a_leader_that_is_elected_again_during_a_snapshot_begins_it_anew_only_once():
+    with RelayedCluster("--snapshot-count=20", "--strict-reconfig-check=false", FEW_IN_MEMORY, size=2) as cluster:
+        leader, follower = cluster.leader(), cluster.followers()[0]
+        client = leader.client()
+        for number in range(30):
+            client.kv("Put", message("PutRequest")(key=b"%d" % number, value=random.randbytes(400_000)))
+        put_at_once(leader, 1100)
+        member = join(cluster, "m3", OURS, fault="delay")
+        eventually(lambda: member.relay.faults)
+        follower.kill()
+        # The follower misses this entry, so only the same leader can be elected.
+        with pytest.raises(grpc.RpcError):
+            client.channel.unary_unary("/etcdserverpb.KV/Put")(message("PutRequest")(key=b"k").SerializeToString(), 0.3)
+        leader.logged("lost leader")
+        follower.start()
+        leader.logged(SUPERSEDED)
+        faults = member.relay.faults
+        eventually(lambda: member.relay.faults > faults + 10)
+        member.relay.fault = None
+        assert_caught_up(cluster, member)
+        assert len(leader.logged(SUPERSEDED)) == 1
 
 
 @pytest.mark.release
