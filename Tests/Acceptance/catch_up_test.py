@@ -79,6 +79,7 @@ def test_one_snapshot_is_enough_however_much_is_written_while_it_is_on_its_way(p
         assert len(leader.logged("snapshot sent")) == 1
 
 
+@pytest.mark.release
 def test_a_leader_that_is_elected_again_during_a_snapshot_begins_it_anew_only_once():
     with RelayedCluster("--snapshot-count=20", "--strict-reconfig-check=false", FEW_IN_MEMORY, size=2) as cluster:
         leader, follower = cluster.leader(), cluster.followers()[0]
