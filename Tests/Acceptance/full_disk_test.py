@@ -31,8 +31,12 @@ def on_small_disk(folder, megabytes, *flags, binary=OURS):
 
 
 def leave_free(server, megabytes):
-    size = shutil.disk_usage(server.data).used + int(megabytes * MB)
-    subprocess.run(["mount", "-o", f"remount,size={size}", server.data], check=True)
+    def resize():
+        size = shutil.disk_usage(server.data).used + int(megabytes * MB)
+        return subprocess.run(["mount", "-o", f"remount,size={size}", server.data], check=False).returncode == 0
+
+    # The kernel refuses a size that a running server has exceeded meanwhile.
+    eventually(resize)
 
 
 def assert_serves(server, count):
