@@ -1,8 +1,8 @@
 /// Measures how far compactions are behind the writes.
 ///
 /// The database stays level while a compaction deletes as many records as are written. The backlog is what
-/// was written beyond that. It goes by numbers of records, as `Flusher.keepPace` does, so it grows only if
-/// the machine cannot keep that pace.
+/// was written beyond that. It goes by numbers of records, as `Flusher.keepPace` does, and grows when that
+/// stops at its limit of pages or of time.
 struct CompactionBacklog {
     private var records = 0
     /// The bytes of those records.
