@@ -158,6 +158,18 @@ def test_the_advice_of_doctor_mends_a_cluster_in_which_ours_is_the_minority():
         assert advice(ours) == {} and run(ours, "get", "odd").split() == ["odd"]
 
 
+def test_no_voter_enters_as_a_learner_beside_an_etcd_that_has_not_dialled_yet():
+    with mixed(REAL, *QUICK, size=2) as cluster:
+        ours = cluster.members[0]
+        ours.stop()
+        # It reaches etcd, but etcd does not find it at its advertised URL.
+        elsewhere, newcomer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
+        ours.flags.append(f"--listen-peer-urls={elsewhere}")
+        ours.start().etcdctl("member", "add", "voter", f"--peer-urls={newcomer}")
+        # On a slow machine the link is 5 s old by now, and a voter is rightly added.
+        assert not any(each.get("isLearner") for each in json.loads(run(ours, "member", "list", "-w=json"))["members"])
+
+
 @BOTH
 def test_learners_leases_alarms_and_tokens_work_whichever_kind_leads(real):
     with mixed(real, *QUICK, "--experimental-corrupt-check-time=300ms", size=2) as cluster:

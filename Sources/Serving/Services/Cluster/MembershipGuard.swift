@@ -70,7 +70,9 @@ package struct MembershipGuard {
             // etcd refuses a second learner when it applies the entry, and ends when that member starts.
             let isSecond = peers.hasEtcd && members.contains(where: \.isLearner)
             // A leader of etcd would never promote it. etcd itself refuses such a voter.
-            if added.becomesVoter, isSecond || peers.meetsEtcd { return .refuse(.unhealthyCluster) }
+            if added.becomesVoter, isSecond || peers.mayMeetEtcd(among: active.keys) {
+                return .refuse(.unhealthyCluster)
+            }
             if let obstacle = peers.obstacle(to: .init(.learner)) { return .refuse(.besideEtcd(obstacle)) }
             return isSecond ? .refuse(GRPCStatus(.tooManyLearners)) : verdict
         case .remove(let id):

@@ -49,6 +49,12 @@ package struct Compatibility: Sendable {
     /// Whether a member that runs etcd is connected.
     package var meetsEtcd: Bool { !releases.isEmpty }
 
+    /// Whether one of these members, which are known to run, may be an etcd. A member is heard before it has
+    /// dialled this one, and only that tells its program.
+    package func mayMeetEtcd(among running: some Sequence<MemberID>) -> Bool {
+        meetsEtcd || hasEtcd && running.contains { programsByID[$0] == .some(nil) }
+    }
+
     /// Whether requests have to pass the `ProposalScreen`. Before 3.4 they always do, because entries are
     /// then applied by some of etcd's rules.
     package var screensProposals: Bool {
