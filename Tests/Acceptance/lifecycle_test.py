@@ -88,6 +88,19 @@ def test_a_socket_file_goes_with_the_member_and_is_made_again(tmp_path):
             assert not path.exists()
 
 
+def test_a_socket_file_goes_although_a_client_never_hangs_up(tmp_path):
+    path = tmp_path / "client"
+    with Server(OURS) as server, socket.socket(socket.AF_UNIX) as client:
+        server.flags = [f"--listen-client-urls=http://{server.endpoint},unix://{path}"]
+        server.start()
+        client.connect(str(path))
+        empty_settings = bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
+        client.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + empty_settings)
+        assert client.recv(100)
+        server.stop()
+        assert not path.exists()
+
+
 @pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
 def test_old_revisions_are_compacted_by_themselves(binary):
     with Server(binary, "--auto-compaction-mode=periodic", "--auto-compaction-retention=1s") as server:

@@ -52,7 +52,7 @@ private final class Ear: ByteMachine {
         try connection.attach(ear)
         var peer = platform_address()
         let other = Descriptor(
-            owning: try checked("accept", unsafe platform_accept(socket.descriptor.number, &peer)))
+            owning: try checked("accept", unsafe platform_accept(socket.number, &peer)))
         _ = unsafe try ([1, 2, 3] as [UInt8]).withUnsafeBytes { unsafe try other.write($0) }
         #expect(run { ear.heard == [1, 2, 3] })
         #expect(budget.count == 1)
@@ -138,7 +138,7 @@ private final class Ear: ByteMachine {
         connection.pauseReading()
         var peer = platform_address()
         let other = Descriptor(
-            owning: try checked("accept", unsafe platform_accept(socket.descriptor.number, &peer)))
+            owning: try checked("accept", unsafe platform_accept(socket.number, &peer)))
         _ = unsafe try ([1, 2] as [UInt8]).withUnsafeBytes { unsafe try other.write($0) }
         var passes = 0
         #expect(

@@ -22,6 +22,18 @@ import Testing
         #expect(access(path, F_OK) != 0)
     }
 
+    @Test func `a closed socket frees its address at once, and leaves the next one alone`() throws {
+        let scratch = Scratch()
+        let path = scratch.path + "/socket"
+        let first = try ListeningSocket(.unix(path: path))
+        first.close()
+        #expect(access(path, F_OK) != 0)
+        let next = try ListeningSocket(.unix(path: path))
+        first.close()
+        #expect(access(path, F_OK) == 0)
+        withExtendedLifetime(next) {}
+    }
+
     @Test func `a file that is no socket stays`() throws {
         let scratch = Scratch()
         let path = scratch.path + "/file"

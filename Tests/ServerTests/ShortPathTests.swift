@@ -41,7 +41,7 @@ private final class Loopless {
         ids = member.links.boot.ids(loop: 0)
         bell = member.links.switchboard.loopBells[0]
         let budget = try #require(ConnectionBudget.ofDescriptorLimit())
-        try member.start(booted, peerSockets: [], budget: budget) {}
+        try member.start(booted, budget: budget) {}
         while !member.links.status.allowsLocalReads { bell.wait(timeout: .milliseconds(5)) }
         // The supervisor publishes the member, then the cluster's version: until then the replica and the
         // apply thread are at work.

@@ -117,10 +117,10 @@ package enum Daemon {
         let member = try Member(
             configuration: configuration, directory: directory, booted: booted,
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
-            security: security, proof: booter.recovery.proof, rootPassword: rootPassword)
-        try member.startLoops(sockets: sockets, budget: budget)
+            sockets: sockets, security: security, proof: booter.recovery.proof, rootPassword: rootPassword)
+        try member.startLoops(budget: budget)
         try member.directoryWatch.start(for: member)
-        try member.start(booted, peerSockets: sockets.peer, budget: budget, healing: healing) {
+        try member.start(booted, budget: budget, healing: healing) {
             member.ending.serves()
             member.progress.published()
             logger.info("ready to serve client requests")

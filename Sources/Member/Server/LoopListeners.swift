@@ -29,6 +29,9 @@ struct Sockets: Sendable {
     static let addressAdvice =
         "Use an address of this machine, or 0.0.0.0 for all; a public address belongs in the advertised URLs"
 
+    /// For a member that listens nowhere.
+    init() {}
+
     /// Binds the sockets for all URLs of the configuration.
     init(_ listeners: ServerConfiguration.Listeners) throws(BootError) {
         peer = try Self.bind(listeners.peerURLs, listeners, "listen-peer-urls")

@@ -24,21 +24,21 @@ package final class Listener: ReadinessHandler {
         self.socket = socket
         self.budget = budget
         self.accepted = accepted
-        registration = try loop.register(listener: self, socket.descriptor.number)
+        registration = try loop.register(listener: self, socket.number)
     }
 
-    /// Stops to accept. The socket stays open until no loop uses it.
+    /// Stops to accept. The socket stays open for the other loops.
     package func close() {
         if let pause { loop.cancel(pause) }
         pause = nil
-        if let registration { loop.deregister(registration, socket.descriptor.number) }
+        if let registration { loop.deregister(registration, socket.number) }
         registration = nil
     }
 
     func ready(_ events: Readiness) {
         guard budget.take() else { return rest() }
         var peer = platform_address()
-        let result = unsafe platform_accept(socket.descriptor.number, &peer)
+        let result = unsafe platform_accept(socket.number, &peer)
         if result >= 0 {
             accepted(Descriptor(owning: result), SocketAddress(peer))
             return queueAgain()
@@ -56,13 +56,13 @@ package final class Listener: ReadinessHandler {
     /// come to a quiet member, and have all their work later.
     private func queueAgain() {
         guard let registration = registration.take() else { return }
-        loop.deregister(registration, socket.descriptor.number)
+        loop.deregister(registration, socket.number)
         resume()
     }
 
     private func rest() {
         guard let registration else { return }
-        loop.deregister(registration, socket.descriptor.number)
+        loop.deregister(registration, socket.number)
         self.registration = nil
         pause = loop.schedule(after: NetLimits.acceptPause) { [unowned self] in resume() }
     }
@@ -70,7 +70,7 @@ package final class Listener: ReadinessHandler {
     private func resume() {
         pause = nil
         do throws(NetError) {
-            registration = try loop.register(listener: self, socket.descriptor.number)
+            registration = try loop.register(listener: self, socket.number)
         } catch {
             // epoll has no memory for one entry. The listener tries again later, when there may be more.
             pause = loop.schedule(after: NetLimits.acceptPause) { [unowned self] in resume() }

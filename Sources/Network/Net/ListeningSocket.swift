@@ -13,7 +13,9 @@ package enum ListenAddress: Hashable, Sendable {
 
 /// A bound, listening socket; several event loops may accept from it.
 package final class ListeningSocket: Sendable {
-    let descriptor: Descriptor
+    /// The number of the descriptor. It is valid until `close`.
+    let number: Int32
+    private let descriptor: Mutex<Descriptor?>
     /// The port, which the kernel has chosen if 0 was asked for; 0 for a unix socket.
     package let port: UInt16
     /// The file of a unix socket. It is removed when the socket is closed, as Go does.
@@ -32,12 +34,23 @@ package final class ListeningSocket: Sendable {
             result = unsafe platform_listen_unix(path, backlog, &failure)
         }
         guard result >= 0 else { throw unsafe Self.error(result, failure, address) }
-        descriptor = Descriptor(owning: result)
+        number = result
+        descriptor = Mutex(Descriptor(owning: result))
         port = SocketAddress(localOf: result)?.address.port ?? 0
         if case .unix(let path) = address { self.path = path } else { path = nil }
     }
 
-    deinit { if let path { unsafe platform_remove_file(path) } }
+    deinit { close() }
+
+    /// Frees the address now, whoever still refers to the socket. No loop may accept from it any more. A
+    /// second call does nothing, because the file may be that of another process by then.
+    package func close() {
+        descriptor.withLock { descriptor in
+            if descriptor == nil { return }
+            if let path { unsafe platform_remove_file(path) }
+            descriptor = nil
+        }
+    }
 
     private static func error(
         _ result: Int32, _ failure: platform_listen_failure, _ address: ListenAddress

@@ -31,6 +31,7 @@ final class Member: Sendable {
     private let configuration: ServerConfiguration
     private let directory: DataDirectory
     private let loopCount: Int
+    private let sockets: Sockets
     private let security: MemberSecurity
     private let tokenKeys: TokenKeys?
     private let endOfRenewal: Renewal.StopSignal
@@ -43,11 +44,12 @@ final class Member: Sendable {
     /// Takes over the state that `Booter` has read. Starts no thread but those of the archive.
     init(
         configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, loopCount: Int,
-        log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics,
+        log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics, sockets: Sockets = Sockets(),
         security: MemberSecurity = MemberSecurity(), proof: BootstrapProof? = nil,
         rootPassword: RootPassword? = nil
     ) throws {
         self.configuration = configuration
+        self.sockets = sockets
         self.security = security
         self.proof = proof
         self.rootPassword = rootPassword
@@ -88,7 +90,7 @@ final class Member: Sendable {
     private var localID: MemberID { store.membership.localID }
 
     /// Starts the event loops, which serve metrics at once, and clients once they are told `.serve`.
-    func startLoops(sockets: Sockets, budget: ConnectionBudget) throws(NetError) {
+    func startLoops(budget: ConnectionBudget) throws(NetError) {
         let feed = MemberFeed(configuration: configuration, store: store, links: links, telemetry: telemetry)
         telemetry.registry.beforeText { [progress] in
             feed.update()
@@ -105,14 +107,13 @@ final class Member: Sendable {
     /// Starts every thread but the event loops. `published` is called, on a thread of its own, when the
     /// member may serve clients.
     ///
-    /// `peerSockets` are bound already. `budget` limits all connections together.
+    /// `budget` limits all connections together.
     func start(
-        _ booted: consuming Boot, peerSockets: [Sockets.Port], budget: ConnectionBudget,
-        healing: Healing? = nil, published: @escaping @Sendable () -> Void
+        _ booted: consuming Boot, budget: ConnectionBudget, healing: Healing? = nil,
+        published: @escaping @Sendable () -> Void
     ) throws {
         let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
-        try startPeers(
-            supervision(healing, published), sockets: peerSockets, founders: founders, budget: budget)
+        try startPeers(supervision(healing, published), founders: founders, budget: budget)
         let settings = settings(lastSnapshot: booted.lastSnapshot)
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
@@ -228,15 +229,14 @@ final class Member: Sendable {
 
     /// Starts the thread that serves the peer port, and drives the supervisor.
     private func startPeers(
-        _ supervision: SupervisorDriver.Start, sockets: [Sockets.Port], founders: [PeerAddress],
-        budget: ConnectionBudget
+        _ supervision: SupervisorDriver.Start, founders: [PeerAddress], budget: ConnectionBudget
     ) throws {
         try threads.start("peers") { [self] in
             do {
                 try PeersThread(
                     configuration: configuration, telemetry: telemetry, security: security,
                     supervision: supervision, snapshots: directory.snapshots, store: store, links: links,
-                    ending: ending, sockets: sockets, founders: founders, budget: budget
+                    ending: ending, sockets: sockets.peer, founders: founders, budget: budget
                 ).run()
             } catch {
                 telemetry.fatal("the peer port cannot be served: \(error)")
@@ -340,6 +340,8 @@ final class Member: Sendable {
         handLeadershipOn()
         links.switchboard.tellLoops(.drain)
         for index in 0..<loopCount { threads.join("loop-\(index)") }
+        // A connection that has outlasted its loop still refers to the sockets, so they are closed here.
+        for port in sockets.client + sockets.web + sockets.metrics { port.socket.close() }
         telemetry.tracer?.stop()
         links.switchboard.deliver(.stop, to: links.switchboard.replica)
         links.switchboard.deliver(.stop, to: links.switchboard.maintenance)
@@ -352,6 +354,7 @@ final class Member: Sendable {
         }
         links.switchboard.deliver(.stop, to: links.switchboard.peers)
         threads.join("peers")
+        for port in sockets.peer { port.socket.close() }
         threads.join("ready")
         links.switchboard.deliver(.stop, to: links.switchboard.catchUp)
         threads.join("catch-up")
