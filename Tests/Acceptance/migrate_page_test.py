@@ -165,6 +165,7 @@ def test_debians_etcd_is_taken_over_with_files_of_root_and_may_be_purged(tmp_pat
         check("etcd1", "localhost:2379", is_ours=True)]))
 
 
+@pytest.mark.release
 def test_a_cluster_of_debians_etcd_comes_over_and_goes_back(tmp_path, packages):
     machines, endpoint = "etcd1 etcd2 etcd3", "10.0.0.1$(hostname | tr -dc 0-9):2379"
     run(tmp_path, packages, "".join([
@@ -175,6 +176,7 @@ def test_a_cluster_of_debians_etcd_comes_over_and_goes_back(tmp_path, packages):
         section("Go back to etcd", machines), check(machines, endpoint, is_ours=False)]))
 
 
+@pytest.mark.release
 def test_a_cluster_comes_over_at_once_and_goes_back_through_a_backup(tmp_path, packages):
     machines, endpoint = "etcd1 etcd2 etcd3", "10.0.0.1$(hostname | tr -dc 0-9):2379"
     run(tmp_path, packages, "".join([
