@@ -165,8 +165,9 @@ def test_no_voter_enters_as_a_learner_beside_an_etcd_that_has_not_dialled_yet():
         # It reaches etcd, but etcd does not find it at its advertised URL.
         elsewhere, newcomer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
         ours.flags.append(f"--listen-peer-urls={elsewhere}")
-        ours.start().etcdctl("member", "add", "voter", f"--peer-urls={newcomer}")
+        status, _, error = ours.start().etcdctl("member", "add", "voter", f"--peer-urls={newcomer}")
         # On a slow machine the link is 5 s old by now, and a voter is rightly added.
+        assert status == 0 or "unhealthy cluster" in error
         assert not any(each.get("isLearner") for each in json.loads(run(ours, "member", "list", "-w=json"))["members"])
 
 
