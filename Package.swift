@@ -20,8 +20,8 @@ let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-col
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
-/// A module of the house; `dependencies` is its row of the import table in tools/tidy. Every one may check
-/// its invariants.
+/// A module of the house; `dependencies` is all that tools/tidy lets it import. Every one may check its
+/// invariants.
 func module(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .target(
         name: name, dependencies: ["Invariants"] + dependencies, exclude: ["README.md"], swiftSettings: strict
@@ -58,8 +58,39 @@ let package = Package(
         // The load generator's latencies; it brings swift-numerics, neither needs Foundation.
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
     ],
+    // The example, the micro benchmarks (Benchmarks/README.md), and what tests share.
     targets: [
-        // C libraries, and the few C lines of our own.
+        .executableTarget(
+            name: "getting-started", dependencies: ["EtcdClient"], path: "Examples/GettingStarted",
+            swiftSettings: common),
+        .target(
+            name: "Workloads",
+            dependencies: [
+                "Services", "Store", "MVCC", "Backend", "Journal", "HTTP", "Net", "Raft", "EtcdAPI", "Wire",
+                "CPlatform", protobuf,
+            ],
+            path: "Benchmarks/Workloads", swiftSettings: strict),
+        .target(name: "CAllocations", path: "Benchmarks/CAllocations"),
+        .executableTarget(
+            name: "allocations", dependencies: ["Workloads", "CAllocations", arguments],
+            path: "Benchmarks/Allocations", swiftSettings: strict),
+        .target(
+            name: "TestSupport", dependencies: ["Net", "Raft", logging], path: "Tests/TestSupport",
+            swiftSettings: common),
+    ],
+    swiftLanguageModes: [.v6]
+)
+
+/// Adds the modules of Sources/FOLDER and their tests in Tests/FOLDER. A module imports only from its own
+/// subject and from those before it; tools/tidy checks that.
+@MainActor func subject(_ folder: String, _ targets: [Target]) {
+    for target in targets { target.path = "\(target.isTest ? "Tests" : "Sources")/\(folder)/\(target.name)" }
+    package.targets += targets
+}
+
+subject(
+    "C",
+    [
         .systemLibrary(name: "CLMDB", providers: [.apt(["liblmdb-dev"])]),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CDeflate", providers: [.apt(["libdeflate-dev"])]),
@@ -69,7 +100,22 @@ let package = Package(
         .target(name: "CPlatform", linkerSettings: [.linkedLibrary("resolv")]),
         .target(name: "COpenSSLStart", linkerSettings: [.linkedLibrary("crypto")]),
         .target(name: "CAllocator", linkerSettings: [.linkedLibrary("jemalloc")]),
+        // nghttp2 is the tests' judge of what we write.
+        .systemLibrary(name: "CNgHTTP2", providers: [.apt(["libnghttp2-dev"])]),
+    ])
 
+subject(
+    "Plugins",
+    [
+        // Puts the files of the console into the program.
+        .plugin(name: "PagesPlugin", capability: .buildTool()),
+        // For `etcd --version`.
+        .plugin(name: "CommitPlugin", capability: .buildTool()),
+    ])
+
+subject(
+    "Support",
+    [
         .target(name: "Invariants", exclude: ["README.md"], swiftSettings: strict),
         module("Wire", []),
         // Generated code reads its `nonisolated(unsafe)` default instances without the word `unsafe`.
@@ -77,34 +123,82 @@ let package = Package(
             name: "EtcdAPI", dependencies: ["Wire", protobuf], exclude: ["Protos", "README.md"],
             swiftSettings: common),
         module("FileOwner", []),
-        module("Backend", ["FileOwner", "CLMDB", "CPlatform"]),
-        module("Bolt", ["CPlatform"]),
-        module("HPACK", []),
-        module("Scheduling", [deque]),
         module("GoFlags", ["Wire"]),
-        module("Net", ["CPlatform", heap]),
-        module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform"]),
         module("Terminal", ["GoFlags", "Wire", "CPlatform", arguments]),
         module("Telemetry", ["FileOwner", "Wire", "CPlatform", "CZlib", logging]),
+        tests("InvariantsTests", ["Invariants"]),
+        tests("WireTests", ["Wire"]),
+        tests("EtcdAPITests", ["EtcdAPI", protobuf]),
+        tests("FileOwnerTests", ["FileOwner"]),
+        tests("GoFlagsTests", ["GoFlags"]),
+        tests("TerminalTests", ["Terminal", "Wire", arguments]),
+        tests("TelemetryTests", ["Telemetry", logging]),
+    ])
 
+subject(
+    "Consensus",
+    [
         module("Raft", []),
-        module("MVCC", ["Backend", "Wire", "CPlatform", "Scheduling", deque]),
-
         module("Replication", ["Raft"]),
+        tests("RaftTests", ["Raft"], resources: [.copy("Scripts")]),
+        tests("ReplicationTests", ["Replication", "Raft"]),
+    ])
+
+subject(
+    "Network",
+    [
+        module("HPACK", []),
+        module("Scheduling", [deque]),
+        module("Net", ["CPlatform", heap]),
+        module("TLS", ["FileOwner", "Net", "COpenSSL", "CPlatform"]),
+        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
+        tests("HPACKTests", ["HPACK", "CNgHTTP2"]),
+        tests("SchedulingTests", ["Scheduling"]),
+        tests("NetTests", ["Net", "CPlatform"]),
+        tests("TLSTests", ["TLS", "Net", "COpenSSL", "EtcdClient", "HTTP"]),
+        tests("HTTPTests", ["HTTP", "Net", "CNgHTTP2", "CPlatform"]),
+    ])
+
+subject(
+    "Storage",
+    [
+        module("Backend", ["FileOwner", "CLMDB", "CPlatform"]),
+        module("Bolt", ["CPlatform"]),
+        module("MVCC", ["Backend", "Wire", "CPlatform", "Scheduling", deque]),
         module(
             "Journal",
             ["FileOwner", "Raft", "Wire", "CDeflate", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
-        module("HTTP", ["HPACK", "CZlib", "Net", "Wire", "CPlatform", "Scheduling", deque]),
+        tests("BackendTests", ["Backend", "CLMDB"]),
+        tests("BoltTests", ["Bolt"], resources: [.copy("Fixtures")]),
+        tests("MVCCTests", ["MVCC", "Backend", "Wire"]),
+        tests(
+            "JournalTests", ["Journal", "Simulation", "Net", "Raft", "Wire", "CPlatform"],
+            resources: [.copy("Fixtures")]),
+        tests("StoreTests", ["Store", "MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", protobuf]),
+    ])
 
-        module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL", deque]),
-
-        module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
-
-        module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
-
+subject(
+    "Backup",
+    [
         module("Archive", ["Journal", "Raft", "Wire", "CPlatform"]),
+        module(
+            "Transfer",
+            [
+                "Archive", "Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire", "COpenSSL",
+                "CPlatform", "FileOwner",
+            ]),
+        tests("ArchiveTests", ["Archive", "Journal", "Raft"]),
+        tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
+    ])
+
+subject(
+    "Serving",
+    [
+        module("Gateway", ["Scheduling", "HTTP", "Net", "EtcdAPI", "Wire", "COpenSSL", deque]),
+        module("Profiling", ["HTTP", "Net", "Wire", "CPlatform"]),
+        module("Tracing", ["GoFlags", "HTTP", "Net", "TLS", "Wire", "Telemetry", logging]),
         module(
             "Services",
             [
@@ -117,23 +211,23 @@ let package = Package(
                 "Net", "HTTP", "TLS", "Transfer", "Raft", "Journal", "Store", "EtcdAPI", "Wire", "Telemetry",
                 logging,
             ]),
-        module(
-            "Transfer",
+        tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", "Wire", protobuf]),
+        tests("ProfilingTests", ["Profiling", "Wire"]),
+        tests("TracingTests", ["Tracing", "HTTP", "Net", "Telemetry", logging]),
+        tests(
+            "ServicesTests",
             [
-                "Archive", "Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire", "COpenSSL",
-                "CPlatform", "FileOwner",
+                "Services", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire", "Raft",
+                "Replication", "Telemetry", "CNgHTTP2", "CPlatform", protobuf, logging,
             ]),
-        module(
-            "DaemonConfiguration",
-            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
+        tests(
+            "PeersTests",
+            ["Peers", "HTTP", "Net", "Raft", "Journal", "Store", "Telemetry", "CPlatform", logging]),
+    ])
 
-        module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
-        module(
-            "MemberCore",
-            [
-                "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
-                logging,
-            ]),
+subject(
+    "Client",
+    [
         module(
             "Undo",
             [
@@ -149,8 +243,26 @@ let package = Package(
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
         module("KubernetesObjects", ["Archive", "Wire"]),
-        // Puts the files of the console into the program.
-        .plugin(name: "PagesPlugin", capability: .buildTool()),
+        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", protobuf]),
+        tests("UndoTests", ["Undo", "Archive", "EtcdAPI"]),
+        tests("DoctorTests", ["Doctor", "EtcdAPI"]),
+        tests("ConsoleTests", ["Console", "EtcdAPI"]),
+        tests("KubernetesObjectsTests", ["KubernetesObjects"]),
+        tests("EtcdClientTests", ["EtcdClient", "Doctor", "EtcdAPI", "HTTP", "Net", "TLS", protobuf]),
+    ])
+
+subject(
+    "Member",
+    [
+        module(
+            "DaemonConfiguration",
+            ["GoFlags", "Net", "Store", "Raft", "Telemetry", "Wire", "CPlatform", "CYAML"]),
+        module(
+            "MemberCore",
+            [
+                "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
+                logging,
+            ]),
         module(
             "Server",
             [
@@ -160,126 +272,13 @@ let package = Package(
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
             ]),
         module(
-            "GRPCProxy",
-            [
-                "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
-                "Scheduling", deque, logging, protobuf,
-            ]),
-        .executableTarget(
-            name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
-            swiftSettings: strict, plugins: ["CommitPlugin"]
-        ),
-        // For `etcd --version`.
-        .plugin(name: "CommitPlugin", capability: .buildTool()),
-        module(
             "Simulation",
             [
                 "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", "Scheduling", logging,
                 heap,
             ]),
-        .executableTarget(
-            name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
-
-        // The tools.
-        module(
-            "OfflineCommands",
-            [
-                "MemberCore", "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft",
-                "Archive", "Journal", "Telemetry", "Terminal", "Wire", arguments, logging,
-            ]),
-        .executableTarget(
-            name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),
-        module(
-            "Inspection",
-            [
-                "Transfer", "Backend", "Bolt", "MVCC", "Store", "Journal", "Raft", "Terminal", "Wire",
-                "EtcdAPI", "CPlatform",
-            ]),
-        .executableTarget(
-            name: "etcd-dump-db", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict),
-        .executableTarget(
-            name: "etcd-dump-snap", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict
-        ),
-        .executableTarget(
-            name: "etcd-dump-logs", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict
-        ),
-
-        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", protobuf]),
-        .executableTarget(
-            name: "etcdctl",
-            dependencies: [
-                "Console", "KubernetesObjects",
-                "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
-                "Doctor", "Undo", "Archive", protobuf,
-            ],
-            swiftSettings: strict),
-        .executableTarget(
-            name: "getting-started", dependencies: ["EtcdClient"], path: "Examples/GettingStarted",
-            swiftSettings: common),
-        module(
-            "LoadGeneration",
-            [
-                "EtcdClient", "Net", "HTTP", "TLS", "EtcdAPI", "Wire", "Raft", "MVCC", "Backend", "Telemetry",
-                histogram, protobuf,
-            ]),
-        .executableTarget(
-            name: "benchmark",
-            dependencies: [
-                "LoadGeneration", "EtcdClient", "EtcdAPI", "HTTP", "TLS", "Net", "MVCC", "Telemetry",
-                "Terminal", "Wire", arguments, protobuf,
-            ],
-            swiftSettings: strict),
-
-        // Micro benchmarks (Benchmarks/README.md).
-        .target(
-            name: "Workloads",
-            dependencies: [
-                "Services", "Store", "MVCC", "Backend", "Journal", "HTTP", "Net", "Raft", "EtcdAPI", "Wire",
-                "CPlatform", protobuf,
-            ],
-            path: "Benchmarks/Workloads", swiftSettings: strict),
-        .target(name: "CAllocations", path: "Benchmarks/CAllocations"),
-        .executableTarget(
-            name: "allocations", dependencies: ["Workloads", "CAllocations", arguments],
-            path: "Benchmarks/Allocations", swiftSettings: strict),
-
-        // Tests. nghttp2 is their judge of what we write.
-        .systemLibrary(name: "CNgHTTP2", providers: [.apt(["libnghttp2-dev"])]),
-        .target(
-            name: "TestSupport", dependencies: ["Net", "Raft", logging], path: "Tests/TestSupport",
-            swiftSettings: common),
-        tests("WireTests", ["Wire"]),
-        tests("SchedulingTests", ["Scheduling"]),
-        tests("GoFlagsTests", ["GoFlags"]),
-        tests("EtcdAPITests", ["EtcdAPI", protobuf]),
-        tests("BackendTests", ["Backend", "CLMDB"]),
-        tests("BoltTests", ["Bolt"], resources: [.copy("Fixtures")]),
-        tests("NetTests", ["Net", "CPlatform"]),
-        tests("TLSTests", ["TLS", "Net", "COpenSSL", "EtcdClient", "HTTP"]),
-        tests("TelemetryTests", ["Telemetry", logging]),
-        tests("RaftTests", ["Raft"], resources: [.copy("Scripts")]),
-        tests("MVCCTests", ["MVCC", "Backend", "Wire"]),
-        tests("ReplicationTests", ["Replication", "Raft"]),
-        tests(
-            "JournalTests", ["Journal", "Simulation", "Net", "Raft", "Wire", "CPlatform"],
-            resources: [.copy("Fixtures")]),
-        tests("StoreTests", ["Store", "MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", protobuf]),
-        tests("HPACKTests", ["HPACK", "CNgHTTP2"]),
-        tests("HTTPTests", ["HTTP", "Net", "CNgHTTP2", "CPlatform"]),
-        tests("TracingTests", ["Tracing", "HTTP", "Net", "Telemetry", logging]),
-        tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", "Wire", protobuf]),
-        tests(
-            "ServicesTests",
-            [
-                "Services", "Store", "MVCC", "Backend", "HTTP", "Net", "EtcdAPI", "Wire", "Raft",
-                "Replication", "Telemetry", "CNgHTTP2", "CPlatform", protobuf, logging,
-            ]),
-        tests(
-            "PeersTests",
-            ["Peers", "HTTP", "Net", "Raft", "Journal", "Store", "Telemetry", "CPlatform", logging]),
-        tests(
-            "SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["Mutations"]),
+        tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire"]),
         tests(
             "MemberCoreTests",
             [
@@ -293,50 +292,83 @@ let package = Package(
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
                 "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", logging,
             ]),
-        tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire"]),
+        tests(
+            "SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["Mutations"]),
+    ])
+
+subject(
+    "Tools",
+    [
+        module("Forwarding", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire", logging]),
+        module(
+            "GRPCProxy",
+            [
+                "EtcdClient", "GoFlags", "Profiling", "HTTP", "Net", "TLS", "EtcdAPI", "Wire", "Telemetry",
+                "Scheduling", deque, logging, protobuf,
+            ]),
+        module(
+            "OfflineCommands",
+            [
+                "MemberCore", "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft",
+                "Archive", "Journal", "Telemetry", "Terminal", "Wire", arguments, logging,
+            ]),
+        module(
+            "Inspection",
+            [
+                "Transfer", "Backend", "Bolt", "MVCC", "Store", "Journal", "Raft", "Terminal", "Wire",
+                "EtcdAPI", "CPlatform",
+            ]),
+        module(
+            "LoadGeneration",
+            [
+                "EtcdClient", "Net", "HTTP", "TLS", "EtcdAPI", "Wire", "Raft", "MVCC", "Backend", "Telemetry",
+                histogram, protobuf,
+            ]),
         tests("ForwardingTests", ["Forwarding", "Net"]),
-        tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
-        tests("ArchiveTests", ["Archive", "Journal", "Raft"]),
-        tests("TerminalTests", ["Terminal", "Wire", arguments]),
-        tests("EtcdClientTests", ["EtcdClient", "Doctor", "EtcdAPI", "HTTP", "Net", "TLS", protobuf]),
+        tests("GRPCProxyTests", ["GRPCProxy", "EtcdClient", "EtcdAPI", "HTTP", "Net", "Wire", protobuf]),
+        tests("OfflineCommandsTests", ["OfflineCommands", "Archive", "Terminal"]),
+        tests("InspectionTests", ["Inspection", "Raft", "Wire"]),
         tests(
             "LoadGenerationTests",
             ["LoadGeneration", "EtcdClient", "HTTP", "Net", "EtcdAPI", "Raft", "Wire", protobuf]),
-        tests("GRPCProxyTests", ["GRPCProxy", "EtcdClient", "EtcdAPI", "HTTP", "Net", "Wire", protobuf]),
-        tests("InspectionTests", ["Inspection", "Raft", "Wire"]),
-        tests("UndoTests", ["Undo", "Archive", "EtcdAPI"]),
-        tests("DoctorTests", ["Doctor", "EtcdAPI"]),
-        tests("ConsoleTests", ["Console", "EtcdAPI"]),
-        tests("KubernetesObjectsTests", ["KubernetesObjects"]),
-        tests("EtcdctlTests", ["etcdctl", "Archive"]),
-        tests("OfflineCommandsTests", ["OfflineCommands", "Archive", "Terminal"]),
-        tests("ProfilingTests", ["Profiling", "Wire"]),
-        tests("FileOwnerTests", ["FileOwner"]),
-        tests("InvariantsTests", ["Invariants"]),
-    ],
-    swiftLanguageModes: [.v6]
-)
+    ])
 
-// A module lies in the folder of its subject (docs/architecture.md).
-let folders = [
-    "Consensus": "Raft Replication",
-    "Storage": "Backend MVCC Journal Store Bolt",
-    "Network": "Net TLS HPACK HTTP Scheduling",
-    "Serving": "Services Gateway Peers Tracing Profiling",
-    "Backup": "Archive Transfer",
-    "Member": "MemberCore Server DaemonConfiguration Simulation",
-    "Client": "EtcdClient Doctor Undo Console KubernetesObjects",
-    "Tools": "Inspection LoadGeneration OfflineCommands GRPCProxy Forwarding",
-    "Programs": "etcd etcdctl etcdutl etcd-dump-logs etcd-dump-db etcd-dump-snap benchmark sim",
-    "Support": "EtcdAPI Wire Telemetry Terminal GoFlags FileOwner Invariants",
-    "C": "CLMDB CZlib CDeflate COpenSSL COpenSSLStart CCrypt CYAML CPlatform CAllocator CNgHTTP2",
-    "Plugins": "CommitPlugin PagesPlugin",
-]
-for (folder, modules) in folders {
-    for name in modules.split(separator: " ") {
-        package.targets.first { $0.name == name }?.path = "Sources/\(folder)/\(name)"
-    }
-}
+subject(
+    "Programs",
+    [
+        .executableTarget(
+            name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
+            swiftSettings: strict, plugins: ["CommitPlugin"]
+        ),
+        .executableTarget(
+            name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
+        .executableTarget(
+            name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),
+        .executableTarget(
+            name: "etcd-dump-db", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict),
+        .executableTarget(
+            name: "etcd-dump-snap", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict
+        ),
+        .executableTarget(
+            name: "etcd-dump-logs", dependencies: ["Inspection", "Terminal", arguments], swiftSettings: strict
+        ),
+        .executableTarget(
+            name: "etcdctl",
+            dependencies: [
+                "Console", "KubernetesObjects",
+                "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
+                "Doctor", "Undo", "Archive", protobuf,
+            ],
+            swiftSettings: strict),
+        .executableTarget(
+            name: "benchmark",
+            dependencies: [
+                "LoadGeneration", "EtcdClient", "EtcdAPI", "HTTP", "TLS", "Net", "MVCC", "Telemetry",
+                "Terminal", "Wire", arguments, protobuf,
+            ],
+            swiftSettings: strict),
+        tests("EtcdctlTests", ["etcdctl", "Archive"]),
+    ])
 
 // The timing of the micro benchmarks brings packages that nothing else needs: `tools/benchmark micro` asks
 // for it.

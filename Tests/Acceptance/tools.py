@@ -9,8 +9,8 @@ from servers import ETCDCTL, OURS, REPOSITORY
 
 PROGRAMS = pathlib.Path(OURS).resolve().parent
 GOLDEN = pathlib.Path(__file__).parent / "Golden"
-FIXTURES = REPOSITORY / "Tests/JournalTests/Fixtures"
-BOLT_SNAPSHOT = REPOSITORY / "Tests/BoltTests/Fixtures/etcd-3.4.23.snapshot.db"
+FIXTURES = REPOSITORY / "Tests/Storage/JournalTests/Fixtures"
+BOLT_SNAPSHOT = REPOSITORY / "Tests/Storage/BoltTests/Fixtures/etcd-3.4.23.snapshot.db"
 
 
 def run(program, *arguments, timeout=120, stdin=None):
@@ -39,7 +39,7 @@ def golden(name, text):
 
 
 def data_directory_of_fixture(parent, snapshot=False):
-    """A data directory with the log and snapshot of a real etcd 3.4.23 (Tests/JournalTests/Fixtures)."""
+    """A data directory with the log and snapshot of a real etcd 3.4.23 (Tests/Storage/JournalTests/Fixtures)."""
     directory = parent / "etcd"
     (directory / "member/wal").mkdir(parents=True)
     (directory / "member/snap").mkdir()

@@ -8,10 +8,10 @@ import TestSupport
 import Testing
 import Transfer
 
-/// What a real etcd 3.4.23 left and said (Tests/BoltTests/Fixtures/README.md).
+/// What a real etcd 3.4.23 left and said (Tests/Storage/BoltTests/Fixtures/README.md).
 @Suite struct TransferTests {
     private static let snapshot = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../BoltTests/Fixtures/etcd-3.4.23.snapshot.db").path
+        .appending(path: "../../Storage/BoltTests/Fixtures/etcd-3.4.23.snapshot.db").path
     private static let local = ClusterMember(
         id: MemberID(77), peerURLs: ["http://127.0.0.1:2380"], name: "m1")
 

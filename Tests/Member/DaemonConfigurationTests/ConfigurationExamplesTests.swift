@@ -5,7 +5,7 @@ import Testing
 /// The files of conf/ are what the package installs: they must say what they seem to say.
 @Suite struct ConfigurationExamplesTests {
     private static let directory =
-        #filePath.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 } + "/conf/"
+        #filePath.split(separator: "/").dropLast(4).reduce("") { $0 + "/" + $1 } + "/conf/"
 
     private func text(_ name: String) throws -> String {
         try StartInputs.systemFile(Self.directory + name)

@@ -10,7 +10,7 @@ import Transfer
 
 @Suite struct `Snapshots in etcd's form` {
     private static let fixture = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../BoltTests/Fixtures/etcd-3.4.23.snapshot.db")
+        .appending(path: "../../Storage/BoltTests/Fixtures/etcd-3.4.23.snapshot.db")
     private static let members = [
         ClusterMember(id: MemberID(1), peerURLs: ["http://a:1"], name: "a\"", clientURLs: ["http://a:2"]),
         ClusterMember(id: MemberID(0x20), peerURLs: ["http://b:1"], isLearner: true),

@@ -12,6 +12,6 @@ def fits(patch):
 
 
 def test_every_mutation_applies():
-    patches = sorted((REPOSITORY / "Tests/SimulationTests/Mutations").glob("*.patch"))
+    patches = sorted((REPOSITORY / "Tests/Member/SimulationTests/Mutations").glob("*.patch"))
     assert patches
     assert [patch.stem for patch in patches if not fits(patch)] == []

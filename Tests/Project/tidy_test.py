@@ -27,7 +27,7 @@ def breaches(path, text):
          "banned: `try!`: throw, or say why it cannot fail with an invariant"),
     ("Sources/Network/Net/A.swift", "fatalError()", "banned: fatalError() without a message"),
     ("Sources/Network/Net/A.swift", "nonisolated(unsafe) var a = 1", "banned: nonisolated(unsafe)"),
-    ("Tests/NetTests/A.swift", "usleep(100)", "banned: sleeping"),
+    ("Tests/Network/NetTests/A.swift", "usleep(100)", "banned: sleeping"),
     ("Sources/Network/Net/A.swift", "final class A: @unchecked Sendable {}",
      "@unchecked Sendable without its proof in a comment beside it"),
     ("Sources/Network/Net/A.swift", "// " + "TO" + "DO: later", "unfinished: " + "TO" + "DO"),
@@ -64,7 +64,7 @@ def test_a_link_to_a_page_that_is_not_there_is_found():
 
 def test_lengths_of_files_and_functions_are_bounded():
     assert breaches("Sources/Network/Net/A.swift", "let a = 1\n" * 401) == [(401, "401 lines, at most 400")]
-    assert breaches("Tests/NetTests/A.swift", "let a = 1\n" * 600) == []
+    assert breaches("Tests/Network/NetTests/A.swift", "let a = 1\n" * 600) == []
     body = "        a()\n" * 59
     assert breaches("Sources/Network/Net/A.swift", f"struct A {{\n    func b() {{\n{body}    }}\n}}\n") == [
         (2, "function of 61 lines, at most 60")]

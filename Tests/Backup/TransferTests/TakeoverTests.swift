@@ -11,7 +11,7 @@ import Transfer
 /// The database of a real etcd becomes that of a member beside its log.
 @Suite struct TakeoverTests {
     private static let snapshot = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../BoltTests/Fixtures/etcd-3.4.23.snapshot.db").path
+        .appending(path: "../../Storage/BoltTests/Fixtures/etcd-3.4.23.snapshot.db").path
 
     /// A data directory with etcd's database, and a log of members 1 and 2 (a learner) that goes beyond it.
     private final class Home {
