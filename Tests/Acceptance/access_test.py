@@ -8,7 +8,7 @@ import pytest
 
 from certificates import SecureCluster, SecureMember
 from clusters import Cluster
-from proxy_test import Proxy, Watch, creation, watchers
+from proxies import Proxy, Watch, creation, watchers
 from rpc import Client, message, outcome
 from servers import OURS, REAL, Server, eventually, free_ports
 

@@ -1,55 +1,16 @@
 """The commands that a refused start suggests, typed as they stand. Afterwards there is one cluster, with the data."""
 
-import json
-import os
-import re
 import shlex
 import shutil
 import subprocess
 
 import pytest
 
+from advice import KEYS, NO_HEALING, commands, cut_log, damage_log, delete_log, has_keys, refusal, shell
 from clusters import Cluster
-from damage import count_keys, flip, last_record_end, put_many, refused, segments
+from damage import count_keys, put_many
 from servers import ETCDCTL, OURS, REAL, Server, eventually
-from tools import PROGRAMS, run
-
-KEYS = 30
-NO_HEALING = "--self-healing=false"
-
-
-def refusal(server):
-    """The last line of the log of a start that must be refused."""
-    refused(server)
-    return json.loads(server.log_text().splitlines()[-1])["msg"]
-
-
-def commands(text):
-    return re.findall(r"`(.*?)`", text, re.DOTALL)
-
-
-def shell(*lines):
-    """Runs the lines with our tools, again while the cluster is not ready for the change. Returns their output."""
-    def attempt():
-        done = subprocess.run(
-            ["bash", "-ec", "\n".join(lines)], capture_output=True, text=True, timeout=60, check=False,
-            env={"PATH": f"{PROGRAMS}:{os.environ['PATH']}"})
-        assert done.returncode == 0 or "unhealthy cluster" in done.stderr, done.stdout + done.stderr
-        return done.returncode == 0 and [done.stdout]
-
-    return eventually(attempt)[0]
-
-
-def cut_log(server):
-    os.truncate(segments(server)[0], last_record_end(segments(server)[0]) // 2)
-
-
-def delete_log(server):
-    shutil.rmtree(server.data / "d/member/wal")
-
-
-def damage_log(server):
-    flip(segments(server)[0], segments(server)[0].read_bytes().index(b"key000010"))
+from tools import run
 
 
 def damage_log_and_delete_database(server):
@@ -59,10 +20,6 @@ def damage_log_and_delete_database(server):
 
 def empty_disk(server):
     shutil.rmtree(server.data / "d")
-
-
-def has_keys(member):
-    return member.etcdctl("get", "key", "--prefix", "--keys-only", "--consistency=s")[1].count("key") == KEYS
 
 
 def replace(cluster, victim, text):

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from archive_test import doctor, metric, restored
+from archives import doctor, metric, restored
 from copies import RCLONES, Site, folders, write
 from servers import OURS, Server, eventually
 from shipped import running

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from archive_test import metric, restored
+from archives import metric, restored
 from copies import clear_settings, write
 from s3 import rclone_conf, serve_command
 from servers import OURS, Server, eventually, free_ports

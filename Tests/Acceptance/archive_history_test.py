@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from archive_test import look, metric, put, restored, spans, wait_until_archived
+from archives import look, metric, put, restored, spans, wait_until_archived
 from clusters import Cluster
 from rpc import Client
 from servers import OURS, Server, eventually

@@ -1,7 +1,7 @@
 """docs/operating/archive.md, every command as it is written there, on the machines of `operations_page_test`."""
 
 
-from operations_page_test import MACHINES, PLACES, blocks, run_on_machines
+from pages import MACHINES, PLACES, blocks, run_on_machines
 from rights import needs_namespaces
 
 # What happens before the first block under a heading.

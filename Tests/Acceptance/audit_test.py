@@ -8,7 +8,7 @@ import time
 
 from certificates import LOCAL, SecureServer, make
 from clusters import Cluster
-from events_test import wait_for
+from logs import wait_for
 from rpc import message
 from servers import eventually
 

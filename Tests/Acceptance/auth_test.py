@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from etcdctl_test import background, plain, same
+from outputs import background, plain, same
 from rpc import Client, message, outcome
 from servers import OURS, REAL, Server
 

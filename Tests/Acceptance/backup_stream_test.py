@@ -1,17 +1,14 @@
 """Maintenance.Snapshot beside clients that read at once, late, or never."""
 
-import hashlib
 import os
 import pathlib
 import signal
 
 import pytest
 
+from backups import MEGABYTES, begin, complete, listed
 from rpc import Client, message
 from servers import OURS, Server, eventually
-
-# More than gRPC's client and the sockets take without being read.
-MEGABYTES = 60
 
 
 @pytest.fixture
@@ -22,32 +19,6 @@ def server():
             client.kv("Put", message("PutRequest")(key=b"%d" % number, value=bytes([number]) * 1_000_000))
         client.close()
         yield one
-
-
-def begin(client):
-    """The call, and its first message."""
-    parts = client.channel.unary_stream(
-        "/etcdserverpb.Maintenance/Snapshot", request_serializer=lambda m: m.SerializeToString(),
-        response_deserializer=message("SnapshotResponse").FromString)(message("SnapshotRequest")(), timeout=600)
-    return parts, next(parts)
-
-
-def complete(parts, first):
-    content = first.blob + b"".join(part.blob for part in parts)
-    assert len(content) == len(first.blob) + first.remaining_bytes + 32
-    assert hashlib.sha256(content[:-32]).digest() == content[-32:]
-    return content
-
-
-def listed(server, pattern, read):
-    """What `read` says of those of the server's entries in /proc that are still there."""
-    found = []
-    for path in pathlib.Path(f"/proc/{server.process.pid}").glob(pattern):
-        try:
-            found.append(read(path))
-        except OSError:
-            continue
-    return found
 
 
 def is_writing(server):

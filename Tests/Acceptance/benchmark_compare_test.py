@@ -7,8 +7,8 @@ import time
 
 import pytest
 
-from benchmark_watch_test import revision
 from clusters import Cluster
+from rpc import revision
 from servers import OURS, Server, eventually, free_ports
 from tools import PROGRAMS, run
 

@@ -11,6 +11,7 @@ import urllib.request
 import pytest
 
 from clusters import Cluster
+from rpc import revision
 from servers import OURS, REAL, Server, eventually
 from tools import PROGRAMS, run
 
@@ -36,10 +37,6 @@ class Load:
     def end(self):
         output, errors = self.process.communicate(timeout=60)
         return self.process.returncode, output, errors
-
-
-def revision(server):
-    return json.loads(server.etcdctl("get", "x", "-w", "json")[1])["header"]["revision"]
 
 
 def distribution(output):

@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 from clusters import in_own_network
-from helm_test import Service, go_through, kubernetes
+from helm import Service, go_through, kubernetes
 from machine import patiently
 from moving import minor_version
 from node import load_image

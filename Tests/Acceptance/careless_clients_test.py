@@ -19,8 +19,8 @@ import pytest
 from certificates import LOCAL, SecureServer, make
 from clusters import Cluster
 from frames import DATA, END_HEADERS, HEADERS, RST_STREAM, Connection, call, frame, request_headers
-from long_reads_test import peak_memory
-from proxy_test import Proxy
+from memory import peak_memory
+from proxies import Proxy
 from rpc import Client, message
 from servers import OURS, REAL, Server, eventually
 

@@ -8,8 +8,8 @@ import pytest
 
 from clusters import Cluster
 from damage import segments
-from etcd_snapshots_test import RelayedCluster, assert_caught_up, cluster_version, join, lead
 from lagging import ONE_SEGMENT, fill_segment
+from relays import RelayedCluster, assert_caught_up, cluster_version, join, lead
 from rpc import message
 from servers import OURS, REAL, eventually
 

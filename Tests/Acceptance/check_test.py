@@ -12,29 +12,15 @@ import threading
 import pytest
 
 from certificates import LOCAL, SecureCluster, make
+from checks import as_ours, assert_refused_untouched, check, files, wait_for_stored_version
 from clusters import Cluster, in_own_network
-from full_disk_test import leave_free, on_small_disk
 from load import Writers
 from name_service import NameService
-from servers import ETCDCTL, OURS, REAL, REAL_3_4, Server, eventually, free_ports
+from servers import ETCDCTL, REAL, REAL_3_4, Server, free_ports
+from small_disks import leave_free, on_small_disk
 
 POINTS = ["flags", "addresses", "certificates", "data directory", "disk space", "peers", "releases"]
 QUICK = ("--heartbeat-interval=50", "--election-timeout=500")
-
-
-def check(server, *flags, prefix=(), environment=None):
-    """The lines under each point that is wrong, and the whole output."""
-    done = subprocess.run([*prefix, OURS, "--check", *(server.command()[1:] if server else []), *map(str, flags)],
-                          env={"PATH": os.environ["PATH"], **(environment or {})}, capture_output=True, text=True,
-                          timeout=60, check=False)
-    wrong = dict(re.findall(r"^(\w[\w ]*): wrong\n((?:  .*\n)+)", done.stdout, re.MULTILINE))
-    assert (done.returncode, done.stderr) == (1 if wrong else 0, ""), done.stdout
-    return wrong, done.stdout
-
-
-def wait_for_stored_version(member):
-    """A new cluster of etcd serves before its version is in the database."""
-    eventually(lambda: "of etcd, in a cluster of version" in check(member)[1])
 
 
 def assert_wrong(server, flags, /, **expected):
@@ -44,26 +30,8 @@ def assert_wrong(server, flags, /, **expected):
         assert reason in wrong[point.replace("_", " ")], text
 
 
-def files(folder):
-    """Every name below a folder, with its size and the time of its last change."""
-    return {each: (each.stat().st_size, each.stat().st_ctime_ns) for each in [folder, *folder.rglob("*")]}
-
-
 def peer_pair(pair):
     return [f"--peer-cert-file={pair[0]}", f"--peer-key-file={pair[1]}"]
-
-
-def as_ours(member, *flags):
-    member.binary, member.flags = OURS, [*member.flags, *flags]
-    return member
-
-
-def assert_refused_untouched(member, flags, reason):
-    before, original = files(member.data / "d"), (member.binary, member.flags)
-    assert as_ours(member, *flags).start(wait=False).process.wait(timeout=30) == 1
-    assert reason in member.log_text().splitlines()[-1]
-    assert files(member.data / "d") == before
-    member.binary, member.flags = original
 
 
 def test_a_cluster_of_etcd_is_checked_while_it_serves_and_is_taken_over_only_if_that_can_work(tmp_path):

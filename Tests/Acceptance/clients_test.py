@@ -9,15 +9,15 @@ import re
 
 import pytest
 
-from etcdctl_terminal_test import TOOL, Terminal
+from flood import OWN_CONNECTION, begin
 from frames import Connection, call
 from rights import needs_namespaces
 from rpc import Client, message
 from servers import OURS, REAL, Server, eventually
+from terminal import TOOL, Terminal
 from tools import run
 
 PUT, RANGE = message("PutRequest"), message("RangeRequest")
-OWN_CONNECTION = ("grpc.use_local_subchannel_pool", 1)
 # A name that would clear a terminal.
 NAME = "app\x1b[2J"
 ROOT = "--user=root:secret"
@@ -27,13 +27,6 @@ def top(server, *flags):
     status, output, errors = run("etcdctl", "top", "-w", "json", "--endpoints", server.endpoint, *flags)
     assert status == 0, errors
     return json.loads(output)
-
-
-def begin(client, path, request, count):
-    """So many calls at once."""
-    method = client.channel.unary_unary(f"/etcdserverpb.{path}")
-    data = request.SerializeToString()
-    return [method.future(data, timeout=120) for _ in range(count)]
 
 
 def login(client, name, password):

@@ -10,8 +10,8 @@ import pytest
 
 from clusters import Cluster
 from damage import forge_log
-from etcdctl_test import plain
 from load import Writers
+from outputs import plain
 from servers import ETCDCTL, OURS, REAL
 
 
@@ -247,5 +247,3 @@ def test_corruption_is_found_and_stops_the_cluster():
         victim.start(wait=False)
         assert victim.process.wait(timeout=20) == 1
         assert "found different hash values" in victim.log_text()
-
-

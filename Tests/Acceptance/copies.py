@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from archive_test import hash_of, put, wait_until_archived
+from archives import hash_of, put, wait_until_archived
 from rpc import Client
 from servers import OURS, Server, eventually
 from tools import PROGRAMS, run

@@ -1,5 +1,7 @@
 """What the tests of damage share: filling a server, finding its files, flipping bits, and being refused."""
 
+import time
+
 import google_crc32c
 
 from rpc import Client, message
@@ -88,3 +90,22 @@ def flip(path, offset, bit=0):
         byte = file.read(1)[0]
         file.seek(offset)
         file.write(bytes([byte ^ 1 << bit]))
+
+
+def is_logged(server, snapshot):
+    """Whether the log names the snapshot; a member killed before that does not know the file."""
+    term, index = (int(part, 16) for part in snapshot.stem.split("-"))
+    record = b"\x08" + varint(index) + b"\x10" + varint(term)
+    return any(record in segment.read_bytes() for segment in segments(server))
+
+
+def wait_until_logged(server):
+    """Until the newest snapshot has been known to the log, and no other has come, for half a second."""
+    deadline = time.monotonic() + 30
+    newest, since = None, time.monotonic()
+    while time.monotonic() - since < 0.5:
+        assert time.monotonic() < deadline, "the log names no snapshot"
+        now = snapshots(server)[-1]
+        if now != newest or not is_logged(server, now):
+            newest, since = now, time.monotonic()
+        time.sleep(0.02)

@@ -10,7 +10,7 @@ import time
 import grpc
 import pytest
 
-from damage import PUT, count_keys, flip, put_many, refused, segments, snapshots
+from damage import PUT, count_keys, flip, put_many, refused, segments, snapshots, wait_until_logged
 from rpc import Client, message, outcome
 from servers import OURS, Server
 
@@ -22,30 +22,6 @@ def wait_for_snapshots(server, count=1):
     deadline = time.monotonic() + 30
     while len(snapshots(server)) < count:
         assert time.monotonic() < deadline, "no snapshot was written"
-        time.sleep(0.02)
-
-
-def is_logged(server, snapshot):
-    """Whether the log names the snapshot; a member killed before that does not know the file."""
-    term, index = (int(part, 16) for part in snapshot.stem.split("-"))
-    record = b"\x08" + varint(index) + b"\x10" + varint(term)
-    return any(record in segment.read_bytes() for segment in segments(server))
-
-
-def varint(number):
-    groups = [number >> shift & 0x7F for shift in range(0, max(number.bit_length(), 1), 7)]
-    return bytes([group | 0x80 for group in groups[:-1]] + groups[-1:])
-
-
-def wait_until_logged(server):
-    """Until the newest snapshot has been known to the log, and no other has come, for half a second."""
-    deadline = time.monotonic() + 30
-    newest, since = None, time.monotonic()
-    while time.monotonic() - since < 0.5:
-        assert time.monotonic() < deadline, "the log names no snapshot"
-        now = snapshots(server)[-1]
-        if now != newest or not is_logged(server, now):
-            newest, since = now, time.monotonic()
         time.sleep(0.02)
 
 

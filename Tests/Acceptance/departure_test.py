@@ -2,7 +2,7 @@
 
 import signal
 
-from automatic_test import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
+from automatic import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
 from servers import eventually
 
 WAITING = "--shutdown-quorum-timeout=1h"

@@ -2,7 +2,7 @@
 
 import re
 
-from operations_page_test import MACHINES, PLACES, blocks, run_on_machines
+from pages import MACHINES, PLACES, blocks, run_on_machines
 from rights import needs_namespaces
 from servers import REPOSITORY
 

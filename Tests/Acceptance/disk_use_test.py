@@ -10,9 +10,9 @@ import pytest
 from clusters import Cluster
 from damage import PUT, count_keys, flush, put_many, segments
 from devices import device_counts, on_own_device, throttled
-from healing_test import database, scrubbed
+from healing import database, scrubbed
 from load import Writers
-from metrics_test import Metrics
+from metrics import Metrics
 from moving import revert
 from rpc import message, outcome
 from servers import OURS, REAL, eventually

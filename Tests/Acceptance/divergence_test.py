@@ -8,19 +8,12 @@ import threading
 
 import pytest
 
-from beside_etcd_test import BOTH, PUT, enable_auth, lead, mixed, run, swap, token
+from mixed import BOTH, PUT, enable_auth, lead, mixed, run, swap, token
+from odd_requests import ODD, OP, QUICK, TXN, alarm, member_id
 from rpc import message, outcome
 from servers import OURS, REAL, REAL_3_4, eventually, free_ports
 from tools import PROGRAMS
 from tools import run as run_tool
-
-QUICK = ["--heartbeat-interval=50", "--election-timeout=500"]
-TXN, OP = message("TxnRequest"), message("RequestOp")
-ODD = [OP(request_put=PUT(key=b"odd")), OP(request_range=message("RangeRequest")(key=b"k", revision=1 << 40))]
-
-
-def member_id(member):
-    return f"{member.status().header.member_id:x}"
 
 
 def to_replace(member):
@@ -33,11 +26,6 @@ def advice(member):
     """The next commands of doctor by the members that it would replace."""
     findings = json.loads(run_tool("etcdctl", "--endpoints", member.endpoint, "doctor", "-w", "json")[1])
     return {each["member"]: each["next"] for each in findings["findings"] if "has found" in each["text"]}
-
-
-def alarm(member, action, kind):
-    request = message("AlarmRequest")(action=action, alarm=kind, memberID=member.status().header.member_id)
-    member.client().maintenance("Alarm", request)
 
 
 def write_with_a_failing_range(member):

@@ -10,12 +10,11 @@ import typing
 
 import pytest
 
-from advice_test import delete_log
+from advice import delete_log
 from certificates import SecureCluster, SecureMember, flags, make
 from clusters import Cluster
 from damage import PUT
-from forwarding_test import Gateway
-from proxy_test import Proxy
+from proxies import Gateway, Proxy
 from rpc import Client, outcome
 from servers import OURS, REAL, Server, eventually, free_ports
 from tools import PROGRAMS

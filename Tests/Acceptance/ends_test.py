@@ -7,8 +7,8 @@ import grpc
 import pytest
 
 from clusters import Cluster
-from events_test import find, wait_for
-from metrics_test import until
+from logs import find, wait_for
+from metrics import until
 from rpc import message
 
 

@@ -1,6 +1,5 @@
 """What happened to a cluster, found in the logs of its members alone."""
 
-import json
 import re
 import time
 
@@ -8,26 +7,8 @@ import pytest
 
 from clusters import Cluster
 from load import Writers
+from logs import find, lines, wait_for
 from rpc import message
-
-
-def lines(member):
-    """The lines of a member's log; what is no JSON is not its own."""
-    return [json.loads(line) for line in member.log_text().split("\n")[:-1] if line.startswith("{")]
-
-
-def find(member, text, **fields):
-    """The lines whose message holds `text`, with these fields (`_` for `-`)."""
-    wanted = {name.replace("_", "-"): value for name, value in fields.items()}
-    return [line for line in lines(member) if text in line["msg"] and wanted.items() <= line.items()]
-
-
-def wait_for(member, text, seconds=15, **fields):
-    deadline = time.monotonic() + seconds
-    while not (found := find(member, text, **fields)):
-        assert time.monotonic() < deadline, f"{member.name} does not tell: {text} {fields}"
-        time.sleep(0.1)
-    return found
 
 
 @pytest.mark.timed

@@ -6,7 +6,7 @@ import pytest
 
 from damage import PUT, count_keys, put_many
 from moving import minor_version, revert
-from revert_test import files, restart_as, run
+from reverting import files, restart_as, run
 from rpc import Client
 from servers import OURS, REAL, Server
 

@@ -16,6 +16,7 @@ from frames import (
     request_headers,
 )
 
+OWN_CONNECTION = ("grpc.use_local_subchannel_pool", 1)
 # It begins no further call while so many wait for their windows.
 UNFINISHED_MAX = 500
 
@@ -114,3 +115,10 @@ def peak_under(server, floods, seconds):
             time.sleep(0.005)
         peak = max(peak, server.memory()[0])
     return peak
+
+
+def begin(client, path, request, count):
+    """So many calls at once."""
+    method = client.channel.unary_unary(f"/etcdserverpb.{path}")
+    data = request.SerializeToString()
+    return [method.future(data, timeout=120) for _ in range(count)]

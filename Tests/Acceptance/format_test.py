@@ -8,10 +8,10 @@ import shutil
 import subprocess
 
 from damage import refused
-from full_disk_test import leave_free, on_small_disk, space_asked_for
 from rights import needs_namespaces
 from servers import OURS, Server, eventually
-from takeover_test import FORMATS, database, hash_of, seen
+from small_disks import leave_free, on_small_disk, space_asked_for
+from takeovers import FORMATS, database, hash_of, seen
 from tools import run
 
 

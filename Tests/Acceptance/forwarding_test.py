@@ -6,29 +6,8 @@ import subprocess
 import pytest
 
 from clusters import Cluster
+from proxies import Gateway
 from servers import ETCDCTL, OURS, free_ports
-
-
-class Gateway:
-    def __init__(self, *flags):
-        self.address = f"127.0.0.1:{free_ports(1)[0]}"
-        self.process = subprocess.Popen(
-            [OURS, "gateway", "start", f"--listen-addr={self.address}", *flags], stderr=subprocess.PIPE, text=True)
-
-    def __enter__(self):
-        assert "ready to proxy client requests" in self.process.stderr.readline()
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.communicate()
-
-    def etcdctl(self, *words, stdin=""):
-        done = subprocess.run(
-            [ETCDCTL, "--endpoints", self.address, *words], input=stdin, capture_output=True, text=True, timeout=30,
-            env={"ETCDCTL_API": "3"})
-        assert done.returncode == 0, done.stderr
-        return done.stdout
 
 
 def test_clients_reach_whichever_member_is_there():

@@ -1,42 +1,18 @@
 """A start on a disk that is nearly full: it needs no more space than it must have, and says how much is missing."""
 
-import contextlib
 import os
 import re
 import shutil
-import subprocess
 
 import pytest
 
-from damage import PUT, count_keys, flip, last_record_end, put_many, refused, segments
+from damage import PUT, count_keys, flip, last_record_end, put_many, segments
 from rights import needs_namespaces
 from rpc import Client, outcome
-from servers import OURS, REAL, Server, eventually
+from servers import OURS, REAL, eventually
+from small_disks import MB, leave_free, on_small_disk, space_asked_for
 
 pytestmark = needs_namespaces
-MB = 1_000_000
-
-
-@contextlib.contextmanager
-def on_small_disk(folder, megabytes, *flags, binary=OURS):
-    """A server, not started, whose data is alone on a tmpfs."""
-    mount = folder / "small"
-    mount.mkdir()
-    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes * MB}", "tmpfs", mount], check=True)
-    try:
-        with Server(binary, *flags, data=mount) as server:
-            yield server
-    finally:
-        subprocess.run(["umount", "-l", mount], check=False)
-
-
-def leave_free(server, megabytes):
-    def resize():
-        size = shutil.disk_usage(server.data).used + int(megabytes * MB)
-        return subprocess.run(["mount", "-o", f"remount,size={size}", server.data], check=False).returncode == 0
-
-    # The kernel refuses a size that a running server has exceeded meanwhile.
-    eventually(resize)
 
 
 def assert_serves(server, count):
@@ -48,12 +24,6 @@ def assert_serves(server, count):
     server.kill()
     server.start()
     assert count_keys(server) == found + 1
-
-
-def space_asked_for(server):
-    """The megabytes that the refusal of a start names."""
-    refused(server, "a start needs")
-    return int(re.findall(r"a start needs (\d+) MB of free space in /", server.log_text())[-1])
 
 
 def test_a_member_whose_disk_ran_full_starts_when_60_mb_are_freed(tmp_path):

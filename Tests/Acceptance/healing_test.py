@@ -7,38 +7,11 @@ import grpc
 import pytest
 
 from damage import PUT, count_keys, flip, put_many, segments
+from healing import EVERYTHING, RECONNECTING, VALUE, answer_of, backup, database, flip_all, scrubbed
 from rpc import Client, message
 from servers import OURS, Server, eventually
 
 QUICK = ["--heartbeat-interval=10", "--election-timeout=100"]
-RECONNECTING = [("grpc.initial_reconnect_backoff_ms", 100), ("grpc.max_reconnect_backoff_ms", 100)]
-EVERYTHING = message("RangeRequest")(key=b"\0", range_end=b"\0", serializable=True)
-VALUE = b"the value that is damaged"
-
-
-def database(server):
-    return server.data / "d/member/snap/db"
-
-
-def answer_of(call, *arguments):
-    """The first answer, however often the member is unavailable before."""
-    def attempt():
-        try:
-            return [call(*arguments)]
-        except grpc.RpcError as error:
-            # A stream is reset if the size of its answer has been sent.
-            assert error.code() in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.INTERNAL), error
-            return None
-
-    return eventually(attempt, seconds=60)[0]
-
-
-def flip_all(path, text):
-    places = [found.start() for found in re.finditer(re.escape(text), path.read_bytes())]
-    assert places
-    for place in places:
-        flip(path, place + 3)
-    return places
 
 
 def stored(server):
@@ -55,12 +28,6 @@ def first_event(client):
     request = message("WatchRequest")(create_request={"key": b"victim", "start_revision": 1})
     answers = client.stream("etcdserverpb.Watch", "Watch", iter([request]), "WatchRequest", "WatchResponse", 20)
     return next(each.events[0].kv.value for each in answers if each.events)
-
-
-def backup(client):
-    call = client.channel.unary_stream(
-        "/etcdserverpb.Maintenance/Snapshot", response_deserializer=message("SnapshotResponse").FromString)
-    return VALUE in b"".join(each.blob for each in call(b"", timeout=20))
 
 
 READERS = {
@@ -105,11 +72,6 @@ def test_a_forced_new_cluster_is_not_forced_again_without_its_operator():
         assert server.process.wait(timeout=30) == 1 and server.logged("Start the member again, which rebuilds")
         server.flags.pop()
         assert count_keys(server.start()) == 1 and server.logged("the database is being rebuilt")
-
-
-def scrubbed(server, family, files):
-    found = re.search(rf'etcd_disk_scrub_{family}{{files="{files}"}} (\S+)', server.get("/metrics")[1])
-    return float(found[1]) if found else None
 
 
 def test_the_scrubber_finds_damage_that_nobody_reads():

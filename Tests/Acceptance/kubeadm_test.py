@@ -7,7 +7,7 @@ import pytest
 from clusters import in_own_network
 from machine import patiently
 from node import initialise, load_image, prepared, versions
-from operations_page_test import blocks
+from pages import blocks
 from servers import REAL, minor_of
 from shipped import examples
 

@@ -11,7 +11,7 @@ from playwright.sync_api import expect
 from browsing import encoded
 from certificates import SecureCluster
 from consoles import browser, click, confirm, etcdctl, local_console, page, picture, region, run, store, value, visit
-from kubernetes_test import ControlPlane
+from control_plane import ControlPlane
 from servers import eventually
 
 __all__ = ["browser", "page", "store"]

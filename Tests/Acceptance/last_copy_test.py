@@ -6,18 +6,15 @@ import subprocess
 
 import pytest
 
-from advice_test import KEYS, NO_HEALING, cut_log, damage_log, delete_log, has_keys, refusal
+from advice import KEYS, NO_HEALING, cut_log, damage_log, delete_log, has_keys, refusal
 from clusters import Cluster
 from damage import count_keys, flush, put_many, segments
-from doctor_test import findings
-from healing_test import database, flip_all
-from peer_healing_test import HEALED, QUICK, assert_whole, crash, delete_state, fill
+from doctor import findings
+from healing import database, flip_all
+from lost_state import FORCE, HEALED, LAZY, QUICK, assert_whole, crash, delete_state, fill
 from rights import needs_namespaces
 from servers import OURS, Server, eventually
 from tools import run
-
-FORCE = "--force-new-cluster"
-LAZY = "--backend-batch-interval=60s"
 
 
 def zero_sector(member, key):

@@ -8,7 +8,7 @@ import time
 
 from clusters import Cluster
 from damage import PUT, count_keys, put_many, segments, snapshots
-from metrics_test import Metrics
+from metrics import Metrics
 from rpc import message
 from servers import OURS, Server, eventually
 

@@ -2,13 +2,12 @@
 
 import base64
 import json
-import pathlib
 import random
-import re
 import urllib.request
 
 import pytest
 
+from memory import peak_memory
 from rpc import Client, message, outcome
 from servers import OURS, REAL, Server
 
@@ -57,11 +56,6 @@ def same(clients, method, request):
     is_same = ours == real
     assert is_same, f"{request}"[:1000]
     return ours
-
-
-def peak_memory(server):
-    status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text()
-    return int(re.search(r"VmHWM:\s+(\d+) kB", status)[1]) * 1024
 
 
 def fill(clients, prefix):

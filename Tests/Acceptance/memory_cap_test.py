@@ -13,12 +13,12 @@ import pytest
 import websocket
 from google.protobuf import json_format
 
-from flow_control_test import MIB, answer_sizes, ask, fill
 from frames import DATA, END_HEADERS, END_STREAM, HEADERS, Connection, call, field, frame
-from long_reads_test import peak_memory
+from memory import held_bytes, peak_memory
 from rpc import Client, message
 from servers import OURS, Server, eventually
 from transports import HTTP1, HTTP2, TwoPortServer, WebSocket, encoded
+from windows import MIB, answer_sizes, ask, fill
 
 
 @contextlib.contextmanager
@@ -144,10 +144,6 @@ def server(tmp_path_factory):
                 puts = [{"request_put": {"key": b"%0500d" % each, "lease": 1}} for each in range(first, first + 100)]
                 client.kv("Txn", message("TxnRequest")(success=puts))
         yield member
-
-
-def held_bytes(server):
-    return int(json.loads(next(HTTP1(server).units("/v3/usage/clients", b"{}"))).get("inflight_bytes", 0))
 
 
 def is_idle(server):

@@ -14,9 +14,11 @@ from google.protobuf import json_format
 
 from clusters import Cluster
 from flood import Flood, peak_under
+from hanging_disks import shim
 from rpc import Client, message
 from servers import OURS, Server
-from stalled_leader_test import shim  # noqa: F401, a fixture
+
+__all__ = ["shim"]
 
 MIB = 1 << 20
 BUDGET = 16 * MIB
@@ -123,7 +125,7 @@ def drawn():
 @pytest.mark.parametrize(("name", "way", "state"), [
     ("128 Gets", "one connection", "sound"), ("large comparison", "one connection", "no leader"),
     ("Leader", "one connection", "no leader"), *drawn()])
-def test_calls_that_nobody_reads_keep_the_member_within_the_formula(name, way, state, shim, tmp_path):  # noqa: F811
+def test_calls_that_nobody_reads_keep_the_member_within_the_formula(name, way, state, shim, tmp_path):
     (method, path, request), (connections, count) = CALLS[name], WAYS[way]
     with member_in(state, shim, tmp_path) as member, contextlib.ExitStack() as stack:
         before = member.memory()[0]

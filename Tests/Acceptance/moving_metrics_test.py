@@ -12,7 +12,7 @@ import pytest
 
 from clusters import Cluster
 from load import Writers
-from metrics_test import FOREIGN, Metrics, grpc_name, make_every_call, until
+from metrics import FOREIGN, Metrics, grpc_name, make_every_call, until
 from rpc import message
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources/Support/Telemetry"

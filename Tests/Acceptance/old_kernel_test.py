@@ -4,7 +4,7 @@ import pathlib
 import subprocess
 import sys
 
-from backup_stream_test import MEGABYTES, begin, complete, listed
+from backups import MEGABYTES, begin, complete, listed
 from rpc import Client, message
 from servers import OURS, REAL, Server, eventually
 from tools import PROGRAMS

@@ -9,21 +9,20 @@ import subprocess
 
 import pytest
 
-from beside_etcd_test import PUT, cluster_version, enable_auth, run, swap, token
 from certificates import SecureCluster
-from check_test import assert_refused_untouched, check, wait_for_stored_version
+from checks import assert_refused_untouched, check, wait_for_stored_version
 from clusters import Cluster, Member
-from differential_test import Generator, flat
-from divergence_test import ODD, QUICK, TXN, alarm
+from debian_machines import ENDPOINTS, THREE_MEMBERS, debian, on, section
+from debian_machines import run as run_on_machines
 from lagging import ONE_SEGMENT, drop_segment
 from load import Watcher, Writers
-from migrate_page_test import ENDPOINTS, THREE_MEMBERS, debian, on, section
-from migrate_page_test import run as run_on_machines
+from mixed import PUT, cluster_version, enable_auth, run, swap, token
 from moving import ETCD_CATCH_UP, OWN_CONNECTION, MovingMember, insist, minor_version, revert
+from odd_requests import ODD, QUICK, RANGE, TXN, add_alice, alarm, assert_refused_for, nested, put, txn
 from operations import restore, start_together
+from random_operations import Generator, flat
 from rights import needs_namespaces
 from rpc import Client, message, outcome
-from same_result_test import RANGE, add_alice, assert_refused_for, nested, put, txn
 from servers import OURS, REPOSITORY, eventually, free_ports, minor_of
 from tools import PROGRAMS
 from tools import run as run_tool

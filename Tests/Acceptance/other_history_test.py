@@ -5,26 +5,14 @@ import subprocess
 
 import pytest
 
-from advice_test import KEYS, commands, damage_log, refusal, shell
+from advice import KEYS, commands, damage_log, refusal, shell
 from clusters import Cluster
-from damage import PUT, count_keys, flush, put_many, snapshots
-from healing_test import database
-from peer_healing_test import QUICK, assert_whole, crash, fill
-from rpc import Client
+from damage import count_keys, flush, put_many, snapshots
+from foreign_files import check, put_foreign
+from healing import database
+from lost_state import QUICK, assert_whole, crash, fill
 from servers import ETCDUTL, OURS, Server, eventually
 from tools import PROGRAMS, run
-
-
-def put_foreign(server, count):
-    client = Client(server.endpoint)
-    for number in range(count):
-        client.kv("Put", PUT(key=b"foreign%d" % number))
-    client.close()
-
-
-def check(server):
-    done = subprocess.run([*server.command(), "--check"], capture_output=True, text=True, check=False)
-    return done.returncode, done.stdout
 
 
 @pytest.mark.parametrize("count", [10, 100], ids=["behind", "ahead"])

@@ -8,11 +8,10 @@ import subprocess
 
 import pytest
 
-from check_test import check, files
+from checks import check, files
 from clusters import Cluster
-from damage import count_keys, flip, put_many, snapshots
-from damaged_files_test import wait_until_logged
-from doctor_test import findings
+from damage import count_keys, flip, put_many, snapshots, wait_until_logged
+from doctor import findings
 from servers import ETCDCTL_3_4, ETCDUTL, OURS, REAL, REAL_3_4, Server, eventually
 from tools import PROGRAMS, run
 

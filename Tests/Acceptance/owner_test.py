@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from check_test import check
+from checks import check
 from damage import count_keys, put_many, segments, snapshots
 from servers import OURS, REAL, Server, eventually
 from shipped import shell

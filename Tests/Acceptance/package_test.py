@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 from machine import booted
-from operations_page_test import blocks
+from pages import blocks
 from s3 import rclone_conf, serve_command
 from servers import eventually
 from shipped import examples, shell, shipped

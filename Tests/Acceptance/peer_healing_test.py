@@ -6,42 +6,15 @@ import shutil
 import grpc
 import pytest
 
-from advice_test import KEYS, cut_log, damage_log, delete_log, has_keys
+from advice import KEYS, cut_log, damage_log, delete_log
 from clusters import Cluster
 from damage import PUT, count_keys, flush, last_record_end, put_many, segments
-from doctor_test import findings
-from healing_test import EVERYTHING, database
+from doctor import findings
+from healing import EVERYTHING, database
+from lost_state import HEALED, QUICK, assert_whole, crash, delete_state, fill
 from moving import insist, revert
 from servers import OURS, REAL, Server, eventually
 from tools import run
-
-QUICK = ["--heartbeat-interval=20", "--election-timeout=500"]
-HEALED = "the member has healed"
-
-
-def delete_state(member):
-    shutil.rmtree(database(member).parent)
-
-
-def crash(member):
-    """Kills it when its database has all keys, so that only the log knows its vote."""
-    eventually(lambda: has_keys(member))
-    flush(member)
-    member.kill()
-
-
-def fill(cluster):
-    put_many(cluster.leader(), KEYS)
-    cluster.assert_equal_hashes()
-
-
-def assert_whole(cluster, ids):
-    for each in cluster.members:
-        each.wait_until_healthy()
-        eventually(lambda each=each: has_keys(each))
-        assert not (each.data / "d/member/healing").exists()
-    assert eventually(cluster.ids) == ids
-    cluster.assert_equal_hashes()
 
 
 def test_a_member_that_heals_refuses_clients_and_elects_nobody_however_often_it_starts():

@@ -8,7 +8,7 @@ import random
 
 import pytest
 
-from check_test import check
+from checks import check
 from clusters import Cluster, in_own_network
 from damage import count_keys, put_many, segments
 from load import Watcher, Writers, assert_nothing_lost

@@ -11,7 +11,7 @@ import time
 
 import grpc
 
-from proxy_test import Proxy, creation
+from proxies import Proxy, creation
 from rpc import Client, message
 from servers import OURS, Server
 

@@ -3,7 +3,6 @@
 What clients see is compared with the same commands through the proxy of a real etcd.
 """
 
-import collections
 import json
 import queue
 import re
@@ -17,54 +16,9 @@ import pytest
 
 from certificates import LOCAL, SecureServer, flags, make
 from clusters import Cluster
+from proxies import Proxy, Watch, creation, watchers
 from rpc import Client, message, outcome
-from servers import ETCDCTL, OURS, REAL, Server, eventually, free_ports
-
-
-class Proxy:
-    """One in front of `endpoints`; `with` waits until it serves."""
-
-    def __init__(self, endpoints, *more, binary=OURS, port=None, credentials=()):
-        self.port = port or free_ports(1)[0]
-        self.address = f"127.0.0.1:{self.port}"
-        self.credentials = list(credentials)
-        self.command = [
-            binary, "grpc-proxy", "start", f"--endpoints={endpoints}", f"--listen-addr={self.address}",
-            f"--advertise-client-url={self.address}", *more]
-
-    def __enter__(self):
-        self.process = subprocess.Popen(self.command, stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
-        self.log = collections.deque(maxlen=200)
-        threading.Thread(target=lambda: self.log.extend(self.process.stderr), daemon=True).start()
-        deadline = time.monotonic() + 20
-        while self.page("/health")[0] != 200:
-            assert self.process.poll() is None and time.monotonic() < deadline, "".join(self.log)
-            time.sleep(0.05)
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
-
-    def page(self, path):
-        """Status and body."""
-        scheme = "https" if self.credentials else "http"
-        done = subprocess.run(
-            ["curl", "-s", *self.credentials, "-w", "\n%{http_code}", f"{scheme}://{self.address}{path}"],
-            capture_output=True, text=True, timeout=20)
-        body, _, status = done.stdout.rpartition("\n")
-        return int(status), body
-
-    def metric(self, name):
-        return float(re.search(rf"^{name} (\S+)$", self.page("/proxy/metrics")[1], re.M).group(1))
-
-    def etcdctl(self, *words, stdin=None):
-        scheme = "https://" if self.credentials else ""
-        done = subprocess.run(
-            [ETCDCTL, "--endpoints", scheme + self.address, *self.credentials, *words], input=stdin,
-            capture_output=True, text=True, timeout=30, env={"ETCDCTL_API": "3"})
-        return done.returncode, done.stdout, re.sub(r'^\{"level".*\n', "", done.stderr, flags=re.M)
-
+from servers import OURS, REAL, Server, eventually, free_ports
 
 SESSION = [
     "put a 1", "put a 2 --prev-kv", "put b 3", "get a", "get a -w fields", "get a --consistency=s", "get a --prefix",
@@ -101,47 +55,6 @@ def test_clients_are_answered_as_by_the_proxy_of_etcd(space):
             assert "etcd_server_has_leader 1" in ours.page("/metrics")[1]
         keys = [each.etcdctl("get", "", "--prefix", "--keys-only")[1] for each in pair]
         assert keys[0] == keys[1] and (space + "b") in keys[0].split()
-
-
-class Watch:
-    """A stream of watchers, and the answers to them in the order they came."""
-
-    def __init__(self, address, *creations):
-        self.client = Client(address)
-        self.wake = threading.Event()
-        requests = [message("WatchRequest")(create_request=each) for each in creations]
-        self.call = self.client.stream(
-            "etcdserverpb.Watch", "Watch", self.send(requests), "WatchRequest", "WatchResponse")
-        for _ in creations:
-            assert next(self.call).created
-
-    def send(self, requests):
-        yield from requests
-        self.wake.wait()
-
-    def events(self, count):
-        """So many events, as (id, key, value or None, revision)."""
-        found = []
-        while len(found) < count:
-            answer = next(self.call)
-            assert not answer.canceled, answer
-            found += [
-                (answer.watch_id, each.kv.key, None if each.type else each.kv.value, each.kv.mod_revision)
-                for each in answer.events]
-        assert len(found) == count
-        return found
-
-    def close(self):
-        self.wake.set()
-        self.call.cancel()
-
-
-def creation(key, **more):
-    return message("WatchCreateRequest")(key=key, **more)
-
-
-def watchers(server):
-    return int(re.search(r"^etcd_debugging_mvcc_watcher_total (\d+)", server.get("/metrics")[1], re.M).group(1))
 
 
 @pytest.mark.parametrize("binary", [OURS, REAL])

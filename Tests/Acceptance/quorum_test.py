@@ -6,7 +6,7 @@ import pathlib
 import pytest
 
 from clusters import in_own_network
-from helm_test import Service, apply, credentials, go_through, kubernetes, roll_out
+from helm import Service, apply, credentials, go_through, kubernetes, roll_out
 from machine import patiently
 from node import load_image
 from servers import REPOSITORY

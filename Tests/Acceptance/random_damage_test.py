@@ -9,7 +9,7 @@ import random
 
 from clusters import Cluster
 from damage import flip, last_record_end, segments
-from healing_test import EVERYTHING, RECONNECTING, answer_of, database
+from healing import EVERYTHING, RECONNECTING, answer_of, database
 from rpc import Client, message
 from servers import eventually
 

@@ -8,10 +8,12 @@ import pytest
 import websocket
 from etcd3gw.watch import Watcher
 
-from proxy_test import Proxy
+from go_clients import go_client, writing
+from proxies import Proxy
 from servers import OURS, REAL, Server
 from transports import GRPC, encoded
-from write_once_test import go_client, writing  # noqa: F401 (a fixture)
+
+__all__ = ["go_client"]
 
 SIZES = [10, 190_000, 200_000, 1_000_000, 10]
 
@@ -49,7 +51,7 @@ def test_a_websocket_client_watches_large_values(server):
     link.close()
 
 
-def test_the_go_client_ends_thousands_of_streams_by_a_reset_on_one_connection(go_client):  # noqa: F811
+def test_the_go_client_ends_thousands_of_streams_by_a_reset_on_one_connection(go_client):
     with Server(OURS).start() as member, Proxy(member.endpoint) as proxy:
         for endpoint, count in ((member.endpoint, 4000), (proxy.address, 2000)):
             with writing(go_client, endpoint, f"-resets={count}", "-deadline=30s") as report:

@@ -9,22 +9,12 @@ import pytest
 from clusters import Cluster
 from damage import count_keys, put_many, segments
 from moving import minor_version, revert
+from reverting import files, restart_as, run
 from rpc import Client, message, outcome
 from servers import OURS, REAL, REAL_3_4, Server, eventually
 from tools import PROGRAMS
 
 JUDGE = minor_version(REAL)
-
-
-def run(server, command):
-    code, out, err = server.etcdctl(*command.split())
-    assert code == 0, err
-    return out
-
-
-def restart_as(server, binary):
-    server.binary = binary
-    return server.start()
 
 
 def taken_over(server):
@@ -45,11 +35,6 @@ def contents(server):
     return (
         header.cluster_id, header.member_id, header.revision, list(keys.kvs), digest.hash, digest.compact_revision,
         *(run(server, each) for each in ("member list", "lease list", "user list", "role get reader")))
-
-
-def files(server):
-    folder = server.data / "d/member/snap"
-    return {each.name: each.read_bytes() for each in folder.iterdir() if "lock" not in each.name}
 
 
 @pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "judge"])

@@ -9,6 +9,7 @@ import shutil
 
 import pytest
 
+from backups import restore_flags
 from clusters import Cluster
 from servers import OURS, REAL, Server
 from tools import BOLT_SNAPSHOT, etcdctl, run
@@ -68,11 +69,6 @@ def state(server):
             ["user", "list"], ["role", "list"], ["role", "get", "readers"], ["user", "get", "bob"])],
         "allowed": ask(server, "get", "key/000001", user=BOB), "denied": [each[-60:] for each in denied],
     }
-
-
-def restore_flags(server):
-    peer = f"http://127.0.0.1:{server.peer_port}"
-    return ["--name", server.name, "--initial-cluster", f"{server.name}={peer}", "--initial-advertise-peer-urls", peer]
 
 
 @pytest.mark.parametrize("source", ["snapshot", "data directory"])

@@ -1,6 +1,7 @@
 """Raw gRPC on the messages of our own .proto files: any request, valid or not, to any server."""
 
 import importlib
+import json
 import pathlib
 import subprocess
 import sys
@@ -91,3 +92,7 @@ def outcome(function, *arguments, **options):
         return ("ok", function(*arguments, **options))
     except grpc.RpcError as error:
         return ("error", error.code().name, error.details())
+
+
+def revision(server):
+    return json.loads(server.etcdctl("get", "x", "-w", "json")[1])["header"]["revision"]

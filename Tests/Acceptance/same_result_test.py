@@ -4,42 +4,27 @@ import subprocess
 
 import pytest
 
-from beside_etcd_test import BOTH, PUT, assert_all_serve, enable_auth, lead, mixed, run, swap, token
 from clusters import Cluster
-from divergence_test import ODD, OP, QUICK, TXN, alarm, member_id
-from rpc import message, outcome
+from mixed import BOTH, assert_all_serve, lead, mixed, run, swap, token
+from odd_requests import (
+    DELETE,
+    ODD,
+    OP,
+    QUICK,
+    RANGE,
+    add_alice,
+    alarm,
+    assert_refused_for,
+    member_id,
+    nested,
+    put,
+    txn,
+)
 from servers import OURS, REAL, eventually, minor_of
-
-RANGE, DELETE = message("RangeRequest"), message("DeleteRangeRequest")
-
-
-def put(key, **fields):
-    return OP(request_put=PUT(key=key, **fields))
 
 
 def delete(key, end=b""):
     return OP(request_delete_range=DELETE(key=key, range_end=end))
-
-
-def nested(*operations):
-    return OP(request_txn=TXN(success=operations))
-
-
-def txn(member, *operations, user=None):
-    return outcome(member.client().kv, "Txn", TXN(success=operations), metadata=user)
-
-
-def add_alice(member):
-    """Turns authentication on, with a user who may write a/, b/ and c/, and gives her token."""
-    grants = [f"role grant-permission r --prefix write {each}/" for each in "abc"]
-    for command in ("user add alice:pw", "role add r", *grants, "user grant-role alice r"):
-        run(member, *command.split())
-    enable_auth(member)
-    return token(member, "alice", "pw")
-
-
-def assert_refused_for(name, result):
-    assert result[1] == "FAILED_PRECONDITION" and f"member {name} runs etcd 3." in result[2], result
 
 
 @BOTH

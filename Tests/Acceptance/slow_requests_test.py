@@ -14,9 +14,11 @@ import pytest
 
 from clusters import Cluster
 from frames import DATA, HEADERS, WINDOW_UPDATE, Connection, call, frame
+from hanging_disks import shim
 from rpc import Client, message
 from servers import OURS, Server
-from stalled_leader_test import shim  # noqa: F401, a fixture
+
+__all__ = ["shim"]
 
 SLOW = 1.2
 
@@ -53,7 +55,7 @@ def put(server, **options):
 
 
 @pytest.mark.timed
-def test_a_slow_disk_shows_in_commit(shim, tmp_path):  # noqa: F811
+def test_a_slow_disk_shows_in_commit(shim, tmp_path):
     hangs = tmp_path / "hangs"
     with Server(OURS, environment={"LD_PRELOAD": str(shim), "HANG_WHILE": str(hangs)}) as server:
         put(server.start())

@@ -7,9 +7,9 @@ import subprocess
 import pytest
 
 from certificates import LOCAL, SecureServer, flags, make
-from etcdctl_terminal_test import Terminal
-from proxy_test import Proxy
+from proxies import Proxy
 from servers import OURS, REAL, Server, eventually, free_ports
+from terminal import Terminal
 
 ETCDCTL = str(pathlib.Path(OURS).with_name("etcdctl"))
 

@@ -3,8 +3,6 @@
 import base64
 import concurrent.futures
 import contextlib
-import http.client
-import json
 import pathlib
 import random
 import threading
@@ -12,12 +10,12 @@ import time
 
 import pytest
 
-from flow_control_test import ask, open_windows
 from frames import DATA, END_STREAM, HEADERS, RST_STREAM, WINDOW_UPDATE, Connection, call, frame
+from large_responses import ALL, delete, json_messages
 from rpc import Client, message
 from servers import OURS, REAL, Server, eventually
+from windows import ask, open_windows
 
-ALL = {"key": b"k", "range_end": b"l"}
 RANGE = message("RangeRequest")(**ALL)
 DELETE = message("DeleteRangeRequest")(**ALL, prev_kv=True)
 # Any other compaction waits 30 s for a stalled reader.
@@ -58,13 +56,6 @@ def end_answer(connection, first, frames):
         if kind == HEADERS and flags & END_STREAM:
             return b"".join(pieces)
     raise AssertionError("the server hung up")
-
-
-def delete(server, **deleted):
-    """Returns a later revision."""
-    with contextlib.closing(Client(server.endpoint)) as client:
-        client.kv("DeleteRange", message("DeleteRangeRequest")(**deleted))
-        return client.kv("Put", message("PutRequest")(key=b"z")).header.revision
 
 
 def free_space(server, physical=True, **deleted):
@@ -117,22 +108,6 @@ def grpc_messages(server, path, request, is_hurried):
                 yield None
             is_hurried.wait(len(payload) / 300e3)
             connection.send(b"".join(frame(WINDOW_UPDATE, 0, each, len(payload).to_bytes(4, "big")) for each in (0, 1)))
-
-
-def json_messages(server, path, request, is_hurried):
-    """The same over HTTP/1.1, at 2 MB/s."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", server.client_port, timeout=60)) as connection:
-        connection.request("POST", path, json.dumps(request))
-        response, held = connection.getresponse(), bytearray()
-        while piece := response.readline(50_000):
-            held += piece
-            if held.endswith(b"\n"):
-                yield json.loads(held)
-                held.clear()
-            else:
-                yield None
-            is_hurried.wait(len(piece) / 2e6)
-        yield json.loads(held)
 
 
 def watch(**more):

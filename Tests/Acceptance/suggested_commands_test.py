@@ -5,11 +5,11 @@ import re
 
 import pytest
 
-from advice_test import KEYS, commands, has_keys, refusal, shell
+from advice import KEYS, commands, has_keys, refusal, shell
 from certificates import LOCAL, SecureServer, flags, make
 from clusters import Cluster, NamespaceCluster, in_own_network
 from damage import count_keys, put_many
-from doctor_test import advice, findings
+from doctor import advice, findings
 from rpc import message
 from servers import REPOSITORY, eventually
 from tools import PROGRAMS

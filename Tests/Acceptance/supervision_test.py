@@ -8,13 +8,13 @@ import urllib.request
 
 import pytest
 
-from advice_test import commands, refusal
-from automatic_test import FOUNDED, QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
+from advice import commands, refusal
+from automatic import FOUNDED, QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
 from clusters import Cluster
 from damage import count_keys, flip, flush, put_many, segments
-from doctor_test import findings
-from last_copy_test import FORCE, LAZY
-from other_history_test import check, put_foreign
+from doctor import findings
+from foreign_files import check, put_foreign
+from lost_state import FORCE, LAZY
 from servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports
 from tools import PROGRAMS
 from tools import run as run_tool

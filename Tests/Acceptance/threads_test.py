@@ -7,10 +7,10 @@ import threading
 
 import pytest
 
-from advice_test import delete_log
+from advice import delete_log
 from clusters import Cluster
-from healing_test import backup
-from peer_healing_test import HEALED
+from healing import backup
+from lost_state import HEALED
 from rpc import message, outcome
 from servers import eventually
 

@@ -11,7 +11,7 @@ import socket
 import pytest
 import websocket
 
-from proxy_test import Proxy
+from proxies import Proxy
 from rpc import message, outcome
 from servers import OURS, REAL
 from transports import GRPC, HTTP1, HTTP2, TwoPortServer, WebSocket, encoded

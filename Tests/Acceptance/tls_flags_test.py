@@ -8,8 +8,8 @@ import time
 import pytest
 
 from certificates import LOCAL, SecureCluster, SecureServer, flags, make, revoke
+from logs import rejections
 from servers import OURS, Server, eventually, free_ports
-from tls_test import rejections
 
 
 @pytest.fixture(scope="module")

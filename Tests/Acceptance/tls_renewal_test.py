@@ -9,9 +9,9 @@ import grpc
 import pytest
 
 from certificates import LOCAL, SecureCluster, SecureServer, bundle, flags, make, revoke
+from logs import rejections
 from rpc import Client, message
 from servers import OURS, Server, eventually
-from tls_test import rejections
 
 
 class Load(threading.Thread):

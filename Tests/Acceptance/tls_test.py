@@ -7,15 +7,9 @@ import subprocess
 import pytest
 
 from certificates import LOCAL, SecureServer, bundle, flags, make
+from logs import rejections
 from rpc import Client, message
 from servers import OURS, Server, eventually, free_ports
-
-
-def rejections(server):
-    """Errors of connections that were refused, as the log has them; each names who it was."""
-    lines = [json.loads(line) for line in server.log_text().splitlines() if "rejected connection" in line]
-    assert all(line["remote-addr"].startswith("127.0.0.1:") for line in lines)
-    return [line["error"] for line in lines]
 
 
 @pytest.fixture(scope="module")

@@ -9,7 +9,7 @@ import pytest
 
 from certificates import make
 from collector import Collector, attributes
-from metrics_test import Metrics
+from metrics import Metrics
 from rpc import Client, message
 from servers import OURS, REAL, Server, free_ports
 

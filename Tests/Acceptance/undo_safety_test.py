@@ -12,11 +12,11 @@ import time
 
 import pytest
 
-from advice_test import shell
-from etcdctl_terminal_test import Terminal
+from advice import shell
 from rpc import message
 from servers import OURS, eventually
-from undo_test import command, empty_store, now, shared_store, started
+from terminal import Terminal
+from undoing import command, empty_store, now, shared_store, started
 
 __all__ = ["empty_store", "shared_store"]
 

@@ -9,9 +9,9 @@ import urllib.request
 
 import pytest
 
-from beside_etcd_test import BOTH, assert_all_serve, enable_auth, lead, mixed, run, swap
+from backups import restore_flags
 from clusters import Cluster
-from round_trip_test import restore_flags
+from mixed import BOTH, assert_all_serve, enable_auth, lead, mixed, run, swap
 from rpc import Client, message, outcome
 from servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports, minor_of
 from tools import PROGRAMS

@@ -14,14 +14,14 @@ import pytest
 
 from clusters import Cluster
 from flood import Flood
-from flow_control_test import MIB, SMALL_WINDOWS, ask, fill, open_windows
 from frames import DATA, RST_STREAM, Connection, call
-from full_disk_test import on_small_disk
-from memory_cap_test import held_bytes
-from proxy_test import Proxy
+from large_responses import ALL, delete, json_messages
+from memory import held_bytes
+from proxies import Proxy
 from rpc import Client, message, outcome
 from servers import OURS, REAL, Server, eventually
-from stalled_readers_test import ALL, delete, json_messages
+from small_disks import on_small_disk
+from windows import MIB, SMALL_WINDOWS, ask, fill, open_windows
 
 PUT, RANGE, TXN = message("PutRequest"), message("RangeRequest"), message("TxnRequest")
 BOTH = pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])

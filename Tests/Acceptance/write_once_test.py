@@ -4,10 +4,8 @@ import concurrent.futures
 import contextlib
 import json
 import os
-import pathlib
 import random
 import signal
-import subprocess
 import threading
 import time
 import urllib.error
@@ -16,42 +14,17 @@ import urllib.request
 import grpc
 import pytest
 
-import stalled_leader_test
 from clusters import Cluster
 from frames import Connection, call
-from proxy_test import Proxy
+from go_clients import go_client, writing
+from hanging_disks import HangingCluster, shim
+from proxies import Proxy
 from rpc import Client, message, outcome
 from servers import eventually, free_ports
-from stalled_leader_test import HangingCluster
 
-shim = stalled_leader_test.shim
+__all__ = ["go_client", "shim"]
+
 TIMED_OUT = "etcdserver: request timed out"
-
-
-@pytest.fixture(scope="module")
-def go_client(tmp_path_factory):
-    """The program of the folder GoClient, built with Debian's Go and its packages of etcd's client."""
-    program = tmp_path_factory.mktemp("go") / "client"
-    environment = {**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "CGO_ENABLED": "0"}
-    source = pathlib.Path(__file__).with_name("GoClient") / "main.go"
-    subprocess.run(["/usr/bin/go", "build", "-o", program, source], env=environment, check=True)
-    return program
-
-
-@contextlib.contextmanager
-def writing(program, endpoints, *flags):
-    """Runs the Go client. Its report is in the dictionary when the block has ended."""
-    report = {}
-    with subprocess.Popen(
-        [program, "-endpoints", endpoints, *flags], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-        stderr=subprocess.DEVNULL, text=True,
-    ) as process:
-        try:
-            assert process.stdout.readline() == "ready\n"
-            yield report
-            report.update(json.loads(process.communicate(timeout=60)[0]))
-        finally:
-            process.kill()
 
 
 def read(member, prefix, **options):
