@@ -5,7 +5,7 @@ import threading
 from keyspace import PUT, SERIALIZABLE, compact, fill, transactions
 from loads import add_waits, beside_a_writer, h2load, h2load_text
 from rows import at_most
-from rpc import Client
+from framework.rpc import Client
 from run import single_members
 
 

@@ -10,10 +10,10 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 
+from framework.servers import Server, eventually, free_ports
 from loads import benchmark, benchmark_text
 from rows import Sheet, Target, at_most
 from run import ON_LOAD_CORE, ON_SERVER_CORE, Options, single_members, wait_until_idle
-from servers import Server, eventually, free_ports
 
 KEYS = 100_000
 CONNECTIONS, PIPELINE = 100, 10

@@ -14,8 +14,8 @@ from run import FLAGS, Options, metric, wait_until_idle
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from clusters import Cluster, Member
-from servers import eventually, free_ports
+from framework.clusters import Cluster, Member
+from framework.servers import eventually, free_ports
 
 KEYS, VALUE_SIZE = 60_000, 4100
 ROUND_TRIP = 0.06

@@ -17,8 +17,8 @@ from run import FLAGS, Options, metric
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from rpc import Client, message
-from servers import Server
+from framework.rpc import Client, message
+from framework.servers import Server
 
 # The second is as kubeadm sets it.
 LASTING_FLAGS = [*FLAGS, f"--quota-backend-bytes={32 << 30}", "--snapshot-count=10000"]

@@ -5,7 +5,7 @@ import time
 
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, measure, started
 from rows import at_least, at_most
-from rpc import Client, message
+from framework.rpc import Client, message
 from run import single_members
 
 LEASES = 5000

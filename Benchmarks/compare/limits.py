@@ -14,9 +14,9 @@ from floors import disk_sync, received_and_synced, round_trip
 from keyspace import GET, PUT, VALUE, fill, first_put, key, transactions
 from loads import Call, h2load, h2load_text
 from rows import at_least, at_most
-from rpc import Client, message
+from framework.rpc import Client, message
 from run import ON_SERVER_CORE, metric, single_members
-from servers import free_ports
+from framework.servers import free_ports
 
 # What two C programs take of a core for what a store does to each Put, added up: an answer of nghttpd (of a file of one
 # byte), and receiving the Put's bytes and writing them as log and database. No hard limit, as one may answer quicker,

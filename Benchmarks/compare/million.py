@@ -8,7 +8,7 @@ import time
 from keyspace import END, compact, fill, key, transactions
 from loads import Call, add_waits, beside_a_writer, h2load, h2load_text, measure
 from rows import at_least, at_most
-from rpc import message
+from framework.rpc import message
 from run import single_members, start
 
 KEYS = 1_000_000

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 
 import careless
-from clusters import Cluster, Member
+from framework.clusters import Cluster, Member
 from keyspace import fill, transactions
 from rows import Sheet, ours_at_most
 from run import ETCDCTL, FLAGS, ON_LOAD_CORE, Options, PeakMemory, metric, wait_until_idle

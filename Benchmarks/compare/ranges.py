@@ -5,7 +5,7 @@ import dataclasses
 from keyspace import fill, first_put, key, transactions
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, started
 from rows import at_most, ours_at_most
-from rpc import message
+from framework.rpc import message
 from run import PeakMemory, single_members
 
 WHOLE = 100_000

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import threading
 
-from certificates import LOCAL, SecureServer, make
+from framework.certificates import LOCAL, SecureServer, make
 from keyspace import GET, PUT, SERIALIZABLE
 from loads import HEADERS, benchmark, benchmark_text, h2load, h2load_arguments, h2load_text
 from rows import at_least, at_most

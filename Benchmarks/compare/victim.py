@@ -11,7 +11,7 @@ from typing import Any
 
 import grpc
 
-from rpc import Client, message
+from framework.rpc import Client, message
 
 PATIENCE = 12
 LEASES, LEASE_SECONDS = 6, 5

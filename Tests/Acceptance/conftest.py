@@ -6,8 +6,9 @@ import sys
 
 import pytest
 
-# Makes the modules beside the tests importable, whatever folder pytest runs in.
+# Makes the package `framework` importable, whatever folder pytest runs in.
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
+pytest.register_assert_rewrite("framework")
 
 # The files that take longest, by `--durations`. They begin first, so that no worker is left with one at the end.
 LONGEST = [

@@ -13,7 +13,7 @@ package struct BoltHead: Equatable, Sendable {
 /// in the unfinished branch above it. Page 2 is the first written; the metas come last, so a file that was
 /// not finished is none. What is made: leaves filled to the brim, no free list, both metas at the same root
 /// (transactions 2 and 1: the next writer overwrites the older), every bucket with a page of its own.
-/// Verified against etcd 3.4 and 3.5 (Tests/Acceptance/snapshot_test.py).
+/// Verified against etcd 3.4 and 3.5 (Tests/Acceptance/backup/snapshot_test.py).
 package struct BoltWriter: ~Copyable {
     package enum Destination {
         /// The descriptor of an empty file, which stays the caller's.

@@ -3,7 +3,7 @@ import Testing
 
 @testable import TLS
 
-/// The rules themselves are compared with etcd's in Tests/Acceptance/certificate_forms_test.py.
+/// The rules themselves are compared with etcd's in Tests/Acceptance/security/certificate_forms_test.py.
 @Suite struct `Chains of certificates` {
     private let certificates = Certificates()
 

@@ -2,7 +2,7 @@ import EtcdAPI
 
 /// The fields of the messages that a request consists of, under the names that etcd's errors use for them.
 ///
-/// `field(_:)` is generated. Tests/Acceptance/wire_forms_test.py compares every field with etcd.
+/// `field(_:)` is generated. Tests/Acceptance/api/wire_forms_test.py compares every field with etcd.
 package enum RequestSchema: Sendable {
     case range, put, deleteRange, transaction, comparison, operation, compaction
     case leaseGrant, leaseRevoke, alarm

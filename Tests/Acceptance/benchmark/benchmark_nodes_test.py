@@ -1,0 +1,55 @@
+"""benchmark nodes: a Kubernetes cluster at its own pace, against our server and a real etcd."""
+
+import json
+import subprocess
+
+import pytest
+
+from framework.clusters import Cluster
+from framework.damage import count_keys
+from framework.rpc import Client, message, outcome
+from framework.servers import OURS, REAL, Server, eventually
+from framework.tools import PROGRAMS, run
+
+
+@pytest.mark.parametrize("program", [OURS, REAL], ids=["ours", "etcd"])
+def test_each_resource_is_written_at_its_rate_and_the_sizes_are_reported(program, tmp_path):
+    with Server(program).start() as server:
+        code, text, errors = run(
+            "benchmark", "nodes", "--nodes=300", "--pods=40", "--new-pods=2", "--compact-interval=2s", "--duration=5s",
+            "--endpoints", server.endpoint, "--pid", str(server.process.pid), "--quiet",
+            "--json", tmp_path / "report.json", "--html", tmp_path / "report.html")
+        assert code == 0, errors
+        report = json.loads((tmp_path / "report.json").read_text())
+        counts = {each["name"]: each["count"] for each in report["operations"]}
+        assert counts.pop("list of everything") >= 1
+        assert counts == {"node lease": 150, "node status": 5, "pod": 80, "event": 50}
+        assert [each for each in report["errors"] if "compacted" not in each["text"]] == []
+        assert int(text.split("Events received by 3 apiservers: ")[1]) > 285
+        assert "database file:" in text
+        kinds = {"seconds", "residentBytes", "anonymousBytes", "databaseBytes", "inUseBytes"}
+        assert any(set(each) == kinds for each in report["sizes"])
+        page = (tmp_path / "report.html").read_text()
+        assert "Memory of the largest member" in page and "Database of the largest member" in page
+        assert count_keys(server) == 0
+        first = message("RangeRequest")(key=b"k", revision=2)
+        assert "compacted" in str(outcome(Client(server.endpoint).kv, "Range", first))
+
+
+def test_the_load_goes_on_at_another_member_when_one_stops():
+    with Cluster() as cluster:
+        load = subprocess.Popen(
+            [PROGRAMS / "benchmark", "nodes", "--nodes=200", "--pods=0", "--duration=5s", "--json=-", "--quiet",
+             "--endpoints", cluster.endpoints], stdout=subprocess.PIPE)
+        follower = cluster.followers()[0]
+        eventually(lambda: follower.status().header.revision > 410)
+        follower.stop()
+        report = json.loads(load.communicate(timeout=60)[0])
+        assert (report["errors"], report["succeeded"]) == ([], 104)
+
+
+@pytest.mark.parametrize("flags", [
+    "--nodes=0", "--pods=-1", "--new-pods=nan", "--new-pods=1 --pods=7", "--compact-interval=0s", "--duration=1ms"])
+def test_a_number_outside_its_range_is_refused(flags):
+    code, _, errors = run("benchmark", "nodes", *flags.split(), "--endpoints=127.0.0.1:0")
+    assert code != 0 and flags.split("=")[0] + " " in errors.splitlines()[0]

@@ -1,0 +1,80 @@
+"""--shutdown-quorum-timeout: a member that is told to stop goes on until the quorum can spare it."""
+
+import signal
+
+from framework.automatic import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
+from framework.servers import eventually
+
+WAITING = "--shutdown-quorum-timeout=1h"
+NEEDED = "not stopping yet"
+
+
+def terminate(*members):
+    for each in members:
+        each.process.terminate()
+
+
+def assert_stops(member):
+    assert member.process.wait(60) == -signal.SIGTERM
+
+
+def test_a_member_waits_for_one_that_is_down_and_hands_the_leadership_on():
+    with AutomaticCluster(*QUICK, WAITING) as cluster:
+        leader = cluster.leader()
+        down, other = (each for each in cluster.members if each is not leader)
+        down.kill()
+        terminate(leader)
+        assert f'"waiting-for":"{down.name}"' in leader.logged(NEEDED)[0]
+        eventually(lambda: cluster.leader() is other)
+        put(other, b"meanwhile")
+        assert values(leader) == [b"meanwhile"]
+        down.start()
+        assert_stops(leader)
+        assert values(down) == [b"meanwhile"]
+
+
+def test_a_member_waits_until_the_others_reach_each_other_by_their_urls():
+    with AutomaticCluster(*QUICK, WAITING) as cluster:
+        first, second, third = cluster.members
+        third.stop(signal.SIGINT)
+        # It calls the others, as a pod does whose new address is not in the DNS yet.
+        third.flags.append("--listen-peer-urls=http://127.0.0.1:0")
+        third.start()
+        terminate(first)
+        first.logged(NEEDED)
+        put(second, b"meanwhile")
+        third.stop(signal.SIGINT)
+        third.flags.pop()
+        third.start()
+        assert_stops(first)
+
+
+def test_three_become_one_although_all_are_told_to_stop_and_only_one_gets_the_list():
+    """A rollback does this: pods that are deleted get no new files."""
+    with unstarted(ListedCluster(*QUICK, WAITING)) as cluster:
+        first, second, third = cluster.members
+        cluster.resize(cluster.members)
+        put(first, b"kept")
+        terminate(third, second, first)
+        assert_stops(first)
+        for each in (second, third):
+            each.logged(NEEDED)
+        first.lists([first])
+        first.start()
+        eventually(lambda: list(voters(first)) == [first.name], 90)
+        for each in (second, third):
+            each.process.wait(60)
+        assert values(first) == [b"kept"]
+
+
+def test_the_wait_ends_with_its_timeout_and_without_a_leader():
+    with AutomaticCluster(*QUICK, WAITING) as cluster:
+        first, second, third = cluster.members
+        first.stop(signal.SIGINT)
+        first.flags.append("--shutdown-quorum-timeout=3s")
+        first.start()
+        third.kill()
+        terminate(first, second)
+        assert_stops(first)
+        assert first.logged("stopping although the quorum needs this member")
+        assert_stops(second)

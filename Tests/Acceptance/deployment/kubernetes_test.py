@@ -1,0 +1,137 @@
+"""A real apiserver and controller-manager on three members with mutual TLS and authentication."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import json
+import threading
+import urllib.error
+import urllib.request
+
+import pytest
+
+from framework.control_plane import ControlPlane
+from framework.moving import MovingCluster
+from framework.servers import OURS, REAL, REPOSITORY, eventually
+from framework.tools import run
+
+pytestmark = pytest.mark.release
+
+MAPS = "/api/v1/namespaces/default/configmaps"
+FLAGS = ["--experimental-watch-progress-notify-interval=5s", "--snapshot-count=10000"]
+
+
+def follow(plane):
+    """The names of the test's ConfigMaps in the order in which an informer learns of them, up to `last`.
+
+    The apiserver ends its watches if it reaches a member during an election, as with etcd. An informer then lists anew.
+    """
+    names = []
+    while "last" not in names:
+        listed = json.loads(eventually(lambda: plane.attempt("GET", f"{MAPS}?labelSelector=test"), 120))
+        found = sorted((int(each["metadata"]["resourceVersion"]), each["metadata"]["name"]) for each in listed["items"])
+        assert [name for _, name in found[:len(names)]] == names
+        names = [name for _, name in found]
+        path = f"{MAPS}?labelSelector=test&watch=true&resourceVersion={listed['metadata']['resourceVersion']}"
+        with contextlib.suppress(urllib.error.HTTPError), plane.open("GET", path) as stream:
+            while "last" not in names and (event := json.loads(stream.readline() or "{}")).get("type") == "ADDED":
+                names.append(event["object"]["metadata"]["name"])
+    return names
+
+
+@contextlib.contextmanager
+def written_and_watched(plane):
+    """ConfigMaps are made beside the block. An informer must see all that were acknowledged, once and in order."""
+    acknowledged, is_over = [], threading.Event()
+
+    def create(name):
+        if plane.attempt("POST", MAPS, {"metadata": {"name": name, "labels": {"test": "yes"}}}):
+            acknowledged.append(name)
+
+    def write():
+        for number in itertools.count():
+            create(f"map-{number}")
+            if is_over.wait(0.05):
+                return create("last")
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        informer, writer = pool.submit(follow, plane), pool.submit(write)
+        try:
+            yield
+        finally:
+            is_over.set()
+        writer.result()
+        assert len(acknowledged) > 10
+        assert [name for name in informer.result() if name in acknowledged] == acknowledged
+    assert {each["metadata"]["name"] for each in plane.items(MAPS)} >= set(acknowledged)
+
+
+def survive_a_killed_leader(cluster, plane):
+    leader = cluster.leader()
+    leader.kill()
+    cluster.leader()
+    eventually(lambda: plane.attempt("GET", "/readyz/etcd"), 120)
+    plane.assert_works()
+    leader.start()
+    plane.assert_works()
+
+
+def wait_for_a_compaction(cluster):
+    """The apiserver compacts by itself; the members then hold the same."""
+    before = cluster.hashes()[0][1]
+    eventually(lambda: len(hashes := set(cluster.hashes())) == 1 and hashes.pop()[1] > before, 120)
+
+
+def test_a_new_cluster_serves_through_a_killed_leader_and_takes_the_stateful_set(tmp_path):
+    with MovingCluster(tmp_path, OURS, *FLAGS) as cluster, ControlPlane(cluster, tmp_path).started() as plane:
+        with written_and_watched(plane):
+            plane.assert_works()
+            survive_a_killed_leader(cluster, plane)
+        wait_for_a_compaction(cluster)
+        plane.kubectl("create namespace store")
+        plane.kubectl("label namespace store pod-security.kubernetes.io/enforce=restricted")
+        plane.kubectl(f"apply --namespace store --validate=strict --filename {REPOSITORY}/conf/statefulset.yaml")
+        eventually(lambda: [each["spec"]["hostname"] for each in plane.items("/api/v1/namespaces/store/pods")] == [
+            "etcd-0", "etcd-1", "etcd-2"], 120)
+        plane.kubectl("delete namespace store --timeout 5m")
+
+
+def test_a_deleted_namespace_is_brought_back_from_behind_a_compaction(tmp_path):
+    archive = tmp_path / "archive"
+    with (MovingCluster(tmp_path, OURS, *FLAGS, f"--archive-dir={archive}") as cluster,
+          ControlPlane(cluster, tmp_path).started() as plane):
+        def objects():
+            listed = plane.kubectl("get configmaps,secrets,deployments --namespace shop --output json")
+            return {each["metadata"]["name"]: (each["metadata"]["uid"], each.get("data"))
+                    for each in json.loads(listed)["items"] if each["metadata"]["name"] != "kube-root-ca.crt"}
+
+        def undo(*words):
+            return run("etcdctl", f"--endpoints={cluster.endpoints}", *cluster.credentials, "--command-timeout=60s",
+                       "undo", f"--to-revision={revision}", *words)
+
+        for made in ("namespace shop", "configmap prices --from-literal tea=3", "deployment till --image till",
+                     "secret generic safe --from-literal code=42"):
+            plane.kubectl(f"--namespace shop create {made}")
+        before, revision = objects(), max(each.status().header.revision for each in cluster.members)
+        plane.kubectl("delete namespace shop --timeout 5m")
+        assert len(before) == 3 and not objects()
+        eventually(lambda: "is compacted" in undo("/registry/namespaces/shop")[2], 120)
+        kinds = [[f"/registry/{each}/shop/", "--prefix"] for each in ("configmaps", "secrets", "deployments")]
+        for keys in (["/registry/namespaces/shop"], *kinds):
+            # A controller may be quicker with kube-root-ca.crt, which the next plan then keeps.
+            eventually(lambda keys=keys: undo(*keys, "--keep-newer", f"--archive={archive}", "--yes")[0] == 0, 120)
+        eventually(lambda: objects() == before)
+        assert "Active" in plane.kubectl("get namespace shop")
+        eventually(lambda: plane.items("/api/v1/namespaces/shop/pods"), 300)
+
+
+def test_a_cluster_moves_over_from_etcd_under_kubernetes(tmp_path):
+    with MovingCluster(tmp_path, REAL, *FLAGS) as cluster, ControlPlane(cluster, tmp_path).started() as plane:
+        with written_and_watched(plane):
+            plane.assert_works()
+            for member in (*cluster.followers(), cluster.leader()):
+                member.swap()
+                plane.assert_works()
+            assert all(each.is_ours for each in cluster.members)
+            survive_a_killed_leader(cluster, plane)
+        wait_for_a_compaction(cluster)

@@ -1,0 +1,148 @@
+"""`etcdutl revert`: the way back in place, for one member. rolling_move_test.py has it in a cluster."""
+
+import os
+import shutil
+import subprocess
+
+import pytest
+
+from framework.clusters import Cluster
+from framework.damage import count_keys, put_many, segments
+from framework.moving import minor_version, revert
+from framework.reverting import files, restart_as, run
+from framework.rpc import Client, message, outcome
+from framework.servers import OURS, REAL, REAL_3_4, Server, eventually
+from framework.tools import PROGRAMS
+
+JUDGE = minor_version(REAL)
+
+
+def taken_over(server):
+    """Gives the member of etcd some keys before the takeover, and some after it."""
+    server.start()
+    eventually(lambda: minor_version(server.binary) + ".0" in server.get("/version")[1])
+    put_many(server, 30)
+    server.stop()
+    put_many(restart_as(server, OURS), 120)
+    return server
+
+
+def contents(server):
+    client = Client(server.endpoint)
+    keys = client.kv("Range", message("RangeRequest")(key=b"\0", range_end=b"\0"))
+    digest = client.maintenance("HashKV", message("HashKVRequest")())
+    header = keys.header
+    return (
+        header.cluster_id, header.member_id, header.revision, list(keys.kvs), digest.hash, digest.compact_revision,
+        *(run(server, each) for each in ("member list", "lease list", "user list", "role get reader")))
+
+
+@pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "judge"])
+def test_etcd_serves_all_that_was_stored_and_the_member_comes_over_again(real):
+    with Server(real, "--snapshot-count=50", "--bcrypt-cost=4") as server:
+        lease = run(taken_over(server), "lease grant 600").split()[1]
+        for command in (
+            f"put leased 1 --lease={lease}", "del key000003", "compact 100 --physical", "user add ann:secret",
+            "role add reader", "role grant-permission reader read a z", "put last 1",
+        ):
+            run(server, command)
+        before = contents(server)
+        server.kill()
+        code, out, err = revert(server, minor_version(real))
+        assert code == 0 and "is now a data directory of etcd" in out, err
+        assert len(files(server)) == 2
+        assert "of etcd already" in revert(server, minor_version(real))[1]
+        assert contents(restart_as(server, real)) == before
+        run(server, "put again 1")
+        before = contents(server)
+        server.stop()
+        assert contents(restart_as(server, OURS)) == before
+
+
+def test_a_crash_at_any_step_leaves_a_directory_of_one_kind(tmp_path):
+    with Server(REAL, "--snapshot-count=50", "--heartbeat-interval=10", "--election-timeout=100") as server:
+        taken_over(server).stop()
+        directory, kinds = server.data / "d", []
+        subprocess.run(["cp", "-a", "--sparse=always", directory, tmp_path / "saved"], check=True)
+        for calls in ("/^rename", "fdatasync", "fsync"):
+            for step in range(1, 20):
+                shutil.rmtree(directory)
+                subprocess.run(["cp", "-a", tmp_path / "saved", directory], check=True)
+                done = subprocess.run(
+                    ["strace", "-o", os.devnull, "-e", f"inject={calls}:signal=KILL:when={step}", PROGRAMS / "etcdutl",
+                     "revert", "--data-dir", directory, "--target-version", JUDGE], capture_output=True, check=False)
+                if done.returncode == 0:
+                    break
+                kinds.append(REAL if b"\xed\xda\x0c\xed" in files(server)["db"][:32] else OURS)
+                assert count_keys(restart_as(server, kinds[-1])) == 120
+                server.stop()
+                assert revert(server, JUDGE)[0] == 0
+        assert set(kinds) == {OURS, REAL} and len(kinds) >= 6
+
+
+def test_what_cannot_work_is_refused_and_changes_nothing(tmp_path):
+    with Server(OURS) as server:
+        run(server.start(), "put kept 1")
+        eventually(lambda: '"etcdcluster":"3.7.0"' in server.get("/version")[1])
+        assert "another process" in revert(server, "3.7", "--timeout=1ms")[2]
+        server.stop()
+        before = files(server)
+        code, _, err = revert(server, "3.5")
+        assert code == 1 and "the cluster has version 3.7" in err and "etcdctl downgrade enable" in err
+        code, _, err = revert(server, "3.0")
+        assert code == 2 and "--target-version 3.0: expected 3.1" in err
+        code, _, err = revert(server, "3.7", "--wal-dir", tmp_path)
+        assert code == 1 and f"there is no log in {tmp_path}" in err
+        assert files(server) == before
+        assert count_keys(server.start()) == 1
+
+
+def test_entries_that_a_new_leader_has_replaced_do_not_come_back():
+    with Cluster(binary=REAL) as cluster:
+        member = cluster.members[0]
+        eventually(lambda: JUDGE + ".0" in member.get("/version")[1])
+        for each in cluster.members:
+            each.stop()
+            restart_as(each, OURS)
+        old, others = cluster.leader(), cluster.followers()
+        for each in others:
+            each.kill()
+        client = old.client()
+        put = client.channel.unary_unary("/etcdserverpb.KV/Put")
+        request = message("PutRequest")(key=b"never").SerializeToString()
+        for answer in [put.future(request, timeout=1) for _ in range(40)]:
+            assert outcome(answer.result)[0] == "error"
+        old.kill()
+        for each in others:
+            each.start(wait=False)
+        cluster.leader()
+        run(old.start(), "put kept 1")
+        old.stop()
+        code, _, err = revert(old, JUDGE)
+        assert code == 1 and "more writes" in err
+        put_many(old.start(), 40)
+        old.stop()
+        assert revert(old, JUDGE)[0] == 0
+        assert count_keys(restart_as(old, REAL)) == 41
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="files of another user need root")
+def test_root_leaves_files_of_the_members_user():
+    with Server(REAL) as server:
+        taken_over(server).stop()
+        subprocess.run(["chown", "-R", "1234:1234", server.data], check=True)
+        assert revert(server, JUDGE)[0] == 0
+        assert {(each.stat().st_uid, each.stat().st_gid) for each in server.data.rglob("*")} == {(1234, 1234)}
+
+
+def test_renaming_the_old_database_of_etcd_by_hand_loses_nothing():
+    with Server(REAL, "--snapshot-count=20", "--max-wals=1") as server:
+        put_many(taken_over(server), 130, size=1 << 20)
+        eventually(lambda: not segments(server)[0].name.startswith("0" * 16))
+        server.stop()
+        folder = server.data / "d/member/snap"
+        (folder / "db.etcd").rename(folder / "db")
+        assert "Start the member" in revert(server, JUDGE)[2]
+        server.binary = REAL
+        assert server.start(wait=False).process.wait(timeout=60) != 0
+        assert count_keys(restart_as(server, OURS)) == 130

@@ -1,0 +1,65 @@
+"""Clusters of earlier releases are upgraded member by member under load.
+
+EARLIER_ETCD names the server of the release with format 1, and PREVIOUS_ETCD that of the last release with the present
+format. `tools/test upgrade` builds them.
+"""
+
+import os
+
+import pytest
+
+from framework.moving import MovingCluster, MovingMember, under_load
+from framework.servers import OURS, eventually
+
+pytestmark = [pytest.mark.timed, pytest.mark.release]
+
+
+class UpgradedMember(MovingMember):
+    # Both programs are this server.
+    is_ours = True
+
+    def change_program(self):
+        self.binary = os.environ["PREVIOUS_ETCD"] if self.binary == OURS else OURS
+
+    def format(self):
+        mark = self.data / "d/member/format"
+        return int(mark.read_text().split()[0]) if mark.exists() else 1
+
+
+class UpgradedCluster(MovingCluster):
+    member_class = UpgradedMember
+
+    def send_snapshot(self, sender, receiver):
+        self.hand_leadership_to(sender)
+        receiver.stop()
+        self.outrun()
+        receiver.start()
+        eventually(receiver.snapshots_received)
+
+
+def test_three_members_are_upgraded_with_snapshots_in_both_directions(tmp_path):
+    with UpgradedCluster(tmp_path, os.environ["EARLIER_ETCD"]) as cluster, under_load(cluster):
+        # So much that a snapshot of this release is more than one block of records.
+        for number in range(12):
+            cluster.call("KV", "Put", key=b"large/%d" % number, value=os.urandom(1 << 19))
+        identities, (first, second, third) = cluster.ids(), cluster.members
+        first.swap()
+        assert [each.format() for each in cluster.members] == [3, 1, 1]
+        cluster.send_snapshot(second, first)
+        cluster.send_snapshot(first, second)
+        second.swap()
+        third.swap()
+        assert [each.format() for each in cluster.members] == [3, 3, 3] and cluster.ids() == identities
+
+
+def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path):
+    with UpgradedCluster(tmp_path, os.environ["PREVIOUS_ETCD"]) as cluster, under_load(cluster):
+        identities, (first, second, _) = cluster.ids(), cluster.members
+        for _ in ("there", "back"):
+            first.swap()
+            cluster.send_snapshot(second, first)
+            cluster.send_snapshot(first, second)
+            for each in cluster.members[1:]:
+                each.swap()
+        assert cluster.ids() == identities
+        cluster.assert_equal_hashes()

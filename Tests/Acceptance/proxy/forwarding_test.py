@@ -1,0 +1,45 @@
+"""`etcd gateway start`: one address for a whole cluster."""
+
+import signal
+import subprocess
+
+import pytest
+
+from framework.clusters import Cluster
+from framework.proxies import Gateway
+from framework.servers import ETCDCTL, OURS, free_ports
+
+
+def test_clients_reach_whichever_member_is_there():
+    with Cluster() as cluster, Gateway("--endpoints", cluster.endpoints) as gateway:
+        large = "x" * 1_000_000
+        gateway.etcdctl("put", "a", stdin=large)
+        watch = subprocess.Popen(
+            [ETCDCTL, "--endpoints", gateway.address, "watch", "b", "--rev=1"], stdout=subprocess.PIPE, text=True,
+            env={"ETCDCTL_API": "3"})
+        gateway.etcdctl("put", "b", "1")
+        assert [watch.stdout.readline().strip() for _ in range(3)] == ["PUT", "b", "1"]
+        watch.kill()
+        watch.wait()
+        cluster.followers()[0].kill()
+        for _ in range(4):
+            assert gateway.etcdctl("get", "a", "--print-value-only").strip() == large
+
+
+def test_a_client_of_nobody_is_sent_away():
+    with Gateway(f"--endpoints=127.0.0.1:{free_ports(1)[0]}") as gateway:
+        with pytest.raises(AssertionError):
+            gateway.etcdctl("get", "a", "--command-timeout=1s", "--dial-timeout=1s")
+        gateway.process.send_signal(signal.SIGTERM)
+        assert gateway.process.wait(timeout=10) == -signal.SIGTERM
+
+
+@pytest.mark.parametrize("words, complaint", [
+    (["stop"], 'unknown command "stop"'),
+    (["start", "--endpoint=x"], "unknown flag: --endpoint"),
+    (["start", "--retry-delay=x"], 'invalid argument "x" for "--retry-delay"'),
+    (["start", "--endpoints=x"], "x is not host:port"),
+])
+def test_what_cannot_be_done_is_named(words, complaint):
+    done = subprocess.run([OURS, "gateway", *words], capture_output=True, text=True, timeout=10)
+    assert done.returncode == 1 and complaint in done.stderr

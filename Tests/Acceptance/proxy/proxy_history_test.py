@@ -1,0 +1,114 @@
+"""Watchers of many kinds behind a proxy, while the member restarts.
+
+Each sees its part of the history, whole, once and in order, and is told of no progress that it has not seen. The seed
+makes the run; PROXY_SEED tries another.
+"""
+
+import os
+import random
+import threading
+import time
+
+import grpc
+
+from framework.proxies import Proxy, creation
+from framework.rpc import Client, message
+from framework.servers import OURS, Server
+
+SEED = int(os.environ.get("PROXY_SEED", "1"))
+KEYS = [b"k0", b"k1", b"k2"]
+
+
+class Reader(threading.Thread):
+    """One watcher, which reads slowly at times; `seen` are revisions and keys."""
+
+    def __init__(self, address, number):
+        super().__init__(daemon=True)
+        self.random = random.Random(SEED * 1000 + number)
+        self.client = Client(address, ("reader", number))  # a connection of its own
+        self.delay = self.random.random() * 6
+        self.start_revision = self.random.choice([0, 0, 1, 1, self.random.randrange(1, 300)])
+        self.key, self.range_end = self.random.choice([(b"k", b"l"), (self.random.choice(KEYS), b"")])
+        self.ending = threading.Event()
+        self.seen = []
+        self.problem = None
+
+    def requests(self):
+        yield message("WatchRequest")(create_request=creation(
+            self.key, range_end=self.range_end, start_revision=self.start_revision))
+        while not self.ending.wait(0.3):
+            yield message("WatchRequest")(progress_request=message("WatchProgressRequest")())
+
+    def run(self):
+        time.sleep(self.delay)
+        progress = 0
+        self.call = self.client.stream("etcdserverpb.Watch", "Watch", self.requests(), "WatchRequest", "WatchResponse")
+        try:
+            for answer in self.call:
+                if answer.created:
+                    self.start_revision = self.start_revision or answer.header.revision + 1
+                elif not answer.events:
+                    progress = max(progress, answer.header.revision)
+                for event in answer.events:
+                    if event.kv.mod_revision <= progress:
+                        self.problem = f"revision {event.kv.mod_revision} came behind progress {progress}"
+                    self.seen.append((event.kv.mod_revision, event.kv.key))
+                    if self.random.random() < 0.01:
+                        time.sleep(self.random.random() * 0.3)
+        except grpc.RpcError as error:
+            if not self.ending.is_set():
+                self.problem = error.details()
+
+    def expected(self, history):
+        return [
+            (revision, key) for revision, key in history
+            if revision >= self.start_revision and (self.range_end or key == self.key)]
+
+
+def write(endpoint, ending):
+    chance = random.Random(SEED)
+    client = Client(endpoint)
+    while not ending.is_set():
+        key = chance.choice(KEYS)
+        try:
+            if chance.random() < 0.1:
+                client.kv("DeleteRange", message("DeleteRangeRequest")(key=key), timeout=5)
+            else:
+                value = b"x" * chance.choice([1, 1, 5000])
+                client.kv("Put", message("PutRequest")(key=key, value=value), timeout=5)
+        except grpc.RpcError:
+            time.sleep(0.05)
+
+
+def test_every_watcher_sees_its_history():
+    with Server(OURS) as server, Proxy(server.start().endpoint) as proxy:
+        ending = threading.Event()
+        writer = threading.Thread(target=write, args=(server.endpoint, ending))
+        writer.start()
+        readers = [Reader(proxy.address, number) for number in range(30)]
+        for reader in readers:
+            reader.start()
+        for stop in (server.kill, server.stop, server.kill):
+            time.sleep(2)
+            stop()
+            server.start()
+        time.sleep(1)
+        ending.set()
+        writer.join()
+        client = Client(server.endpoint)
+        last = [client.kv("Put", message("PutRequest")(key=key, value=b"last")).header.revision for key in KEYS][-1]
+        everything = Reader(server.endpoint, -1)
+        everything.delay, everything.start_revision, everything.key, everything.range_end = 0, 1, b"k", b"l"
+        everything.start()
+        deadline = time.monotonic() + 60
+        while not everything.seen or everything.seen[-1][0] < last:
+            assert time.monotonic() < deadline
+            time.sleep(0.05)
+        for reader in readers:
+            expected = reader.expected(everything.seen)
+            while len(reader.seen) < len(expected) and not reader.problem and time.monotonic() < deadline:
+                time.sleep(0.05)
+            assert reader.problem is None and reader.seen == expected, f"seed {SEED}: {reader.problem}"
+        for reader in [*readers, everything]:
+            reader.ending.set()
+            reader.call.cancel()
