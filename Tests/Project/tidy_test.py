@@ -22,7 +22,7 @@ def breaches(path, text):
     ("Sources/Network/Net/A.swift", "package import HTTP", "Net may not import HTTP"),
     ("Sources/Storage/Store/A.swift", "import struct Foundation.Data", "Store may not import Foundation"),
     ("Sources/Support/HTTP/A.swift", "import Net", "the import of Net points up from Sources/Support"),
-    ("Sources/Storage/New/A.swift", "import Glibc", "module New has no row in the import table of tools/tidy"),
+    ("Sources/Storage/New/A.swift", "import Glibc", "module New is not in Package.swift"),
     ("Sources/Network/Net/A.swift", "let a = try! b()",
          "banned: `try!`: throw, or say why it cannot fail with an invariant"),
     ("Sources/Network/Net/A.swift", "fatalError()", "banned: fatalError() without a message"),
@@ -57,6 +57,13 @@ def test_what_is_allowed_passes(path, text):
     assert breaches(path, text) == []
 
 
+@pytest.mark.parametrize("line", ["import a_test", "from a_test import b", "from api.a_test import b",
+                                  "    from api import a_test"])
+def test_no_test_is_imported(line):
+    assert breaches("Tests/Acceptance/api/b_test.py", line + "\n") == [
+        (1, "imports from a test: move what is shared to Tests/Acceptance/framework")]
+
+
 def test_a_link_to_a_page_that_is_not_there_is_found():
     assert breaches("README.md", "[a](docs/none.md)\n") == [
         (1, "the link leads nowhere: docs/none.md"), (1, "there is no such page: docs/none.md")]
@@ -75,7 +82,6 @@ def test_lengths_of_files_and_functions_are_bounded():
 
 
 def test_a_name_that_points_up_is_refused_in_every_module():
-    order = list(tidy.IMPORTS)
     for module, allowed in tidy.IMPORTS.items():
-        for name in allowed & set(order) - {module}:
-            assert order.index(name) < order.index(module), f"{module} imports {name}"
+        for name in allowed & set(tidy.HOMES) - {"Invariants"}:
+            assert tidy.HOMES[name] <= tidy.HOMES[module], f"{module} imports {name}"
