@@ -75,7 +75,7 @@ let package = Package(
             name: "allocations", dependencies: ["Workloads", "CAllocations", arguments],
             path: "Benchmarks/Allocations", swiftSettings: strict),
         .target(
-            name: "TestSupport", dependencies: ["Net", "Raft", logging], path: "Tests/TestSupport",
+            name: "TestSupport", dependencies: ["Net", "Pacing", "Raft", logging], path: "Tests/TestSupport",
             swiftSettings: common),
     ],
     swiftLanguageModes: [.v6]
@@ -162,14 +162,16 @@ subject(
 subject(
     "Storage",
     [
+        module("Pacing", []),
         module("Backend", ["FileOwner", "CLMDB", "CPlatform"]),
         module("Bolt", ["CPlatform"]),
-        module("MVCC", ["Backend", "Wire", "CPlatform", "Scheduling", deque]),
+        module("MVCC", ["Pacing", "Backend", "Wire", "CPlatform", "Scheduling", deque]),
         module(
             "Journal",
-            ["FileOwner", "Raft", "Wire", "CDeflate", "CZlib", "CPlatform", "COpenSSL", "COpenSSLStart"]),
+            ["Pacing", "FileOwner", "Raft", "Wire", "CDeflate", "CPlatform", "COpenSSL", "COpenSSLStart"]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
+        tests("PacingTests", ["Pacing"]),
         tests("BackendTests", ["Backend", "CLMDB"]),
         tests("BoltTests", ["Bolt"], resources: [.copy("Fixtures")]),
         tests("MVCCTests", ["MVCC", "Backend", "Wire"]),
@@ -182,11 +184,12 @@ subject(
 subject(
     "Backup",
     [
-        module("Archive", ["Journal", "Raft", "Wire", "CPlatform"]),
+        module("Archive", ["Pacing", "Journal", "Raft", "Wire", "CPlatform"]),
         module(
             "Transfer",
             [
-                "Archive", "Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire", "COpenSSL",
+                "Pacing", "Archive", "Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire",
+                "COpenSSL",
                 "CPlatform", "FileOwner",
             ]),
         tests("ArchiveTests", ["Archive", "Journal", "Raft"]),
@@ -208,7 +211,8 @@ subject(
         module(
             "Peers",
             [
-                "Net", "HTTP", "TLS", "Transfer", "Raft", "Journal", "Store", "EtcdAPI", "Wire", "Telemetry",
+                "Pacing", "Net", "HTTP", "TLS", "Transfer", "Raft", "Journal", "Store", "EtcdAPI", "Wire",
+                "Telemetry",
                 logging,
             ]),
         tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", "Wire", protobuf]),
@@ -260,13 +264,14 @@ subject(
         module(
             "MemberCore",
             [
-                "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire", "Telemetry",
+                "Pacing", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire",
+                "Telemetry",
                 logging,
             ]),
         module(
             "Server",
             [
-                "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
+                "Pacing", "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
                 "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
@@ -274,7 +279,8 @@ subject(
         module(
             "Simulation",
             [
-                "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
+                "Pacing", "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC",
+                "Backend",
                 "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", "Scheduling", logging,
                 heap,
             ]),

@@ -32,10 +32,11 @@ import Store
     /// Writes all records, in etcd's form, into a file without a name. `afterBlock` gets the size so far, and
     /// may pause, or throw to end this.
     package func write(
-        near scratch: String, afterBlock: (UInt64) throws(TransferError) -> Void
+        near scratch: String, on disk: any Disk = SystemDisk(),
+        afterBlock: (UInt64) throws(TransferError) -> Void
     ) throws(TransferError) -> FileHandle {
         let writer = try onDisk { () throws(DiskError) in
-            try FileWriter.unnamed(at: scratch, on: SystemDisk())
+            try FileWriter.unnamed(at: scratch, on: disk)
         }
         var moment = Moment(index: index, revision: 1, compacted: -1, time: time)
         var failure: TransferError?

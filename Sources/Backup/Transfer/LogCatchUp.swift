@@ -1,6 +1,7 @@
 import Backend
 import Journal
 import MVCC
+import Pacing
 import Raft
 import Store
 
@@ -132,13 +133,14 @@ struct CatchUpMachine: ~Copyable {
         }
         machine = StateMachine(store, state, boot: RequestIDs.Boot(member: MemberID(0), microseconds: 0))
         flusher = Flusher(keyspace)
+        flusher.share = .whole()
     }
 
     var keyspace: Keyspace { machine.keyspace }
 
     mutating func apply(_ entries: [Entry]) throws(TransferError) {
         try applyInMemory(entries)
-        do throws(MVCCError) { _ = try flusher.flush() } catch { throw .keyspace(error) }
+        try finish()
     }
 
     mutating func applyInMemory(_ entries: [Entry]) throws(TransferError) {

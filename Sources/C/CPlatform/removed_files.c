@@ -20,7 +20,8 @@ enum {
 typedef struct {
   int descriptor;
   long steps;
-  long (*pause)(long);
+  long (*pause)(void *, long);
+  void *context;
   char path[];
 } removed_file;
 
@@ -55,20 +56,23 @@ static void free_in_steps(void *context) {
   if (make_removal_durable(file->path) && is_sole_user(file->descriptor)) {
     for (long steps = file->steps; steps > 0 && waiting <= waiting_max; steps--) {
       if (ftruncate(file->descriptor, steps * step_bytes) != 0) break;
-      usleep(file->pause(steps + waiting_steps));
+      usleep(file->pause(file->context, steps + waiting_steps));
     }
   }
   close(file->descriptor);
   pthread_mutex_unlock(&one_at_a_time);
+  file->pause(file->context, 0);
   free(file);
 }
 
-static bool start_freeing(int descriptor, off_t size, const char *path, long (*pause)(long)) {
+static bool start_freeing(int descriptor, off_t size, const char *path, long (*pause)(void *, long),
+                          void *context) {
   removed_file *file = malloc(sizeof *file + strlen(path) + 1);
   if (!file) return false;
   file->descriptor = descriptor;
   file->steps = size / step_bytes;
   file->pause = pause;
+  file->context = context;
   strcpy(file->path, path);
   uint64_t thread;
   if (platform_thread_start("free-file", free_in_steps, file, &thread) != 0) {
@@ -79,8 +83,10 @@ static bool start_freeing(int descriptor, off_t size, const char *path, long (*p
   return true;
 }
 
-void platform_close_file(int descriptor, const char *path, long (*pause)(long)) {
+void platform_close_file(int descriptor, const char *path, long (*pause)(void *, long), void *context) {
   struct stat status;
   bool is_slow = fstat(descriptor, &status) == 0 && status.st_nlink == 0 && status.st_size > step_bytes;
-  if (!is_slow || !start_freeing(descriptor, status.st_size, path, pause)) close(descriptor);
+  if (is_slow && start_freeing(descriptor, status.st_size, path, pause, context)) return;
+  close(descriptor);
+  pause(context, 0);
 }

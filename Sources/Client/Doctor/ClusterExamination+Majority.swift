@@ -10,9 +10,9 @@ extension ClusterExamination {
 
     /// Without a majority every member has something to complain of. That is one finding, with its cause.
     func availability() -> [Finding] {
-        let absent = members.compactMap { $0.absence(etcdctl) }
+        let absent = members.compactMap { transfer(to: $0) ?? $0.absence(etcdctl) }
         if let outage = stalemate() ?? lostMajority() { return [outage] + absent }
-        let missing = silent.map(\.silence) + absent + disconnected()
+        let missing = silent.filter { transfer(to: $0) == nil }.map(\.silence) + absent + disconnected()
         if let outage = standstill() { return [outage] + missing }
         return margin(missing) + members.compactMap(ailment)
     }

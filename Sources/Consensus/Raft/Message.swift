@@ -6,6 +6,7 @@ package struct Message: Equatable, Sendable {
     /// forwarded to the leader of any term: reads, transfers, and proposals that are not bound to a term.
     package var term: Term
     package var payload: Payload
+    package var remarks = Remarks()
 
     package init(from: MemberID, to: MemberID, term: Term, payload: Payload) {
         self.from = from

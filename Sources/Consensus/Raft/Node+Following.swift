@@ -11,6 +11,7 @@ extension Node {
             becomeFollower(term: term, leader: message.from)
         }
         if healing != nil, distrusts(message) { return }
+        if let adoptedSnapshot { acknowledge(adoptedSnapshot, on: message) }
         switch message.payload {
         case .append(let append):
             // A follower that is full drops the append, and rejects those behind it. The leader then sends
@@ -77,6 +78,29 @@ extension Node {
         let hint = log.conflict(at: append.previous) ?? log.compacted
         let answer = Message.Payload.appendRejected(rejected: append.previous.index, hint: hint)
         send(answer, to: leader, revealing: .ballot)
+    }
+
+    /// Takes a snapshot whose sender has lost its leadership during the transfer. Its state is committed, so
+    /// every later leader has it too.
+    mutating func adopt(_ metadata: SnapshotMetadata, sentIn earlier: Term, by sender: MemberID) {
+        guard role != .leader, metadata.id.index > log.committed,
+            metadata.configuration.members.contains(settings.id),
+            healing.map({ earlier > $0.formerTerm }) ?? true
+        else { return }
+        if role != .follower { becomeFollower(term: term, leader: nil) }
+        adoptedSnapshot = metadata.id.index
+        take(metadata, from: leader ?? sender)
+    }
+
+    /// A leader that waits for the snapshot of another one sends no appends, so the acknowledgement is
+    /// repeated until a heartbeat shows that it has arrived.
+    private mutating func acknowledge(_ adopted: LogIndex, on message: Message) {
+        guard case .heartbeat(let commit, _) = message.payload else { return }
+        if commit >= adopted {
+            adoptedSnapshot = nil
+        } else {
+            send(.appendAccepted(log.committed), to: message.from, revealing: .log)
+        }
     }
 
     private mutating func take(_ metadata: SnapshotMetadata, from leader: MemberID) {

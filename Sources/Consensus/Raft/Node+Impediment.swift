@@ -14,8 +14,8 @@ extension Node {
     ///
     /// Heartbeats need neither the disk nor the state machine. So the others would follow such a leader for
     /// ever, and no request would be answered. The leader therefore hands its leadership to the first voter
-    /// that answers it and has all committed entries. If that voter does not take over within an election
-    /// timeout, the leader steps down. It does not campaign while the impediment lasts.
+    /// that answers it, has all committed entries and is better off. If that voter does not take over within
+    /// an election timeout, the leader steps down. It does not campaign while the impediment lasts.
     ///
     /// Votes and acknowledgements wait for the disk as always (`Outbox`).
     package mutating func impede(_ impediment: Impediment?, into effects: inout Effects) {
@@ -30,7 +30,7 @@ extension Node {
     mutating func considerSuccessor(at place: Int) {
         guard impediment != nil, leading.transferee == nil, roster[place].match >= log.committed, othersDecide
         else { return }
-        beginTransfer(to: roster[place].id)
+        if roster[place].remarks.isBetterOff(than: remarks) { beginTransfer(to: roster[place].id) }
     }
 
     /// Steps down when the successor has not taken over in time and others can be elected. Returns whether it

@@ -111,6 +111,7 @@ extension Node {
         package var match: LogIndex
         package var isRecentlyActive: Bool
         package var isInstallingSnapshot: Bool
+        package var remarks: Remarks
     }
 
     /// Every member ascending; meaningful on a leader only.
@@ -118,7 +119,7 @@ extension Node {
         roster.progress.map {
             MemberProgress(
                 id: $0.id, match: $0.match, isRecentlyActive: $0.isRecentlyActive || $0.id == settings.id,
-                isInstallingSnapshot: $0.isInstallingSnapshot)
+                isInstallingSnapshot: $0.isInstallingSnapshot, remarks: $0.remarks)
         }
     }
 

@@ -50,6 +50,7 @@ extension Node {
             // 2. It ignores the leader for its lower term, and the others ignore A's votes.
             // This answer has the greater term, so the leader steps down, and A follows the next one.
             send(.appendAccepted(LogIndex(0)), to: message.from, revealing: .ballot)
+        case .snapshot(let metadata): adopt(metadata, sentIn: message.term, by: message.from)
         case .preVote:
             send(.preVoteResponse(isGranted: false), to: message.from, revealing: .ballot)
         case .vote:
@@ -112,7 +113,8 @@ extension Node {
         revealing revealed: Outbox.Revealed
     ) {
         let payload = healing == nil ? payload : withoutPromise(payload)
-        let message = Message(from: settings.id, to: member, term: term ?? self.term, payload: payload)
+        var message = Message(from: settings.id, to: member, term: term ?? self.term, payload: payload)
+        message.remarks = remarks(on: payload)
         outbox.stage(message, revealing: revealed)
     }
 }

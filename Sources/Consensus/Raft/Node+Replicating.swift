@@ -3,6 +3,7 @@ extension Node {
     mutating func receiveFromFollower(_ message: Message) {
         guard let place = roster.place(of: message.from), message.from != settings.id else { return }
         roster[place].isRecentlyActive = true
+        roster[place].remarks = message.remarks
         switch message.payload {
         case .appendAccepted(let index):
             // No follower of this cluster can have acknowledged more than the leader has.
@@ -93,6 +94,8 @@ extension Node {
     /// Names the state that this member has applied. The driver sends that state, or another one that the log
     /// continues and whose configuration includes the receiver.
     mutating func sendSnapshot(at place: Int) -> Bool {
+        // An earlier leader goes on with the transfer that it has begun.
+        if let index = roster[place].remarks.incomingSnapshot, canContinue(after: index) { return false }
         // No snapshot is sent to a member that does not answer, because the transfer would only wait.
         guard roster[place].isRecentlyActive, roster[place].snapshotPause == 0, applying.restore == nil,
             let term = log.term(at: log.applied)

@@ -37,6 +37,10 @@ package struct Node: Sendable {
     var abandonedAfter: LogIndex?
     /// What keeps this member from the work of a leader.
     var impediment: Impediment?
+    /// What the driver wants the other members to know.
+    package var remarks = Remarks()
+    /// The index of a snapshot from an earlier leader, until the present one knows that this member has it.
+    var adoptedSnapshot: LogIndex?
     /// The hard state in the newest write that the driver was given.
     var saved: HardState
     /// The status at the end of the last call.

@@ -41,6 +41,8 @@ struct Progress {
     var isAwaitingRead = false
     /// True when the member has answered since the leader last checked for a quorum.
     var isRecentlyActive = false
+    /// Those of the member's last response.
+    var remarks = Remarks()
     /// The newest read round that the member has confirmed.
     var confirmedRound: UInt64 = 0
     /// The answer of the member in the present election.
@@ -102,6 +104,7 @@ struct Progress {
             enter(.probe)
             next = match + 1
         }
+        remarks.incomingSnapshot = nil
         let doubled: UInt64 = 1 << min(snapshotsInVain, 32)
         snapshotPause = min(doubled / 2, Self.snapshotPauseMax)
         // The member installs the snapshot now, or has failed. Nothing is sent before its next answer.
@@ -120,6 +123,7 @@ struct Progress {
     /// Has to be called when no message of the member came for a whole period. The pauses between snapshots
     /// begin anew when it comes back.
     mutating func fellSilent() {
+        remarks = Remarks()
         snapshotsInVain = 0
         snapshotPause = 0
     }

@@ -90,6 +90,11 @@ package struct Replica: Sendable {
     /// How far the log of each member is, as this leader knows it.
     package var progress: [Node.MemberProgress] { node.progress }
 
+    package var remarks: Remarks {
+        get { node.remarks }
+        set { node.remarks = newValue }
+    }
+
     package func checkInvariants() { node.checkInvariants() }
 
     private mutating func tick(into effects: inout Effects) {

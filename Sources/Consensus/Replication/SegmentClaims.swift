@@ -8,10 +8,14 @@ import Raft
 /// 1. A snapshot takes a minute to send and to load. The leader makes six more meanwhile.
 /// 2. Each of them removes segments, and with them the entries behind the first one.
 /// 3. The member needs another snapshot, and so on until the load ends.
+///
+/// The followers keep the entries behind a snapshot too, so that a change of leader costs no second one.
 package struct SegmentClaims {
     /// The election timeouts for which a silent member keeps its claim, without and with a snapshot.
     private static let silenceMax: UInt64 = 1
     private static let silenceAfterSnapshotMax: UInt64 = 300
+    /// The election timeouts for which the claim of a leader outlasts its last heartbeat.
+    private static let inheritanceMax: UInt64 = 10
 
     private struct Claimant {
         var silentTicks: UInt64 = 0
@@ -25,6 +29,9 @@ package struct SegmentClaims {
     package private(set) var recorded: LogIndex
     /// What `changed` has returned last.
     package private(set) var indexes: [LogIndex] = []
+    /// On a leader, the lowest claim of a member that has not caught up since its snapshot.
+    package private(set) var announced: LogIndex?
+    private var inherited: (index: LogIndex, ticksLeft: UInt64)?
 
     package init(_ settings: Replica.Settings) {
         electionTicks = settings.node.electionTicks
@@ -42,9 +49,17 @@ package struct SegmentClaims {
     /// The snapshot for this member has not arrived.
     package mutating func snapshotFailed(for member: MemberID) { claimants[member]?.snapshot = nil }
 
+    /// Has to be called with each claim that the leader announces.
+    package mutating func inherit(_ index: LogIndex) {
+        inherited = (index, Self.inheritanceMax * electionTicks)
+    }
+
     /// Has to be called at each tick, with the progress of the members on a leader and with none elsewhere.
     /// `first` is the oldest entry in memory.
     package mutating func tick(_ progress: [Node.MemberProgress], first: LogIndex) {
+        inherited?.ticksLeft -= 1
+        if inherited?.ticksLeft == 0 { inherited = nil }
+        if progress.isEmpty, let announced { inherit(announced) }
         if claimants.count > progress.count {
             claimants = claimants.filter { id, _ in progress.contains { $0.id == id } }
         }
@@ -52,16 +67,20 @@ package struct SegmentClaims {
             var claimant = claimants[member.id] ?? Claimant()
             let isHeard = member.isRecentlyActive || member.isInstallingSnapshot
             claimant.silentTicks = isHeard ? 0 : claimant.silentTicks + 1
+            claimant.snapshot = claimant.snapshot ?? member.remarks.incomingSnapshot
             if let snapshot = claimant.snapshot, member.match >= snapshot, member.match + 1 >= first {
                 claimant.snapshot = nil
             }
             claimants[member.id] = claimant
         }
+        announced = progress.filter { claimants[$0.id]?.snapshot != nil }.compactMap(claim(of:)).min()
     }
 
     /// Returns the indexes from which members need the WAL, unless they are the same as before.
     package mutating func changed(by progress: [Node.MemberProgress]) -> [LogIndex]? {
-        let present = progress.compactMap(claim(of:)).filter { $0 < recorded }
+        let present = (progress.map(claim(of:)) + [inherited?.index]).compactMap(\.self).filter {
+            $0 < recorded
+        }
         guard present != indexes else { return nil }
         indexes = present
         return present

@@ -34,6 +34,8 @@ package final class MemberStatus: Sendable {
     private let state = Mutex(State())
     /// Index of the last entry applied.
     private let applied = Atomic<UInt64>(0)
+    private let replayed = Atomic<UInt64>(0)
+    private let applyPaused = Atomic(false)
     private let lostDirectory = Atomic(false)
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
@@ -86,6 +88,18 @@ package final class MemberStatus: Sendable {
     package var progress: [MemberID: LogIndex] { state.withLock { $0.progress } }
 
     package var appliedIndex: LogIndex { LogIndex(applied.load(ordering: .acquiring)) }
+
+    /// The last entry that was committed before this member got it, or before its start.
+    var replayEnd: LogIndex {
+        get { LogIndex(replayed.load(ordering: .relaxed)) }
+        set { replayed.store(newValue.rawValue, ordering: .relaxed) }
+    }
+
+    /// Whether entries wait for a backlog (`Backlogs`).
+    var isApplyPaused: Bool {
+        get { applyPaused.load(ordering: .relaxed) }
+        set { applyPaused.store(newValue, ordering: .relaxed) }
+    }
 
     /// Whether a linearizable read may be answered at once, without asking the other members.
     ///

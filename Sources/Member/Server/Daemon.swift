@@ -2,10 +2,12 @@ import DaemonConfiguration
 import EtcdAPI
 import Glibc
 import HTTP
+import Journal
 import Logging
 import MVCC
 import MemberCore
 import Net
+import Pacing
 import Peers
 import Services
 import Store
@@ -98,10 +100,11 @@ package enum Daemon {
                 GRPCMethod(service: $0.service.rawValue, name: $0.name, type: $0.kind.label)
             },
             extensive: configuration.web.extensiveMetrics)
+        let pacer = Pacer.forDaemon()
         let booter = Booter(
             configuration: configuration, directory: directory, logger: logger,
-            disk: MeasuringDisk(log: metrics.disk, logger: logger), resolve: HostNames.resolve,
-            security: security.calling?.identity)
+            disk: MeasuringDisk(log: metrics.disk, over: SystemDisk(pacer: pacer), logger: logger),
+            resolve: HostNames.resolve, security: security.calling?.identity)
         let notice = try StartNotice(socket: environment("NOTIFY_SOCKET"))
         defer { notice.end() }
         try StartCheck.beforeTakeover(configuration, security, logger)
@@ -115,7 +118,7 @@ package enum Daemon {
         try healing.watch(booted.environment)
         let budget = try connectionBudget()
         let member = try Member(
-            configuration: configuration, directory: directory, booted: booted,
+            configuration: configuration, directory: directory, booted: booted, pacer: pacer,
             loopCount: Processors.loopCount, log: log, registry: registry, metrics: metrics,
             sockets: sockets, security: security, proof: booter.recovery.proof, rootPassword: rootPassword)
         try member.startLoops(budget: budget)

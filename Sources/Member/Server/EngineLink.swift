@@ -180,25 +180,30 @@ extension MembershipProposal {
 final class BackendSizes: Sendable {
     private static let pageSize = 4096
 
-    private let keyspace: Keyspace
+    private let backlogs: Backlogs
     private let total = Atomic<Int64>(0)
     private let inUse = Atomic<Int64>(0)
     private let capacity = Atomic<Int64>(.max)
+    private let deletedRevision = Atomic<Int64>(.min)
 
-    init(_ keyspace: Keyspace) { self.keyspace = keyspace }
+    init(_ backlogs: Backlogs) { self.backlogs = backlogs }
 
     var current: BackendSize {
+        let isOutdated = backlogs.isCatchingUp(deletedRevision: deletedRevision.load(ordering: .acquiring))
         // In this order no record counts twice, because a flush lowers the second number first.
         let flushed = inUse.load(ordering: .acquiring)
-        let used = flushed + Int64(keyspace.unflushedBytes / Self.pageSize * Self.pageSize)
-        return BackendSize(
+        let used = flushed + Int64(backlogs.keyspace.unflushedBytes / Self.pageSize * Self.pageSize)
+        var size = BackendSize(
             total: max(total.load(ordering: .relaxed), used), inUse: used,
             capacity: capacity.load(ordering: .relaxed))
+        size.isOutdated = isOutdated
+        return size
     }
 
     func publish(_ size: BackendSize) {
         total.store(size.total, ordering: .relaxed)
         inUse.store(size.inUse, ordering: .releasing)
         capacity.store(size.capacity, ordering: .relaxed)
+        deletedRevision.store(backlogs.keyspace.deletedRevision, ordering: .releasing)
     }
 }

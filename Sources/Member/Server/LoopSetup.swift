@@ -3,7 +3,6 @@ import DaemonConfiguration
 import EtcdAPI
 import Gateway
 import HTTP
-import Journal
 import Logging
 import MVCC
 import MemberCore
@@ -101,12 +100,7 @@ struct LoopSetup: Sendable {
             context.observeHandling = { timed[$0.rawValue]?.observe($1) }
         }
         if let healing { context.isHealing = { healing.isUnderWay } }
-        context.entryPause = { [keyspace = store.keyspace] bytes, isLarge in
-            let lane = WriteThrottle.Lane(loop: index, of: loopCount, isLarge: isLarge)
-            return SharedPacer.system.withTime {
-                $0.pause(afterProposing: bytes, in: lane, unflushedBytes: keyspace.unflushedBytes, at: $1)
-            }
-        }
+        context.entryPause = links.backlogs.entryPause(loop: index, of: loopCount)
         context.spoolSpace = spool
         context.log = log
         context.refusal = { [status = links.status] in

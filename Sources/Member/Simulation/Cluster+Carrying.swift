@@ -39,6 +39,7 @@ extension Cluster {
                 referee.fail(verdict)
             }
         }
+        if members[to].running?.incoming === stream { members[to].expect(nil) }
         guard isAwaited else { return true }
         queue.add(
             .snapshotSent(stream.sender, to: stream.message.to, hasArrived: hasArrived),

@@ -21,6 +21,7 @@ final class Cluster {
     let referee: Referee
     var queue = EventQueue()
     private(set) var now = Moment.start
+    let clock = SimulatedClock()
     var network: Network
     var members: [Member] = []
     var clients: [Client] = []
@@ -32,6 +33,7 @@ final class Cluster {
     var tormentor: Tormentor
     /// Where the scenario has one.
     var chase: LeaderChase?
+    var lasting: LastingLoad?
     var operating: Operator
     /// Where the scenario has incidents.
     var administrator: Administrator?
@@ -75,6 +77,7 @@ final class Cluster {
         if !scenario.incidents.isEmpty { administrator = Administrator(self, chance: chance.fork()) }
         try found(memberChance)
         invite(clientChance)
+        lasting = scenario.lasting.map { LastingLoad($0, in: self) }
         plan()
     }
 
@@ -202,8 +205,8 @@ final class Cluster {
     func advance(until holds: () -> Bool) {
         while referee.violation == nil, !holds(), let (at, event) = queue.next() {
             if at > end || hasLostWrites { break }
-            now = at
-            referee.now = at
+            (now, referee.now) = (at, at)
+            clock.set(to: at)
             if now < pausesEnd, let end = endOfPause(for: event), now < end {
                 queue.add(event, at: end)
             } else if take(event) {
@@ -240,12 +243,12 @@ final class Cluster {
                 queue.add(event, at: end)
                 return false
             }
-            member.apply(running)
+            member.wakeApply(running)
             trace.event(now, 3, boot.member, running.machine.consistentIndex.rawValue)
         case .flush(let boot):
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 4, boot.member, UInt64(running.keyspace.currentRevision))
-            if let next = running.nextFlush, next.due <= now { member.flush(running) }
+            if let next = running.nextFlush, next <= now { member.stepFlush(running) }
         case .pass(let boot):
             guard let (member, running) = living(boot) else { return false }
             if let end = member.endOfHang(.expiry) {
@@ -269,7 +272,7 @@ final class Cluster {
         case .snapshotDrafted(let boot):
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 14, boot.member, 0)
-            member.finishDraft(running)
+            member.advanceDraft(running)
         case .expire(let boot, let term, let entry):
             guard let (member, running) = living(boot) else { return false }
             trace.event(now, 13, boot.member, entry.tag)

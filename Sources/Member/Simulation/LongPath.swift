@@ -2,6 +2,8 @@
 /// that a threshold which no run reaches any more is noticed.
 package enum LongPath: CaseIterable, Sendable {
     case entriesAreReadFromTheWAL
+    case writesAreSlowed
+    case entriesWaitForBacklog
     case membersAreCompared
     case budgetIsUsedUp
     case answerWaitsForMemory

@@ -1,3 +1,4 @@
+import Pacing
 import Raft
 import Replication
 
@@ -84,6 +85,7 @@ struct Scenario {
     /// Towards the end of the faults, any number of members may be damaged at once.
     var damagesMajority = false
     var incidents: [Incident] = []
+    var lasting: LastingScenario?
 
     // Limits of the members.
     /// Each start of a member takes one of these, because flags may differ between members and between
@@ -91,6 +93,7 @@ struct Scenario {
     var snapshotCounts: [UInt64]
     var node = Node.Limits()
     var replica = Replica.Limits()
+    var pacing = PacingLimits()
     var snapshotsMax = 2
     var walsMax = 2
     var archiveSizeMax: UInt64?
@@ -138,8 +141,12 @@ struct Scenario {
             makeOrderly(&chance)
             drawLimits(&chance)
             drawIncidents(&chance)
+        } else if seed % 8 == 6 {
+            makeOrderly(&chance)
+            makeLasting(&chance)
         } else {
             drawFaults(&chance)
+            if !isTuned, chance.happens(500) { pacing = PacingLimits(unit: 4 << 10) }
         }
     }
 

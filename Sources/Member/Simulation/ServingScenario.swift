@@ -30,6 +30,7 @@ struct ServingScenario {
         passTime = chance.pick([1, 100, 500])
         limits.electionTimeout = .microseconds(scenario.electionTimeout)
         limits.heartbeatInterval = .microseconds(scenario.tick)
+        guard scenario.lasting == nil else { return }
         if scenario.incidents.isEmpty, !scenario.chasesLeaders {
             carelessClients = scenario.isCrowded ? 3 : chance.below(2)
             hasScriptedClients = carelessClients > 0

@@ -55,7 +55,7 @@ package final class PeerTransport {
         context.client.latencyAllowance = settings.latencyAllowance
         let events = TransferEvents(loop: loop)
         peers = PeerTable(context)
-        sender = SnapshotSender(context, events)
+        sender = SnapshotSender(context, events, disk: snapshots.disk)
         receiver = SnapshotReceiver(context, events, snapshots, loaded)
         var limits = HTTPLimits()
         limits.webBodyBytesMax = settings.envelopeBytesMax

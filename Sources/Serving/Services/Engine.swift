@@ -139,6 +139,9 @@ package struct BackendSize: Equatable, Sendable {
     package var inUse: Int64
     /// The most that may be in use, whatever the quota says, because the file must fit its memory map.
     package var capacity: Int64
+    /// True while the member catches up. The quota does not apply then, because the cluster may have
+    /// compacted what is in use here.
+    package var isOutdated = false
 
     package init(total: Int64 = 0, inUse: Int64 = 0, capacity: Int64 = .max) {
         self.total = total

@@ -1,5 +1,4 @@
 import CDeflate
-import CZlib
 import Invariants
 
 /// One compressor at level 1, used for many independent streams in zlib's format. It is libdeflate's, which
@@ -39,43 +38,32 @@ import Invariants
     }
 }
 
-/// One zlib decompressor, used for many independent streams.
+/// One decompressor of libdeflate, used for many independent streams in zlib's format.
 ///
 /// Safe: as `Compressor`.
 @safe package struct Decompressor: ~Copyable {
-    /// zlib keeps a pointer back to its stream, so the stream has an address of its own.
-    private let stream: UnsafeMutablePointer<z_stream>
+    private let state: OpaquePointer
 
     package init() {
-        unsafe stream = .allocate(capacity: 1)
-        unsafe stream.initialize(to: z_stream())
-        let result = unsafe inflateInit_(stream, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
-        invariant(
-            result == Z_OK,
-            "zlib cannot start to expand: there is no memory, or the library has another version.")
+        guard let state = unsafe libdeflate_alloc_decompressor() else {
+            fatalError("libdeflate cannot start to expand, because there is no memory.")
+        }
+        unsafe self.state = unsafe state
     }
 
-    deinit {
-        unsafe inflateEnd(stream)
-        unsafe stream.deallocate()
-    }
+    deinit { unsafe libdeflate_free_decompressor(state) }
 
     /// Appends exactly `size` bytes to `output`; false when `bytes` is not one whole stream of that many.
     package func decompress(_ bytes: borrowing RawSpan, size: Int, into output: inout [UInt8]) -> Bool {
-        unsafe inflateReset(stream)
         var isWhole = false
         output.append(addingCapacity: size) { target in
             unsafe bytes.withUnsafeBytes { input in
                 // As in `compress`.
                 unsafe target.withUnsafeMutableBufferPointer { buffer, used in
-                    unsafe stream.pointee.next_in = UnsafeMutablePointer(
-                        mutating: input.assumingMemoryBound(to: UInt8.self).baseAddress)
-                    unsafe stream.pointee.avail_in = UInt32(input.count)
-                    unsafe stream.pointee.next_out = buffer.baseAddress
-                    unsafe stream.pointee.avail_out = UInt32(size)
-                    isWhole =
-                        unsafe inflate(stream, Z_FINISH) == Z_STREAM_END
-                        && stream.pointee.avail_in == 0 && stream.pointee.avail_out == 0
+                    var read = 0
+                    let result = unsafe libdeflate_zlib_decompress_ex(
+                        state, input.baseAddress, input.count, buffer.baseAddress, size, &read, nil)
+                    isWhole = result == LIBDEFLATE_SUCCESS && read == input.count
                     used = isWhole ? size : 0
                 }
             }

@@ -1,4 +1,5 @@
 import Glibc
+import Pacing
 
 /// The operations of a file system that the journal needs.
 ///
@@ -41,8 +42,8 @@ package protocol Disk: AnyObject, Sendable {
     func sync(_ file: OpenFile) throws(DiskError)
     /// Starts to write a range to the disk and does not wait. The disk may ignore this.
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64)
-    /// Shares out the time of this disk.
-    var pacer: SharedPacer { get }
+    /// The pacer of the member whose files these are. Nil where no WAL needs the disk, as in a tool.
+    var pacer: Pacer? { get }
     /// The bytes that this process may still write to the file system of `path`, or nil if that is unknown.
     func freeBytes(at path: String) -> UInt64?
     /// Locks the file exclusively. Returns false if another open file has the lock.
@@ -63,7 +64,7 @@ package protocol Disk: AnyObject, Sendable {
 }
 
 extension Disk {
-    package var pacer: SharedPacer { .system }
+    package var pacer: Pacer? { nil }
 
     package func writeUnit(of file: OpenFile) -> Int { Limits.blockSize }
 
@@ -77,7 +78,7 @@ extension Disk {
     /// it, the file is synced, so that the next sync of the log does not have to wait for much of it.
     package func writeBack(_ file: OpenFile, offset: UInt64, size: UInt64) throws(DiskError) {
         startWriteback(file, offset: offset, size: size)
-        if pacer.with({ $0.wrote(Int(size)) }) { try sync(file) }
+        if pacer?.wrote(Int(size)) == true { try sync(file) }
     }
 }
 

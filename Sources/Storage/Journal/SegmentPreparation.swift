@@ -1,4 +1,5 @@
 import Glibc
+import Pacing
 import Synchronization
 
 /// Prepares the next segment: reserves its blocks, fills them with zeros, syncs and locks the file. Given a
@@ -62,9 +63,12 @@ import Synchronization
         unsafe chunks.deallocate()
     }
 
-    /// Lets the thread write the zeros that belong to a save of so many bytes.
+    /// Lets the thread write the zeros that belong to a save of so many bytes: enough to be done shortly
+    /// before the cut. Large saves get none, because the zeros would cost more than the commits of the file
+    /// system that they avoid.
     func follow(saveOf size: Int) {
-        let sum = earned.load(ordering: .relaxed) + DiskPacer.zeros(forSaveOf: size)
+        guard size <= 256 << 10 else { return }
+        let sum = earned.load(ordering: .relaxed) + size * 3 / 2
         earned.store(sum % Limits.fillChunkSize, ordering: .relaxed)
         for _ in 0..<sum / Limits.fillChunkSize { unsafe sem_post(chunks) }
     }
@@ -101,7 +105,7 @@ import Synchronization
         do throws(DiskError) {
             result = .success(
                 try Self.prepare(disk: disk, path: path, options: options) { file throws(DiskError) in
-                    if disk.pacer.with({ $0.wrote(Limits.fillChunkSize) }) { try disk.sync(file) }
+                    if disk.pacer?.wrote(Limits.fillChunkSize) == true { try disk.sync(file) }
                     while unsafe sem_wait(chunks) != 0, errno == EINTR {}
                     if isCancelled.load(ordering: .relaxed) {
                         throw DiskError(.thread, path: path, errno: ECANCELED)

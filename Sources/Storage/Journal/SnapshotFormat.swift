@@ -138,6 +138,11 @@ package struct SnapshotSummary: Equatable, Sendable {
         fileSize = parts.reduce(footer.fileSize) { $0 &+ UInt64($1.outlineSize + $1.storedSize) }
         digest = footer.digest
     }
+
+    /// About the size of a file of version 1 with the same records, which is what a member is sent.
+    package var joinedSize: Int {
+        parts.reduce(Int(clamping: fileSize)) { $0 - $1.outlineSize - $1.storedSize + Int($1.usefulSize) }
+    }
 }
 
 extension Disk {

@@ -1,18 +1,20 @@
 import CPlatform
 import FileOwner
 import Glibc
+import Pacing
 
 /// The operating system's files.
 package final class SystemDisk: Disk {
     /// For a backup, which stays its maker's in whatever folder it lies.
-    package static let keepingFiles = SystemDisk(isForOwners: false)
+    package static let keepingFiles = SystemDisk(isForOwners: false, pacer: nil)
 
     /// Whether root gives new files to the owners of their folders.
     private let isForOwners: Bool
+    package let pacer: Pacer?
 
-    package convenience init() { self.init(isForOwners: true) }
+    package convenience init(pacer: Pacer? = nil) { self.init(isForOwners: true, pacer: pacer) }
 
-    private init(isForOwners: Bool) { self.isForOwners = isForOwners }
+    private init(isForOwners: Bool, pacer: Pacer?) { (self.isForOwners, self.pacer) = (isForOwners, pacer) }
 
     package func open(_ path: String, _ access: FileAccess) throws(DiskError) -> OpenFile {
         let result: Int32
@@ -31,10 +33,19 @@ package final class SystemDisk: Disk {
 
     package func close(_ file: OpenFile) {
         platform_unlock(file.descriptor)
-        unsafe platform_close_file(file.descriptor, file.path) { steps in
-            let pause = SharedPacer.system.withTime { $0.pauseAfterFreeing(stepsLeft: steps, at: $1) }
-            return Int(pause / .microseconds(1))
-        }
+        unsafe platform_close_file(
+            file.descriptor, file.path,
+            { context, steps in
+                guard let context = unsafe context else { return 0 }
+                let disk = unsafe Unmanaged<SystemDisk>.fromOpaque(context)
+                guard steps > 0 else {
+                    // Balances passRetained below; this is the last call.
+                    unsafe disk.release()
+                    return 0
+                }
+                let pacer = unsafe disk.takeUnretainedValue().pacer
+                return Int(Pacer.pauseAfterFreeing(stepsLeft: steps, beside: pacer) / .microseconds(1))
+            }, Unmanaged.passRetained(self).toOpaque())
     }
 
     package func size(_ file: OpenFile) throws(DiskError) -> UInt64 {

@@ -1,3 +1,5 @@
+import Pacing
+
 /// What is applied and enqueued, and not in the database yet.
 package struct UnflushedWork: Equatable, Sendable {
     var bytes = 0
@@ -22,6 +24,7 @@ package struct FlushPolicy: Sendable {
         case soon, now
     }
 
+    private let limits: PacingLimits
     private let changesMax: Int
     /// For so long a flush that is worth its cost waits for more.
     package var shortDelay = Duration.milliseconds(100)
@@ -31,15 +34,16 @@ package struct FlushPolicy: Sendable {
     package var worthwhileCount = 2500
 
     /// `interval` is --backend-batch-interval, or zero if that is not set. `limit` is --backend-batch-limit.
-    package init(interval: Duration = .zero, limit: Int = 10_000) {
+    package init(interval: Duration = .zero, limit: Int = 10_000, limits: PacingLimits = PacingLimits()) {
+        self.limits = limits
         changesMax = limit
         if interval > .zero { (shortDelay, longDelay) = (interval, interval) }
     }
 
     package func urgency(of work: UnflushedWork) -> Urgency {
-        if work.isAwaited || work.bytes >= Limits.flushDueBytes || work.changes >= changesMax { return .now }
+        if work.isAwaited || work.bytes >= limits.flushDue || work.changes >= changesMax { return .now }
         let isWorthwhile =
-            work.bytes >= Limits.flushWorthwhileBytes || max(work.changes, work.entries) >= worthwhileCount
+            work.bytes >= limits.flushWorthwhile || max(work.changes, work.entries) >= worthwhileCount
         return isWorthwhile || work.hasSettings ? .soon : .later
     }
 

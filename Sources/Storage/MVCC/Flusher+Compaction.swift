@@ -1,10 +1,13 @@
 import Backend
 import CPlatform
+import Pacing
 import Synchronization
 
 /// Counts the pages on which some records lie. Ten thousand may lie on 400 pages or on 10,000.
 struct PageCount {
     private(set) var count = 0
+    /// The bytes of the records.
+    private(set) var bytes = 0
     private var last: UInt?
 
     /// Counts the block of the key at this address of the map, as one page and one more for each 32 KiB of
@@ -13,6 +16,7 @@ struct PageCount {
         let page = address >> 12
         if page != last { count += 1 + size >> 15 }
         last = page
+        bytes += size
     }
 }
 
@@ -29,8 +33,6 @@ struct CompactionScan {
     /// The pages of the database that they lie on.
     var pages = PageCount()
     var blocksAhead = BlocksAhead()
-    /// The records that it should have deleted by now to keep pace with the writes, less those that it has.
-    var arrears = 0
     /// On the monotonic clock.
     let began: Int64
 
@@ -68,7 +70,6 @@ struct CompactionScan {
 
     /// Has to be called when a flush has deleted what was found.
     mutating func flushed() {
-        arrears -= doomed.count
         doomed.removeAll(keepingCapacity: true)
         (bounds, pages) = (nil, PageCount())
     }
@@ -92,34 +93,21 @@ extension Flusher {
         guard let compaction = compactions.first, mayDelete(compaction) else { return }
         let began = clock()
         if scan == nil { scan = begin(compaction) }
-        guard scan?.isFull(pagesMax: compactionPagesMax) == false, !isHeldBack else { return }
-        try slice(of: compactionBatch, pagesMax: compactionPagesMax, since: began, &report)
+        guard scan?.isFull(pagesMax: share.pages) == false, !isHeldBack else { return }
+        try slice(of: compactionBatch, pagesMax: share.pages, since: began, &report)
     }
 
-    /// Under heavy load, finds two records for each that the next transaction writes, whatever the pauses
-    /// between slices are. It finds up to six if it was held back, or if a later compaction waits already. So
-    /// a compaction takes about half of the time in which its records were written. One that cannot makes the
-    /// flushes longer or gets a `CompactionBacklog`, and both slow the writes down. It stops before the apply
-    /// thread has to wait for long: a search on the disk can take ten seconds, and cost a leader its office.
-    ///
-    /// Records that have piled up only once do not count, because they would make one large transaction.
-    mutating func keepPace(_ report: inout FlushReport) throws(BackendError) {
-        guard keyspace.unflushedBytes >= Limits.flushWorthwhileBytes else { return }
-        let records = min(keyspace.unflushedRecordCount, 2 * lastRecordCount)
-        scan?.arrears += 2 * records
-        guard let compaction = scan?.compaction, let arrears = scan?.arrears, mayDelete(compaction) else {
-            return
-        }
-        let wanted = compactions.count > 1 ? 6 * records : min(max(2 * records, arrears), 6 * records)
+    /// Does further slices until the next transaction has the records of its `share`.
+    mutating func fillShare(_ report: inout FlushReport) throws(BackendError) {
+        guard share.records > 0, let compaction = scan?.compaction, mayDelete(compaction) else { return }
         let began = clock()
-        while scan?.isAtEnd == false, let found = scan?.doomed.count, found < wanted,
-            let pages = scan?.pages.count, pages < Limits.compactionPagesMax, !isHeldBack
+        while scan?.isAtEnd == false, let found = scan?.doomed.count, found < share.records,
+            let pages = scan?.pages.count, pages < share.pagesMax, !isHeldBack
         {
-            let count = min(compactionBatch, wanted - found)
-            try slice(of: count, pagesMax: Limits.compactionPagesMax, since: clock(), &report)
-            if clock() - began >= Limits.slowSearch, keyspace.unflushedBytes >= Limits.nearlyFullBytes {
-                break
-            }
+            let count = min(compactionBatch, share.records - found)
+            try slice(of: count, pagesMax: share.pagesMax, since: clock(), &report)
+            let time = Duration.nanoseconds(clock() - began)
+            if share.isOver(afterSearching: time, unflushedBytes: keyspace.unflushedBytes) { break }
         }
     }
 
@@ -157,6 +145,7 @@ extension Flusher {
     /// The deletions have become durable.
     mutating func deleted(_ deletions: CompactionScan, _ report: inout FlushReport) {
         report.deleted = deletions.doomed.count
+        report.deletedBytes = deletions.pages.bytes
         report.compactedPages = deletions.pages.count
         scan?.flushed()
         guard deletions.isAtEnd else { return }
@@ -164,13 +153,14 @@ extension Flusher {
         report.endedCompaction = clock() - deletions.began
         let compaction = compactions.removeFirst()
         keyspace.hashes.withLock { $0.finish() }
+        keyspace.setDeleted(through: compaction.revision)
         compaction.completion?()
     }
 
     private func begin(_ compaction: Compaction) -> CompactionScan {
         let (index, blank, due) = keyspace.lock.write {
             (
-                keyspace.index, keyspace.blankRevision,
+                keyspace.index, keyspace.blankRevisions.last,
                 keyspace.index.takeSuperseded(through: compaction.revision)
             )
         }

@@ -1,5 +1,6 @@
 import Backend
 import Invariants
+import Pacing
 import Synchronization
 
 /// What one flush did.
@@ -12,14 +13,15 @@ package struct FlushReport: Sendable, Equatable {
     package var position: UInt64? = nil
     /// Records of compactions it deleted.
     package var deleted = 0
-    /// The pages on which they lay.
+    /// Their bytes, and the pages on which they lay.
+    package var deletedBytes = 0
     package var compactedPages = 0
     /// Whether a compaction can go on only after a flush has deleted what it found.
     package var isFlushDue = false
     /// Whether a compaction has more to do, so that another flush should follow soon.
     package var hasMore = false
-    /// The bytes by which compactions are behind the writes after a flush; 0 when none is left.
-    package var compactionBacklog = 0
+    /// Whether a reader or a long walk has kept the compaction from deleting.
+    package var wasHeldBack = false
     /// Nanoseconds of the transaction that wrote; nil when there was nothing to write.
     package var writeTime: Int64? = nil
     /// Nanoseconds of the slice of compaction; nil when there was none.
@@ -47,12 +49,8 @@ package struct Flusher: ~Copyable {
     private var position: UInt64? = nil
     var compactions: [Compaction] = []
     var scan: CompactionScan? = nil
-    private var backlog = CompactionBacklog()
-    /// The pages from which the next transaction may delete records. Each is written again, and a sync of the
-    /// log waits meanwhile. A member asks the pacer of its disk for this number.
-    package var compactionPagesMax = 32
-    /// The records that the last transaction has written.
-    private(set) var lastRecordCount = 0
+    /// What a compaction may add to the next transaction. A member asks its pacer for this.
+    package var share = CompactionShare()
 
     /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
     /// records that a slice may find. `clock` gives the time of `NeededRevisions`; without one no pin lapses.
@@ -70,7 +68,10 @@ package struct Flusher: ~Copyable {
         }
     }
 
-    /// Does one slice of compaction, or as many as keep it ahead of the writes. Then it writes everything
+    /// The compactions that flushes have taken, and that have still to delete.
+    package var compactionCount: Int { compactions.count }
+
+    /// Does one slice of compaction, or as many as its `share` asks for. Then it writes everything
     /// that was enqueued, and deletes the records that were found, in one durable transaction.
     ///
     /// After an error nothing of the batch is lost and nothing of it is in the database; the next
@@ -87,15 +88,12 @@ package struct Flusher: ~Copyable {
         startOverIfReplaced()
         do throws(BackendError) {
             try lookForDeletions(&report)
-            try keepPace(&report)
-            let isFree = scan.map { mayDelete($0.compaction) && !isHeldBack } ?? false
+            try fillShare(&report)
+            report.wasHeldBack = compactions.first.map { !mayDelete($0) || isHeldBack } ?? false
             try write(&report)
-            backlog.add(report, wasHeldBack: !isFree, isLate: compactions.count > 1)
         } catch {
             throw .backend(error)
         }
-        if compactions.isEmpty { backlog = CompactionBacklog() }
-        report.compactionBacklog = backlog.size
         report.position = position
         finish(&report)
         return report
@@ -123,7 +121,7 @@ package struct Flusher: ~Copyable {
         report.hasMore = !compactions.isEmpty
         guard let scan else { return }
         report.isFlushDue =
-            !isHeldBack && scan.isFull(pagesMax: compactionPagesMax) && mayDelete(scan.compaction)
+            !isHeldBack && scan.isFull(pagesMax: share.pages) && mayDelete(scan.compaction)
     }
 
     /// Rewrites the database file without its free pages (`Environment.defragment`). Flush thread;
@@ -168,7 +166,6 @@ package struct Flusher: ~Copyable {
         }
         report.writeTime = clock() - began
         if let through = work.through { flushed(work, through: through, report) }
-        lastRecordCount = report.records
         if let deletions { deleted(deletions, &report) }
     }
 
@@ -202,7 +199,6 @@ package struct Flusher: ~Copyable {
         let dropped = keyspace.lock.write { keyspace.tail.drop(through: durable) }
         withExtendedLifetime(dropped) {}
         keyspace.add(unflushedBytes: -report.bytes - work.leaseBytes, records: -report.records)
-        keyspace.room.announce()
     }
 
     /// Drops what belongs to the database that was replaced, before a compaction of it removes anything from

@@ -97,7 +97,7 @@ extension Keyspace {
             let revision = revision > 0 ? revision : current
             let view = try LongView(self, records)
             hold = needed.hold(revision)
-            begun = (revision, compacted, index, blankRevision)
+            begun = (revision, compacted, index, blankRevisions.last)
             return view
         }
         guard let (revision, compacted, index, blank) = begun, let hold else {
@@ -108,7 +108,7 @@ extension Keyspace {
         return try hash(view, index, rule, with: [])
     }
 
-    /// The rule for a hash of `index`, whose `blankRevision` is `blank`. The caller must not hold the lock.
+    /// The rule for a hash of `index`, whose last blank record is `blank`. The caller must not hold the lock.
     func hashRule(at revision: Int64, compacted: Int64, _ index: KeyIndex, blank: Int64?) -> HashRule {
         let isKeepEmpty = (blank ?? .max) > revision && !hasLive(in: index, at: revision)
         return HashRule(revision: revision, compacted: compacted, isKeepEmpty: isKeepEmpty)
@@ -122,7 +122,7 @@ extension Keyspace {
         var hash = KeyHash(rule)
         var deleted = deleted[...]
         var damage: MVCCError? = nil
-        let blank = lock.read { blankRevision }
+        let blank = lock.read { blankRevisions.last }
         try view.forEach(through: rule.revision) { revision, isTombstone, record in
             while let first = deleted.first, first.revision < revision {
                 hash.feed(first)

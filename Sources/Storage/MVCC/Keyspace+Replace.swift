@@ -53,7 +53,8 @@ extension Keyspace {
                     index = keys.index
                     tail = PendingTail()
                     setCompacted(keys.compacted)
-                    blankRevision = keys.blank
+                    setDeleted(through: keys.finished)
+                    blankRevisions = keys.blanks
                     publish(keys.current)
                     succession.number += 1
                     succession.revision = keys.current
@@ -68,7 +69,6 @@ extension Keyspace {
         hashes.withLock { $0 = CompactionHashes() }
         unflushed.store(0, ordering: .relaxed)
         unflushedRecords.store(0, ordering: .relaxed)
-        room.announce()
     }
 
     private func restart(pending keys: LoadedKeys, position: UInt64) {

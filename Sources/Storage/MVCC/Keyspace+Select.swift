@@ -85,7 +85,7 @@ extension Keyspace {
         guard let view = consume view else { return false }
         guard from.main <= last else { return true }
         try log(view, from: from, through: last) { revision, isTombstone, record in
-            // A record without a key (`LoadedKeys.blank`) is no change.
+            // A record without a key (`LoadedKeys.blanks`) is no change.
             record.byteCount == 0 || body(revision, isTombstone, record)
         }
         return true

@@ -22,18 +22,18 @@ package final class Keyspace: @unchecked Sendable {
     var index: KeyIndex
     var tail = PendingTail()
     var succession = Succession()
-    /// `LoadedKeys.blank`.
-    var blankRevision: Int64?
+    /// `LoadedKeys.blanks`.
+    var blankRevisions: [Int64] = []
     let writerLock = WriterLock()
     package let needed = NeededRevisions()
     let pending = Mutex(PendingFlush())
     let hashes = Mutex(CompactionHashes())
     private let current = Atomic<Int64>(1)
     private let compacted = Atomic<Int64>(-1)
+    private let deleted = Atomic<Int64>(-1)
     let unflushed = Atomic(0)
     let unflushedRecords = Atomic(0)
     let audience = WatchAudience()
-    let room = Gate()
 
     /// Opens the keys of `environment`, reading every record once (`LoadedKeys`) unless the index was saved.
     ///
@@ -59,7 +59,8 @@ package final class Keyspace: @unchecked Sendable {
     func take(_ keys: LoadedKeys) {
         publish(keys.current)
         setCompacted(keys.compacted)
-        blankRevision = keys.blank
+        setDeleted(through: keys.finished)
+        blankRevisions = keys.blanks
         pending.withLock { $0.compactions = keys.unfinished.map { [$0] } ?? [] }
     }
 
@@ -70,6 +71,10 @@ package final class Keyspace: @unchecked Sendable {
     /// Reads below this revision are refused; -1 when nothing was ever compacted.
     package var compactedRevision: Int64 { compacted.load(ordering: .acquiring) }
 
+    /// The revision of the last compaction that has deleted all its records; -1 if there was none.
+    package var deletedRevision: Int64 { deleted.load(ordering: .acquiring) }
+
+    func setDeleted(through revision: Int64) { deleted.store(revision, ordering: .releasing) }
     func publish(_ revision: Int64) { current.store(revision, ordering: .releasing) }
     func setCompacted(_ revision: Int64) { compacted.store(revision, ordering: .releasing) }
 

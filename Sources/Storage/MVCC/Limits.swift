@@ -1,20 +1,9 @@
 /// Bounds of the module, and what happens at them.
 enum Limits {
-    /// Unflushed bytes beside which the fixed cost of a transaction is a twentieth.
-    static let flushWorthwhileBytes = 1 << 20
-    /// Unflushed bytes from which a flush is due at once.
-    static let flushDueBytes = 8 << 20
-    /// Unflushed bytes from which `Keyspace.isOverfull`: the apply thread waits.
-    static let unflushedBytesMax = 64 << 20
-    /// Unflushed bytes from which a flush waits for a compaction to look only for `slowSearch` nanoseconds.
-    static let nearlyFullBytes = 48 << 20
-    static let slowSearch: Int64 = 200_000_000
     /// Records of a compaction that are sorted at a time: some 2 ms of the flush thread.
     static let compactionRunMax = 1 << 15
     /// Found records from which a compaction waits for a flush: those of 100 ms at the pace of etcd.
     static let compactionDoomedMax = 10_000
-    /// Pages at which a transaction stops deleting, even if the compaction is behind the writes: 40 MiB.
-    static let compactionPagesMax = 10_000
     /// Keys the index prunes under one hold of the write lock: some 100 us.
     static let pruneKeysMax = 128
     /// Records after which the flush thread lets others run: some 100 us.

@@ -181,15 +181,6 @@ extension Keyspace {
                 entries: pending.entryCount, hasSettings: pending.hasSettings, isAwaited: isAwaited)
         }
     }
-
-    /// Whether more than 64 MiB are not flushed: the apply thread takes no more entries, see `awaitRoom`.
-    package var isOverfull: Bool { unflushed.load(ordering: .relaxed) > Limits.unflushedBytesMax }
-
-    /// Waits until flushes have made room (`isOverfull` is false). A thread that applies and serves nobody,
-    /// after a `enqueueFlush`; the flush thread must be running.
-    package func awaitRoom() {
-        if isOverfull { room.wait { !isOverfull } }
-    }
 }
 
 /// Keys of bucket meta that the keyspace writes.

@@ -12,6 +12,7 @@ package struct NetworkMetrics: Sendable {
     package let peerSentFailures: Labelled<Counter>
     package let peerReceivedFailures: Labelled<Counter>
     package let roundTripTime: Labelled<Histogram>
+    package let snapshotProgress: Labelled<Gauge>
     package let snapshotsSent: SnapshotTransferMetrics
     package let snapshotsReceived: SnapshotTransferMetrics
 
@@ -40,6 +41,9 @@ package struct NetworkMetrics: Sendable {
         roundTripTime = r.histograms(
             "etcd_network_peer_round_trip_time_seconds", "Round trip time to a member.",
             .exponential(0.0001, 2, 16), "To")
+        snapshotProgress = r.gauges(
+            "etcd_network_snapshot_send_progress_ratio", "Share of a snapshot on its way that was sent.", "To"
+        )
         snapshotsSent = SnapshotTransferMetrics(r, "send", "To")
         snapshotsReceived = SnapshotTransferMetrics(r, "receive", "From")
     }

@@ -51,7 +51,7 @@ package struct DiskMetrics: Sendable {
             "etcd_disk_compaction_backlog_bytes", "Bytes by which compactions are behind the writes.")
         writesSlowed = r.computed(
             "etcd_disk_writes_slowed_ratio",
-            "Share of about the last minute in which writes waited for the database or for snapshots.")
+            "Share of about the last minute in which writes waited for background work.")
     }
 }
 

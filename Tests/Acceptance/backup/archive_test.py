@@ -1,4 +1,4 @@
-"""--archive-dir, and etcdutl on what it writes: any moment comes back, and no trouble of the archive delays a write."""
+"""--archive-dir, and etcdutl on what it writes: any moment comes back, and no trouble of the archive stops a write."""
 
 import concurrent.futures
 import json
@@ -176,7 +176,7 @@ def test_an_archive_that_is_away_loses_nothing_and_one_that_is_lost_gets_a_new_b
         client.close()
 
 
-def test_an_archive_that_hangs_delays_no_write_and_no_end_and_has_a_gap_when_its_queue_is_full(tmp_path):
+def test_an_archive_that_hangs_stops_no_write_and_no_end_and_has_a_gap_when_its_queue_is_full(tmp_path):
     archive = tmp_path / "archive"
     with Server(OURS, f"--archive-dir={archive}") as server:
         wait_until_archived(server.start(), 1)

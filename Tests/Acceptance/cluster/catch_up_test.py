@@ -2,12 +2,14 @@
 
 import os
 import random
+import re
 
 import grpc
 import pytest
 
 from framework.clusters import Cluster
 from framework.damage import segments
+from framework.doctor import findings
 from framework.lagging import ONE_SEGMENT, fill_segment
 from framework.relays import RelayedCluster, assert_caught_up, cluster_version, join, lead
 from framework.rpc import message
@@ -79,28 +81,47 @@ def test_one_snapshot_is_enough_however_much_is_written_while_it_is_on_its_way(p
         assert len(leader.logged("snapshot sent")) == 1
 
 
-@pytest.mark.release
-def test_a_leader_that_is_elected_again_during_a_snapshot_begins_it_anew_only_once():
+@pytest.fixture
+def transfer():
+    """A cluster of two, and a third member whose snapshot is on its way until its relay has no fault."""
     with RelayedCluster("--snapshot-count=20", "--strict-reconfig-check=false", FEW_IN_MEMORY, size=2) as cluster:
-        leader, follower = cluster.leader(), cluster.followers()[0]
-        client = leader.client()
-        for number in range(30):
+        client = cluster.leader().client()
+        for number in range(60):
             client.kv("Put", message("PutRequest")(key=b"%d" % number, value=random.randbytes(400_000)))
-        put_at_once(leader, 1100)
+        put_at_once(cluster.leader(), 1100)
+        leader, follower = cluster.leader(), cluster.followers()[0]
         member = join(cluster, "m3", OURS, fault="delay")
         eventually(lambda: member.relay.faults)
-        follower.kill()
-        # The follower misses this entry, so only the same leader can be elected.
-        with pytest.raises(grpc.RpcError):
-            client.channel.unary_unary("/etcdserverpb.KV/Put")(message("PutRequest")(key=b"k").SerializeToString(), 0.3)
-        leader.logged("lost leader")
-        follower.start()
-        leader.logged(SUPERSEDED)
-        faults = member.relay.faults
-        eventually(lambda: member.relay.faults > faults + 10)
-        member.relay.fault = None
-        assert_caught_up(cluster, member)
-        assert len(leader.logged(SUPERSEDED)) == 1
+        yield cluster, leader, follower, member
+
+
+def test_a_transfer_says_how_far_it_is_and_outlasts_a_change_of_leader(transfer):
+    cluster, leader, follower, member = transfer
+    assert '"percent"' in leader.logged("sending snapshot")[0]
+    assert '"percent"' in member.logged("receiving snapshot")[0]
+    texts = [each["text"] for each in findings(leader.endpoint)]
+    assert any(re.search(rf"is getting a snapshot from {leader.name}: [1-9]\d? % of it", each) for each in texts), texts
+    lead(cluster, follower)
+    put_at_once(follower, 1100)
+    assert_caught_up(cluster, member)
+    assert len(leader.logged("snapshot sent")) == 1
+    assert "snapshot sent" not in follower.log_text() and "snapshot refused" not in member.log_text()
+
+
+@pytest.mark.release
+def test_a_leader_that_is_elected_again_during_a_snapshot_goes_on_with_it(transfer):
+    cluster, leader, follower, member = transfer
+    client = leader.client()
+    follower.kill()
+    # The follower misses this entry, so only the same leader can be elected.
+    with pytest.raises(grpc.RpcError):
+        client.channel.unary_unary("/etcdserverpb.KV/Put")(message("PutRequest")(key=b"k").SerializeToString(), 0.3)
+    leader.logged("lost leader")
+    follower.start()
+    faults = member.relay.faults
+    eventually(lambda: member.relay.faults > faults + 10)
+    assert_caught_up(cluster, member)
+    assert len(leader.logged("snapshot sent")) == 1 and SUPERSEDED not in leader.log_text()
 
 
 @pytest.mark.release

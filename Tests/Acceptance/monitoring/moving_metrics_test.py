@@ -32,7 +32,7 @@ REASONS = {
     "etcd_debugging_mvcc_slow_watcher_total|etcd_debugging_mvcc_pending_events_total":
         "watched only for a moment: see the test of a slow reader",
     "etcd_disk_defrag_inflight|etcd_server_snapshot_apply_in_progress_total": "true for a moment",
-    "etcd_network_snapshot_(send|receive)_inflights_total": "true for a moment",
+    "etcd_network_snapshot_((send|receive)_inflights_total|send_progress_ratio)": "true for a moment",
     "etcd_network_snapshot_(send|receive)_failures": "every snapshot arrives",
     "etcd_mvcc_db_open_read_transactions|etcd_server_proposals_pending": "back at 0 when nothing happens",
     "etcd_grpc_proxy_.*": "etcd registers what its proxy counts in every process",

@@ -3,14 +3,18 @@
 import contextlib
 import os
 import pathlib
+import shutil
 import socket
 import time
+
+import pytest
 
 from framework.clusters import Cluster
 from framework.damage import PUT, count_keys, put_many, segments, snapshots
 from framework.metrics import Metrics
 from framework.rpc import message
 from framework.servers import OURS, Server, eventually
+from framework.tools import run
 
 KEYS, SIZE, ROUNDS = 200, 100_000, 15
 
@@ -36,9 +40,20 @@ def test_database_and_wal_do_not_grow_with_time():
         assert Metrics(member)["etcd_mvcc_db_open_read_transactions"] == 0
 
 
-def test_a_start_after_an_orderly_stop_takes_the_index_that_it_has_left():
+@pytest.mark.parametrize("is_bumped", [False, True])
+def test_a_start_after_an_orderly_stop_takes_the_index_that_it_has_left(is_bumped, tmp_path):
     with Cluster(size=1) as cluster:
         member = cluster.members[0]
+        if is_bumped:
+            put_many(member, 1)
+            assert member.etcdctl("snapshot", "save", tmp_path / "backup")[0] == 0
+            member.stop()
+            shutil.rmtree(member.data / "d")
+            status, _, errors = run(
+                "etcdutl", "snapshot", "restore", tmp_path / "backup", "--data-dir", member.data / "d",
+                "--bump-revision=1000", "--mark-compacted")
+            assert status == 0, errors
+            member.start()
         index = member.data / "d/member/snap/db.index"
         put_many(member, 150, size=1_000_000)
         expected = member.client().maintenance("HashKV", message("HashKVRequest")()).hash

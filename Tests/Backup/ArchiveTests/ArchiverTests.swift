@@ -1,5 +1,6 @@
 import Glibc
 import Journal
+import Pacing
 import Raft
 import Synchronization
 import TestSupport
@@ -83,9 +84,26 @@ struct ArchiverTests {
         #expect(member.queue.waitingSince == nil)
     }
 
-    @Test func `a full queue keeps what it has, drops the rest, and is followed by a new base`() throws {
+    @Test func `a sound archive drops nothing, and entries wait for it`() throws {
         let member = try Member(archive, queueSize: 2000).write(files: 1)
-        member.apply(100)
+        member.clock.now += .seconds(3600)
+        member.apply(1)
+        member.clock.now += ArchiveQueue.patience - .milliseconds(1)
+        member.apply(99)
+        #expect(member.pacer.workAtBound == .archive)
+        try member.write(files: 0)
+        #expect(archive.revisions == [1...102] && member.pacer.backlog(of: .archive) == 0)
+    }
+
+    @Test(arguments: [false, true])
+    func `one that fails or hangs keeps what fits its queue, drops the rest, and gets a new base`(hangs: Bool)
+        throws
+    {
+        let member = try Member(archive, queueSize: 2000).write(files: 1)
+        member.apply(1)
+        if hangs { member.clock.now += ArchiveQueue.patience } else { member.queue.failed() }
+        #expect(member.pacer.backlog(of: .archive) == 0)
+        member.apply(99)
         #expect(member.queue.waitingSince == Member.time(2))
         try member.write(files: 0).write(files: 2)
         #expect(archive.revisions == [1...12, 102...104])

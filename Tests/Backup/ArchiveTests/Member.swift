@@ -1,5 +1,6 @@
 import Glibc
 import Journal
+import Pacing
 import Raft
 import Synchronization
 import TestSupport
@@ -62,6 +63,8 @@ final class QuickDisk: Disk {
 final class Member {
     let disk = QuickDisk()
     let scratch = Scratch()
+    let clock = ManualClock()
+    let pacer: Pacer
     let queue: ArchiveQueue
     let archiver: Archiver
     var history: String
@@ -79,7 +82,8 @@ final class Member {
         (settings.retention, settings.sparedDirectories) = (retention, [scratch.path])
         self.history = history
         moment = start
-        queue = ArchiveQueue(start: start, sizeMax: queueSize)
+        pacer = clock.makePacer(PacingLimits(memoryBytes: 16 * queueSize))
+        queue = ArchiveQueue(start: start, pacer: pacer)
         archiver = Archiver(settings, queue: queue, start: start, term: Term(1), on: disk)
     }
 

@@ -25,6 +25,32 @@ import Testing
         #expect(cluster.texts(3) == ["d"])
     }
 
+    @Test(arguments: [false, true])
+    func `a new leader waits for the snapshot of the one before`(isAcknowledgementLost: Bool) throws {
+        let isSnapshot = { (message: Message) in if case .snapshot = message.payload { true } else { false } }
+        var cluster = lagging()
+        cluster.compact(2)
+        cluster.heal()
+        cluster.tick(1)
+        cluster.deliver(until: isSnapshot)
+        let snapshot = try #require(cluster.network.first(where: isSnapshot))
+        cluster.network = []
+        cluster.call(3) { node, _ in node.remarks.incomingSnapshot = LogIndex(4) }
+        cluster.transfer(1, to: 2)
+        cluster.pass(5)
+        #expect(cluster.leaders == [2] && cluster.committed(3) < 4)
+        if isAcknowledgementLost { cluster.isolate(3) }
+        cluster.call(3) { node, effects in
+            node.step(snapshot, into: &effects)
+            node.remarks.incomingSnapshot = nil
+        }
+        cluster.deliver()
+        cluster.heal()
+        cluster.tick(2)
+        cluster.deliver(until: isSnapshot)
+        #expect(cluster.network.isEmpty && cluster.committed(3) == cluster.committed(2))
+    }
+
     @Test func `a silent member is sent none`() {
         var cluster = lagging()
         cluster.tick(1, 10)

@@ -4,6 +4,7 @@ import MVCC
 import Raft
 import Replication
 import Store
+import TestSupport
 import Testing
 import Transfer
 
@@ -57,7 +58,9 @@ import Transfer
             MemberSettings(
                 replica: replica, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1)),
             machine: StateMachine(store, state, boot: RequestIDs.Boot(member: MemberID(1), microseconds: 1)),
-            status: status, snapshots: directory, loaded: loaded)
+            status: status,
+            backlogs: Backlogs(ManualClock().makePacer(), keyspace: store.keyspace, status: status),
+            snapshots: directory, loaded: loaded)
         let received = SnapshotMetadata(id: home.id(3, 100), configuration: home.voters)
         let now = Instant(nanoseconds: 1)
         var outbox = Outbox()

@@ -46,6 +46,26 @@ import Testing
         #expect(watch.look(state(pass: 10), at: start) == .some(.expiry))
     }
 
+    @Test func `a stall is told to the others for fifteen election timeouts`() {
+        var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
+        let told = (0..<200 as Range<UInt64>).map { tick in
+            _ = watch.look(state(behind: tick <= 30, pass: tick), at: start)
+            return watch.recentTicks
+        }
+        #expect([4, 5, 30, 180, 181].map { told[$0] } == [0, 5, 30, 30, 0])
+    }
+
+    @Test(arguments: [(1, true), (2, true), (3, false)] as [(UInt64, Bool)])
+    func `entries that wait for more than a third of the time are an overload`(every: UInt64, expected: Bool) {
+        var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
+        for tick in 0..<200 as Range<UInt64> {
+            var state = state(pass: tick)
+            state.isApplyPaused = tick % every == 0
+            _ = watch.look(state, at: start)
+        }
+        #expect(watch.takeOverload() == expected)
+    }
+
     @Test func `a pause of the whole process is one tick`() {
         var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
         #expect(watch.look(state(write: 5, pass: 1), at: start) == nil)

@@ -3,6 +3,7 @@ import EtcdAPI
 import Glibc
 import MemberCore
 import Net
+import Pacing
 import Raft
 import Replication
 import Services
@@ -36,8 +37,8 @@ private final class Loopless {
             disk: MeasuringDisk(log: metrics.disk), resolve: { _ in [] })
         let booted = try booter.boot()
         member = try Server.Member(
-            configuration: configuration, directory: directory, booted: booted, loopCount: 1, log: log,
-            registry: registry, metrics: metrics)
+            configuration: configuration, directory: directory, booted: booted, pacer: .forDaemon(),
+            loopCount: 1, log: log, registry: registry, metrics: metrics)
         ids = member.links.boot.ids(loop: 0)
         bell = member.links.switchboard.loopBells[0]
         let budget = try #require(ConnectionBudget.ofDescriptorLimit())
@@ -176,9 +177,10 @@ private final class Loopless {
         let keyspace = loop.member.store.keyspace
         #expect(try loop.takeWhenFree(loop.put()) != nil)
         keyspace.add(unflushedBytes: 1 << 30, records: 0)
-        #expect(keyspace.isOverfull)
+        loop.member.links.backlogs.reportUnflushed()
         let taken = try loop.take(loop.put())
         keyspace.add(unflushedBytes: -(1 << 30), records: 0)
+        loop.member.links.backlogs.reportUnflushed()
         #expect(taken == nil)
         #expect(try loop.takeWhenFree(loop.put()) != nil)
     }

@@ -38,7 +38,8 @@ import Testing
     /// Every fourth seed is crowded. Small events pass a full budget mostly in the others.
     @Test func `the runs take every long path of the services`() throws {
         var missing = Set(LongPath.allCases)
-        for seed in 4...400 as ClosedRange<UInt64> where seed % 4 < 2 && !missing.isEmpty {
+        // Seed 86 has a lasting load.
+        for seed in [86] + (4...400 as ClosedRange<UInt64>).filter({ $0 % 4 < 2 }) where !missing.isEmpty {
             missing.subtract(try Runs.run(seed: seed).longPaths)
         }
         #expect(missing == [])

@@ -1,4 +1,5 @@
 import Net
+import Pacing
 import Raft
 import Simulation
 import TestSupport
@@ -9,6 +10,8 @@ import Testing
 /// What is written in the background must not pile up in the drive while the log is not synced.
 @Suite struct BacklogTests {
     private let disk = SimulatedDisk()
+
+    init() { disk.pace(by: ManualClock().makePacer()) }
 
     @Test func `the zeros of the next segment are synced in small portions`() throws {
         let size: UInt64 = 8 << 20
@@ -37,7 +40,7 @@ import Testing
         for _ in 0..<24 {
             try unsafe writer.append(
                 bucket: "key", key: value.span.bytes.extracting(first: 8), value: value.span.bytes)
-            if isLogSynced { disk.pacer.with { $0.logSynced(bytes: 0, in: .zero, at: .zero) } }
+            if isLogSynced { disk.pacer?.walSynced(bytes: 0, in: .zero) }
         }
         #expect(disk.syncedBacklogs.count == (isLogSynced ? 0 : 6))
     }

@@ -1,4 +1,5 @@
 import Backend
+import Pacing
 import Synchronization
 import TestSupport
 import Testing
@@ -79,7 +80,7 @@ import Testing
         try keyspace.compact(at: 25_000)
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
-        flusher.compactionPagesMax = 250
+        flusher.share.pages = 250
         for _ in 0..<250 { keyspace.put("other", "1") }
         keyspace.enqueueFlush([], position: 2)
         _ = try flusher.flush()
@@ -106,7 +107,7 @@ import Testing
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
         for deleted in [32, 150] {
-            flusher.compactionPagesMax = deleted
+            flusher.share.pages = deleted
             let slice = try flusher.compact()
             #expect(slice.isFlushDue && slice.sliceShare == Double(deleted) / 1000)
             let report = try flusher.flush()
@@ -173,25 +174,6 @@ import Testing
         #expect(try stored(keyspace).count == 1)
     }
 
-    @Test(arguments: [(200, 10_000, 400), (4000, 485, 8000), (200, 100, 10)])
-    func `it deletes twice what a heavy load writes, and one slice beside a light one`(
-        count: Int, size: Int, deleted: Int
-    ) throws {
-        let scratch = Scratch()
-        defer { withExtendedLifetime(scratch) {} }
-        let keyspace = try Keyspace(in: scratch)
-        var flusher = Flusher(keyspace, compactionBatch: 10)
-        func write() throws -> FlushReport {
-            for number in 0..<count { keyspace.put(bytes("k\(number)"), [UInt8](repeating: 7, count: size)) }
-            keyspace.enqueueFlush([], position: 1)
-            return try flusher.flush()
-        }
-        for _ in 0..<4 { _ = try write() }
-        try keyspace.compact(at: keyspace.currentRevision)
-        _ = try write()
-        #expect(try write().deleted == deleted)
-    }
-
     @Test(arguments: [(47, 1000, 94), (49, 1, 98), (49, 1000, 4)])
     func `a slow one lets the flush begin before the apply thread has to wait`(
         mebibytes: Int, milliseconds: Int, deleted: Int
@@ -210,28 +192,8 @@ import Testing
         _ = try flusher.flush()
         for _ in 0..<mebibytes { keyspace.put(bytes("large"), [UInt8](repeating: 7, count: 1 << 20)) }
         keyspace.enqueueFlush([], position: 2)
+        flusher.share.records = 2 * mebibytes
         #expect(try flusher.flush().deleted == deleted)
-    }
-
-    @Test func `it makes up for the time in which a snapshot has held it back`() throws {
-        let scratch = Scratch()
-        defer { withExtendedLifetime(scratch) {} }
-        let keyspace = try Keyspace(in: scratch)
-        var flusher = Flusher(keyspace, compactionBatch: 10)
-        func write() throws -> Int {
-            for number in 0..<110 { keyspace.put(bytes("k\(number)"), [UInt8](repeating: 7, count: 10_000)) }
-            keyspace.enqueueFlush([], position: 1)
-            return try flusher.flush().deleted
-        }
-        for _ in 0..<15 { _ = try write() }
-        try keyspace.compact(at: keyspace.currentRevision)
-        _ = try write()
-        do {
-            let held = HeldRecords(of: keyspace.environment)
-            defer { withExtendedLifetime(held) {} }
-            #expect(try [write(), write(), write()] == [0, 0, 0])
-        }
-        #expect(try [write(), write(), write()] == [660, 440, 220])
     }
 
     @Test func `an interrupted one is resumed by the next opening`() throws {

@@ -62,24 +62,21 @@ import Testing
         #expect(try keyspace.environment.read().count(.key) == 0)
     }
 
-    @Test func `unflushed bytes are counted, and beyond the bound the apply thread waits for a flush`() throws
-    {
+    @Test func `unflushed bytes are counted until a flush has written them`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
         let keyspace = try Keyspace(in: scratch)
         var flusher = Flusher(keyspace)
-        #expect(keyspace.flushDelay() == nil && !keyspace.isOverfull)
+        #expect(keyspace.flushDelay() == nil)
         let value = [UInt8](repeating: 1, count: 1 << 20)
         for number in 0..<9 { keyspace.put(bytes("k\(number)"), value) }
         keyspace.enqueueFlush([], position: 1)
-        #expect(keyspace.flushDelay() == .zero && !keyspace.isOverfull)
+        #expect(keyspace.flushDelay() == .zero)
         for number in 0..<60 { keyspace.put(bytes("k\(number)"), value) }
-        #expect(keyspace.isOverfull)
+        #expect(keyspace.unflushedBytes > 69 << 20)
         keyspace.enqueueFlush([], position: 1)
-        let waiter = TestThread { keyspace.awaitRoom() }
         _ = try flusher.flush()
-        waiter.join()
-        #expect(!keyspace.isOverfull && keyspace.flushDelay() == nil)
+        #expect(keyspace.flushDelay() == nil)
         #expect(keyspace.memory.unflushedBytes == 0)
         #expect(keyspace.memory.tailBytes < 3 << 20)
     }

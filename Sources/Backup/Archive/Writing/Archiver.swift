@@ -210,6 +210,7 @@ package final class Archiver {
     private func doubtingOnFailure(_ body: () throws(ArchiveError) -> Void) throws(ArchiveError) {
         do throws(ArchiveError) { try body() } catch {
             isDoubtful = true
+            queue.failed()
             if let current { try? disk.remove(current.run.folder + "/" + Self.entriesName) }
             throw error
         }

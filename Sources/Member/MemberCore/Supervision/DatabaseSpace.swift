@@ -13,6 +13,8 @@ package struct DatabaseSpace: Sendable {
     /// The quota, or the most that the file can hold if that is less.
     let limit: Int64
     let diskFree: Int64
+    /// See `Backlogs.isCatchingUp`.
+    package var isOutdated = false
 
     /// The free bytes that are worth a copy are an eighth of the quota, within these bounds.
     private static let worthwhile: ClosedRange<Int64> = (1 << 20)...(64 << 20)
@@ -28,7 +30,7 @@ package struct DatabaseSpace: Sendable {
     }
 
     package var hasRoom: Bool { inUse <= limit / 4 * 3 }
-    var isFull: Bool { inUse >= limit }
+    var isFull: Bool { inUse >= limit && !isOutdated }
 
     /// `growth` is that of the bytes in use during the last `time`. A copy never writes more than it frees.
     func verdict(growth: Int64, in time: Duration) -> Verdict {

@@ -1,5 +1,6 @@
 import Journal
 import MVCC
+import Pacing
 import Raft
 import Replication
 import Store
@@ -12,11 +13,15 @@ import Transfer
 /// in `MemberStatus`. Decisions on changes of the configuration are sent to the replica at once.
 ///
 /// In a turn the driver calls `take` for each input and then `endTurn`, and delivers the outbox after each
-/// call.
+/// call. After the turn it makes the pauses of `Backlogs.pauseOfApply`.
 package struct ApplyWorker: ~Copyable {
+    /// About the bytes that an entry takes in the WAL beside its data.
+    private static let recordOverhead = 32
+
     package let machine: StateMachine
     private let localID: MemberID
     private let status: MemberStatus
+    private let backlogs: Backlogs
     private let electionTimeout: Duration
     private let snapshots: SnapshotDirectory
     private let loaded: LoadedSnapshot
@@ -35,13 +40,14 @@ package struct ApplyWorker: ~Copyable {
     package private(set) var isStopping = false
 
     package init(
-        _ settings: MemberSettings, machine: StateMachine, status: MemberStatus, snapshots: SnapshotDirectory,
-        loaded: LoadedSnapshot = LoadedSnapshot()
+        _ settings: MemberSettings, machine: StateMachine, status: MemberStatus, backlogs: Backlogs,
+        snapshots: SnapshotDirectory, loaded: LoadedSnapshot = LoadedSnapshot()
     ) {
         self.loaded = loaded
         self.machine = machine
         localID = settings.localID
         self.status = status
+        self.backlogs = backlogs
         electionTimeout = settings.electionTimeout
         self.snapshots = snapshots
         tellEntries = settings.replica.limits.applyGapMax / 5
@@ -96,11 +102,16 @@ package struct ApplyWorker: ~Copyable {
         _ entries: [Entry], committed: Instant, at now: Duration, into outbox: inout Outbox
     ) throws(MemberFailure) {
         results.removeAll()
-        for entry in entries { bytesSinceTold += entry.data.count }
-        let before = machine.keyspace.currentRevision
+        let bytes = entries.reduce(0) { $0 + $1.data.count }
+        bytesSinceTold += bytes
+        backlogs.pacer.applied(bytes: bytes + entries.count * Self.recordOverhead)
+        let (before, compacted) = (machine.keyspace.currentRevision, machine.keyspace.compactedRevision)
         do throws(ApplyError) { try machine.apply(entries, at: now, into: &results) } catch {
             guard case .keyspace(let error) = error else { throw .entryNotApplied(error) }
             throw .databaseNotRead(error)
+        }
+        if machine.keyspace.compactedRevision != compacted, backlogs.isReplaying {
+            backlogs.compactionReplayed()
         }
         if let last = entries.last { status.publishApplied(last.index) }
         for place in results.replies.indices { results.replies[place].committed = committed.nanoseconds }
@@ -134,6 +145,7 @@ package struct ApplyWorker: ~Copyable {
         } catch {
             throw .snapshotNotInstalled(path: path, error)
         }
+        backlogs.compactionReplayed()
         status.publishApplied(metadata.id.index)
         told = metadata.id.index
         bytesSinceTold = 0
@@ -187,6 +199,7 @@ package struct ApplyWorker: ~Copyable {
             outbox.send(.answers(takeBatch(of: loop, applied: applied), loop: loop))
         }
         guard let index = reached.take() else { return }
+        backlogs.reportUnflushed()
         loaded.discard(through: index)
         tellReplica(index, into: &outbox)
         outbox.send(.flushLater)

@@ -18,13 +18,13 @@ import Telemetry
 /// After each call the driver delivers the outbox. Then, while `isWriteDue`, it calls `write` and `written`
 /// and delivers again.
 package struct ReplicaWorker: ~Copyable {
-    package private(set) var replica: Replica
+    package internal(set) var replica: Replica
     /// Nil after the log has moved to the journal thread.
     private var journaler: Journaler?
     private let localID: MemberID
     private let lessor: Lessor
     private let status: MemberStatus
-    private var effects = Replica.Effects()
+    var effects = Replica.Effects()
     /// The write that the journal thread is working on. Nil while there is none, or none that needs a sync.
     private var writing: WriteSequence?
     /// Whether the write that gathers in `effects` has waited for a whole tick.
@@ -39,9 +39,9 @@ package struct ReplicaWorker: ~Copyable {
     private var isLeading = false
     private var isAlone = false
     /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
-    private var snapshotsAsked: [MemberID: Message] = [:]
-    package private(set) var claims: SegmentClaims
-    private var etcdPeers: EtcdPeers
+    var snapshotsAsked: [MemberID: Message] = [:]
+    package internal(set) var claims: SegmentClaims
+    private(set) var etcdPeers: EtcdPeers
     private var notices = CommitNotices()
     private var groupCommit = GroupCommit()
     package var shortPath = ShortPath()
@@ -70,6 +70,7 @@ package struct ReplicaWorker: ~Copyable {
 
     /// Has to be called once, before the first turn.
     package mutating func begin(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
+        if replica.status.committed > replica.status.applied { status.replayEnd = replica.status.committed }
         followConfiguration(into: &outbox)
         publish(replica.status, at: now, into: &outbox)
         // A member that decides alone disturbs no other by its election: it begins at once.
@@ -96,10 +97,22 @@ package struct ReplicaWorker: ~Copyable {
         }
         let state = StallWatch.State(
             write: writing, decided: handedOn, applied: status.appliedIndex,
-            expiryPasses: status.expiryPasses, isLeading: isLeading)
+            expiryPasses: status.expiryPasses, isLeading: isLeading, isApplyPaused: status.isApplyPaused)
         if let impediment = stalls.look(state, at: now) {
             replica.handle(.impeded(impediment), into: &effects)
         }
+        (replica.remarks.claim, replica.remarks.stallTicks) = (claims.announced, stalls.recentTicks)
+        if stalls.takeOverload(), let successor = progress.first(where: { keepsUp($0) }) {
+            replica.handle(.transferLeadership(to: successor.id), into: &effects)
+        }
+    }
+
+    /// A leader that cannot keep up would slow the clients of all members, so it hands over to such a voter.
+    /// etcd does not tell of its stalls.
+    private func keepsUp(_ member: Node.MemberProgress) -> Bool {
+        member.id != localID && replica.configuration.voters.contains(member.id)
+            && !etcdPeers.contains(member.id)
+            && member.match >= replica.status.committed && member.remarks.stallTicks == 0
     }
 
     /// Gives every input to the replica, then carries out the effects.
@@ -205,6 +218,7 @@ package struct ReplicaWorker: ~Copyable {
             etcdPeers.met(member, etcd: version)
             replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
         case .publishProgress: if isLeading { status.publish(replica.progress) }
+        case .receiving(let index): replica.remarks.incomingSnapshot = index
         case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
             claims.record(metadata.id.index)
@@ -227,6 +241,10 @@ package struct ReplicaWorker: ~Copyable {
 
     private mutating func take(_ message: Message) {
         leadership.received(message)
+        if let claim = message.remarks.claim { claims.inherit(claim) }
+        if case .append(let append) = message.payload, append.commit > append.previous.index {
+            status.replayEnd = max(status.replayEnd, append.commit)
+        }
         let (committed, place) = (replica.status.committed, effects.node.messages.count)
         replica.handle(.message(message), into: &effects)
         if case .proposal = message.payload {
@@ -323,43 +341,11 @@ package struct ReplicaWorker: ~Copyable {
         effects.node.messages.removeAll(keepingCapacity: true)
         if let index = etcdPeers.withhold(from: &messages) { replica.forget(through: index) }
         for message in messages {
-            guard case .snapshot(let named) = message.payload else { continue }
-            snapshotsAsked[message.to] = message
-            // The segments before the newest snapshot may be gone before a claim reaches the journal thread.
-            let kept = max(replica.forgotten, claims.recorded)
-            // An older state may have a cluster version on which etcd ends, or entries behind it may.
-            let reaching = etcdPeers.contains(message.to) ? max(named.id.index, kept) : kept
-            claims.sendsSnapshot(at: reaching, to: message.to)
-            let want = PeerSnapshots.Want(member: message.to, reaching: reaching, named: named.id.index)
-            outbox.send(.snapshot(.wantedForPeer(want)))
+            if case .snapshot(let named) = message.payload { askForFile(of: message, named, into: &outbox) }
         }
         messages.removeAll(where: \.isSnapshot)
         notices.hold(from: &messages, at: now)
         if !messages.isEmpty { outbox.send(.messages(messages)) }
-    }
-
-    private mutating func take(_ answer: PeerSnapshot, into outbox: inout Outbox) {
-        switch answer {
-        case .ready(let member, let path, let metadata):
-            guard var message = snapshotsAsked.removeValue(forKey: member) else { return }
-            // The receiver ignores messages of an earlier term. The present leader sends it what it needs.
-            let now = replica.status
-            guard now.role == .leader, now.term == message.term else {
-                return snapshotFailed(for: member, into: &outbox)
-            }
-            message.payload = .snapshot(metadata)
-            claims.sendsSnapshot(at: metadata.id.index, to: member)
-            outbox.send(.snapshotMessage(message, path: path))
-        case .failed(let member):
-            snapshotsAsked[member] = nil
-            snapshotFailed(for: member, into: &outbox)
-        }
-    }
-
-    private mutating func snapshotFailed(for member: MemberID, into outbox: inout Outbox) {
-        claims.snapshotFailed(for: member)
-        replica.handle(.snapshotSent(to: member, hasArrived: false), into: &effects)
-        outbox.send(.snapshot(.sent(to: member)))
     }
 
     private mutating func publish(_ news: Node.Status, at now: Instant, into outbox: inout Outbox) {

@@ -1,5 +1,5 @@
 import Invariants
-import MVCC
+import Pacing
 import Replication
 
 /// Handles a lone request from end to end on its event loop, which does the work of the replica thread and of
@@ -14,7 +14,7 @@ import Replication
 /// 1. in a pass that served one connection and did nothing else (`LoopThread`),
 /// 2. for a single proposal that is small and quickly applied (`Engine.propose`),
 /// 3. on a member that decides alone, with a disk that syncs within a millisecond (`writeTimeMax`),
-/// 4. when no other thread uses or waits for the log or the state, and the flush thread is not behind.
+/// 4. when no other thread uses or waits for the log or the state, and no backlog is at its bound.
 ///
 /// Two costs remain: requests that arrive on this event loop during the sync wait for it, and the first write
 /// to a disk that has become slow blocks the loop.
@@ -37,8 +37,8 @@ package struct ShortPath: Sendable {
     package private(set) var isUnderWay = false
 
     /// Whether these proposals may go the short path, as far as can be said without the workers.
-    package static func suits(_ proposals: [ProposedEntry], _ keyspace: Keyspace) -> Bool {
-        proposals.count == 1 && proposals[0].data.count <= bytesMax && !keyspace.isOverfull
+    package static func suits(_ proposals: [ProposedEntry], _ backlogs: Backlogs) -> Bool {
+        proposals.count == 1 && proposals[0].data.count <= bytesMax && backlogs.awaited == nil
     }
 
     mutating func synced(inNanoseconds time: Int64) { writeTime += (time - writeTime) / 8 }

@@ -2,6 +2,7 @@ import Backend
 import Journal
 import Logging
 import MVCC
+import Pacing
 import Raft
 import Replication
 import Store
@@ -14,15 +15,15 @@ import Store
 /// The order matters (docs/architecture.md): the file is complete, synced and renamed before the log records
 /// it, and recorded before older files are removed.
 ///
-/// While `isFileDue` the driver writes a file at its own pace (`SnapshotWriter.dump`), and reports it by
+/// While `isFileDue` the driver writes a file (`SnapshotWriter.dump`, `SnapshotPace`), and reports it by
 /// `saved` or `failed`. The worker takes inputs meanwhile.
 package struct SnapshotWorker {
     /// The largest share of one processor core that snapshots may use while nothing waits for them.
-    private static let processorShare = DiskPacer.Urgency.routine.rawValue
+    private static let processorShare = PacedWork.Urgency.routine.rawValue
 
     package private(set) var directory: SnapshotDirectory
     private let snapshotsMax: Int
-    private let logger: Logger
+    let logger: Logger
     private var peers: PeerSnapshots
     private var filesDue = 0
     /// When the present turn began to verify a whole file, and the earliest time at which one does so again.

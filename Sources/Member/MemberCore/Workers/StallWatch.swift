@@ -18,6 +18,7 @@ struct StallWatch {
         /// The number of searches for expired leases.
         var expiryPasses: UInt64
         var isLeading: Bool
+        var isApplyPaused = false
     }
 
     /// One kind of work, and for how long it has made no progress.
@@ -28,6 +29,10 @@ struct StallWatch {
         var isReported = false
     }
 
+    /// The election timeouts for which a stall is remembered, and after which pauses count as an overload.
+    private static let memory: UInt64 = 15
+    private static let overloadMin: UInt64 = 3
+
     private let electionTicks: UInt64
     /// The ticks of five searches for expired leases. These have their own pace, so that a short election
     /// timeout may pass between two of them.
@@ -36,6 +41,13 @@ struct StallWatch {
     private var waits = Impediment.allCases.map { _ in Wait() }
     /// The impediment that the replica was told last.
     private var told: Impediment?
+    /// Rises by two with each tick at which entries wait for a backlog, and falls by one with any other.
+    private var overload: UInt64 = 0
+    /// The longest stall or overload. It is forgotten when none of half its length has come for `memory`.
+    private var worst: (ticks: UInt64, ticksLeft: UInt64) = (0, 0)
+
+    /// For `Remarks.stallTicks`.
+    var recentTicks: UInt64 { worst.ticks }
 
     init(electionTicks: UInt64, tick: Duration, logger: Logger) {
         expiryTicks = UInt64((MemberSettings.expiryInterval * 5 / tick).rounded(.up))
@@ -61,9 +73,31 @@ struct StallWatch {
             count(mark, at: place, kind, state.isLeading, now)
             if impediment == nil, waits[place].ticks >= patience(with: kind, limit) { impediment = kind }
         }
+        remember(isApplyPaused: state.isApplyPaused)
         if impediment == told { return nil }
         told = impediment
         return .some(impediment)
+    }
+
+    /// Whether entries have waited for a backlog for much of the last seconds. The count then begins anew.
+    mutating func takeOverload() -> Bool {
+        guard overload >= 2 * Self.overloadMin * electionTicks else { return false }
+        overload = 0
+        return true
+    }
+
+    private mutating func remember(isApplyPaused: Bool) {
+        overload = isApplyPaused ? overload + 2 : overload - min(overload, 1)
+        let least = max(1, electionTicks / 2)
+        var ticks = overload / 2 >= least ? overload / 2 : 0
+        for (kind, wait) in zip(Impediment.allCases, waits) where wait.ticks >= patience(with: kind, least) {
+            ticks = max(ticks, wait.ticks)
+        }
+        if 2 * ticks > worst.ticks {
+            worst = (max(worst.ticks, ticks), Self.memory * electionTicks)
+        } else {
+            worst = worst.ticksLeft > 0 ? (worst.ticks, worst.ticksLeft - 1) : (ticks, 0)
+        }
     }
 
     private func patience(with kind: Impediment, _ ticks: UInt64) -> UInt64 {

@@ -5,6 +5,7 @@ import Logging
 import MVCC
 import MemberCore
 import Net
+import Pacing
 import Raft
 import Synchronization
 import Transfer
@@ -22,18 +23,17 @@ struct ArchiveBaseThread {
     private static let niceness: Int32 = 5
 
     private let link: ArchiveLink
-    private let keyspace: Keyspace
+    private let links: MemberLinks
     private let folder: String
-    private let switchboard: Switchboard
     private var nextTry = MonotonicTime.now()
 
-    init(_ link: ArchiveLink, keyspace: Keyspace, folder: String, switchboard: Switchboard) {
+    init(_ link: ArchiveLink, links: MemberLinks, folder: String) {
         self.link = link
-        self.keyspace = keyspace
+        self.links = links
         self.folder = folder
-        self.switchboard = switchboard
     }
 
+    private var keyspace: Keyspace { links.backlogs.keyspace }
     private var isStopping: Bool { link.isStopping.load(ordering: .acquiring) }
 
     /// Runs until the member stops. `first` is the database before anything was applied: with it as the base,
@@ -65,7 +65,7 @@ struct ArchiveBaseThread {
             let view = if let kept { kept } else { try ArchiveBase(of: keyspace.environment, at: .now()) }
             guard view.index >= index else {
                 // A full mailbox causes a flush as well.
-                switchboard.flush.push(.forArchive)
+                links.switchboard.flush.push(.forArchive)
                 return
             }
             let file = try write(view, isUrgent: isUrgent)
@@ -79,14 +79,15 @@ struct ArchiveBaseThread {
     }
 
     private func write(_ view: ArchiveBase, isUrgent: Bool) throws(TransferError) -> FileHandle {
-        var work = PacedWork(.archiveBase)
-        return try view.write(near: folder + "/tmp-archive") { size throws(TransferError) in
+        var (work, timer) = (PacedWork(links.backlogs.pacer), StepTimer())
+        return try view.write(near: folder + "/tmp-archive", on: links.disk) { size throws(TransferError) in
             // As much stays free as the file has taken, for the log and the database.
-            guard SystemDisk().freeBytes(at: folder) ?? .max >= size else {
+            guard links.disk.freeBytes(at: folder) ?? .max >= size else {
                 throw .system(call: "write a base in", path: folder, errno: ENOSPC)
             }
-            let urgency = keyspace.urgencyOfHolds
-            let pause = work.pause(isUrgent && urgency == .routine ? .pressing : urgency)
+            let urgency = links.backlogs.urgencyOfHolds
+            let pause = work.pause(
+                isUrgent && urgency == .routine ? .pressing : urgency, processorTime: timer.lap())
             let end = MonotonicTime.now() + pause
             while !isStopping, MonotonicTime.now() < end {
                 link.baseBell.wait(timeout: end - MonotonicTime.now())

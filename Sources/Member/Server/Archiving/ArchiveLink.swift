@@ -14,8 +14,8 @@ import Transfer
 
 /// The archive of a member, as its other threads see it. It exists only with --archive-dir.
 ///
-/// Only the archive thread touches the archive's disk, and nobody waits for that thread. The base thread
-/// reads the database, and writes only to the member's own disk.
+/// Only the archive thread touches the archive's disk, and writes wait for it only while it makes
+/// progress. The base thread reads the database, and writes only to the member's own disk.
 final class ArchiveLink: Sendable {
     /// What the archive thread and the base thread tell each other.
     enum BaseOrder: Sendable {
@@ -27,8 +27,6 @@ final class ArchiveLink: Sendable {
         case written(FileHandle)
     }
 
-    /// The memory for entries that wait for the archive. Beyond it there is a gap.
-    private static let queueSizeMax = 64 << 20
     /// For so long the member waits at its end for the archive. A start makes up for what is missing.
     private static let patienceAtStop = Duration.seconds(1)
 
@@ -46,7 +44,7 @@ final class ArchiveLink: Sendable {
     static func start(
         _ configuration: ServerConfiguration, directory: DataDirectory, store: MemberStore,
         state: StoredState,
-        telemetry: MemberTelemetry, threads: MemberThreads, switchboard: Switchboard
+        telemetry: MemberTelemetry, threads: MemberThreads, links: MemberLinks
     ) throws -> ArchiveLink? {
         let flags = configuration.archive
         if flags.directory.isEmpty { return nil }
@@ -60,11 +58,10 @@ final class ArchiveLink: Sendable {
             sizeMax: flags.bytesMax > 0 ? UInt64(flags.bytesMax) : nil)
         settings.sparedDirectories = [directory.snapshots, directory.wal]
         let start = store.keyspace.moment(at: state.consistentIndex)
-        let link = try ArchiveLink(store.keyspace, start: start, path: flags.directory, telemetry: telemetry)
+        let link = try ArchiveLink(links.backlogs, start: start, path: flags.directory, telemetry: telemetry)
         let view = OwnershipTransfer(try ArchiveBase(of: store.keyspace.environment, at: start.time))
         try threads.start("archive-base") {
-            var thread = ArchiveBaseThread(
-                link, keyspace: store.keyspace, folder: directory.snapshots, switchboard: switchboard)
+            var thread = ArchiveBaseThread(link, links: links, folder: directory.snapshots)
             thread.run(beginningWith: view)
         }
         let term = configuration.cluster.forceNewCluster ? nil : state.consistentTerm
@@ -78,10 +75,9 @@ final class ArchiveLink: Sendable {
         return link
     }
 
-    private init(_ keyspace: Keyspace, start: Moment, path: String, telemetry: MemberTelemetry) throws {
-        self.keyspace = keyspace
-        queue = ArchiveQueue(
-            start: start, sizeMax: min(Self.queueSizeMax, (ControlGroup.own.memoryBytes ?? .max) / 16))
+    private init(_ backlogs: Backlogs, start: Moment, path: String, telemetry: MemberTelemetry) throws {
+        keyspace = backlogs.keyspace
+        queue = ArchiveQueue(start: start, pacer: backlogs.pacer)
         status = ArchiveStatus(path: path, queue: queue, telemetry: telemetry)
         (archiveBell, baseBell, endBell) = (try Doorbell(), try Doorbell(), try Doorbell())
     }
@@ -91,6 +87,7 @@ final class ArchiveLink: Sendable {
     private func waitUntilHealed(_ directory: DataDirectory) -> Bool {
         while (try? PromiseFile(.healing, in: directory, on: SystemDisk()).read()) != nil {
             if isStopping.load(ordering: .acquiring) { return false }
+            queue.failed()
             archiveBell.wait(timeout: .milliseconds(250))
         }
         return true

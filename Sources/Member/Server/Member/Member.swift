@@ -6,6 +6,7 @@ import Logging
 import MVCC
 import MemberCore
 import Net
+import Pacing
 import Peers
 import Raft
 import Replication
@@ -43,10 +44,10 @@ final class Member: Sendable {
 
     /// Takes over the state that `Booter` has read. Starts no thread but those of the archive.
     init(
-        configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, loopCount: Int,
-        log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics, sockets: Sockets = Sockets(),
-        security: MemberSecurity = MemberSecurity(), proof: BootstrapProof? = nil,
-        rootPassword: RootPassword? = nil
+        configuration: ServerConfiguration, directory: DataDirectory, booted: borrowing Boot, pacer: Pacer,
+        loopCount: Int, log: DaemonLog, registry: MetricsRegistry, metrics: ServerMetrics,
+        sockets: Sockets = Sockets(), security: MemberSecurity = MemberSecurity(),
+        proof: BootstrapProof? = nil, rootPassword: RootPassword? = nil
     ) throws {
         self.configuration = configuration
         self.sockets = sockets
@@ -70,7 +71,7 @@ final class Member: Sendable {
             booted.keyspace, booted.state, localID: booted.metadata.memberID,
             clusterID: booted.metadata.clusterID, minimumTTL: minimumTTL, tokens: tokens)
         links = try MemberLinks(
-            store: store, loopCount: loopCount,
+            store: store, pacer: pacer, loopCount: loopCount,
             flushing: FlushPolicy(
                 interval: configuration.storage.batchInterval, limit: configuration.storage.batchLimit),
             requestTimeout: configuration.requestTimeout)
@@ -84,7 +85,7 @@ final class Member: Sendable {
             membership: store.membership, links: links, telemetry: telemetry)
         archive = try ArchiveLink.start(
             configuration, directory: directory, store: store, state: booted.state, telemetry: telemetry,
-            threads: threads, switchboard: links.switchboard)
+            threads: threads, links: links)
     }
 
     private var localID: MemberID { store.membership.localID }
@@ -100,7 +101,7 @@ final class Member: Sendable {
             configuration: configuration, store: store, links: links, telemetry: telemetry,
             security: security, sockets: sockets, budget: budget,
             healing: progress.isUnderWay ? progress : nil,
-            spool: SpoolFiles(in: directory.snapshots, logger: telemetry.logger))
+            spool: SpoolFiles(in: directory.snapshots, on: links.disk, logger: telemetry.logger))
         for index in 0..<loopCount { try threads.start("loop-\(index)") { setup.runLoop(index) } }
     }
 
@@ -138,9 +139,10 @@ final class Member: Sendable {
         links.engine.connect(
             ShortPathDriver(
                 switchboard: links.switchboard, replica: replicaWorker, apply: applyWorker,
-                keyspace: store.keyspace))
+                backlogs: links.backlogs))
         let snapshots = SnapshotDirectory(
-            directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots))
+            directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots, over: links.disk)
+        )
         try threads.start("snapshot") { [store, links, telemetry, directoryWatch] in
             var worker = SnapshotWorker(
                 directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
@@ -148,7 +150,7 @@ final class Member: Sendable {
             worker.isFileNeeded = needsFile
             worker.history = { store.membership.history }
             var thread = SnapshotThread(
-                worker, keyspace: store.keyspace, switchboard: links.switchboard,
+                worker, backlogs: links.backlogs, switchboard: links.switchboard,
                 metrics: telemetry.metrics.snapshots)
             thread.run(in: directoryWatch)
         }
@@ -167,7 +169,7 @@ final class Member: Sendable {
     private func startCatchUp(_ metadata: LogMetadata) throws {
         try threads.start("catch-up") { [directory, links, telemetry] in
             let worker = CatchUpWorker(
-                directory: directory.wal, metadata: metadata, disk: SystemDisk(), logger: telemetry.logger)
+                directory: directory.wal, metadata: metadata, disk: links.disk, logger: telemetry.logger)
             var thread = CatchUpThread(worker: worker, switchboard: links.switchboard)
             thread.run()
         }
@@ -190,8 +192,8 @@ final class Member: Sendable {
     private func startWorkers() throws {
         try threads.start("maintenance") { [store, directory, links, telemetry] in
             var thread = MaintenanceThread(
-                keyspace: store.keyspace, directory: directory, switchboard: links.switchboard,
-                metrics: telemetry.metrics)
+                keyspace: store.keyspace, directory: directory, on: links.disk,
+                switchboard: links.switchboard, metrics: telemetry.metrics)
             thread.run()
         }
         for (name, queue) in links.switchboard.pools {
@@ -270,18 +272,16 @@ final class Member: Sendable {
     private func startApplying(
         _ settings: MemberSettings, state: StoredState, environment: Environment, fail: FailureEnd
     ) throws -> SharedWorker<ApplyDriver> {
-        let demand = links.switchboard.flushDemand
         let pause = configuration.compaction.sleepInterval
         let flusher = OwnershipTransfer(
             Flusher(
                 store.keyspace, compactionBatch: configuration.compaction.batchLimit,
                 clock: { MonotonicTime.now().nanoseconds }))
-        try threads.start("flush") { [environment, links, telemetry] in
-            FlushThread(
-                flusher: flusher.take(), environment: environment, switchboard: links.switchboard,
-                demand: demand,
-                sizes: links.sizes, slicePause: pause, fatal: telemetry.fatal, metrics: telemetry.metrics
-            ).run()
+        try threads.start("flush") { [links, telemetry] in
+            let worker = FlushWorker(
+                flusher.take(), backlogs: links.backlogs, demand: links.switchboard.flushDemand,
+                slicePause: pause)
+            FlushThread(worker, links: links, telemetry: telemetry).run()
         }
         let free = Int64(environment.sizeOnDisk) - Int64(environment.sizeInUse)
         let threshold = Int64(clamping: configuration.storage.bootstrapDefragThresholdMegabytes)
@@ -295,7 +295,7 @@ final class Member: Sendable {
         let worker = SharedWorker(
             ApplyDriver(
                 ApplyWorker(
-                    settings, machine: machine, status: links.status,
+                    settings, machine: machine, status: links.status, backlogs: links.backlogs,
                     snapshots: SnapshotDirectory(directory.snapshots), loaded: links.loadedSnapshot),
                 switchboard: links.switchboard, status: links.status, fail: fail,
                 metrics: ApplyMetrics(
@@ -305,7 +305,7 @@ final class Member: Sendable {
                 log: StateLog(
                     localID: localID, clusterID: store.membership.clusterID, logger: telemetry.logger),
                 archive: archive))
-        let thread = ApplyThread(worker: worker, bell: links.switchboard.applyBell, flushing: demand)
+        let thread = ApplyThread(worker: worker, switchboard: links.switchboard, backlogs: links.backlogs)
         try threads.start("apply") { thread.run() }
         return worker
     }
@@ -361,6 +361,7 @@ final class Member: Sendable {
         for (name, queue) in links.switchboard.pools {
             for index in queue.bells.indices { threads.join("\(name)-\(index)") }
         }
+        links.backlogs.lift()
         links.switchboard.deliver(.stop, to: links.switchboard.apply)
         threads.join("apply")
         links.switchboard.deliver(.stop, to: links.switchboard.flush)

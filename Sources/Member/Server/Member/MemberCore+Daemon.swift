@@ -1,5 +1,6 @@
 import MemberCore
 import Net
+import Pacing
 import Services
 
 /// The clock with which the daemon drives the workers.
@@ -7,6 +8,15 @@ extension Instant {
     static func now() -> Instant { Instant(nanoseconds: MonotonicTime.now().nanoseconds) }
 
     var monotonic: MonotonicTime { MonotonicTime(nanoseconds: nanoseconds) }
+}
+
+extension Pacer {
+    /// A pacer with the monotonic clock, and the limits for this process.
+    static func forDaemon() -> Pacer {
+        Pacer(PacingLimits(memoryBytes: ControlGroup.own.memoryBytes ?? .max)) {
+            .nanoseconds(MonotonicTime.now().nanoseconds)
+        }
+    }
 }
 
 extension MemberStatus {

@@ -1,5 +1,7 @@
+import Journal
 import MVCC
 import MemberCore
+import Pacing
 import Raft
 import Store
 import Transfer
@@ -9,19 +11,26 @@ struct MemberLinks: Sendable {
     let switchboard: Switchboard
     let guests: GuestTurns
     let status = MemberStatus()
+    let backlogs: Backlogs
+    /// The file system, for work that shares it with the WAL.
+    let disk: SystemDisk
     let sizes: BackendSizes
     let loadedSnapshot = LoadedSnapshot()
     let engine: EngineLink
     /// The source of request ids. An id names the thread that gets the answer.
     let boot: RequestIDs.Boot
 
-    init(store: MemberStore, loopCount: Int, flushing: FlushPolicy, requestTimeout: Duration) throws {
+    init(store: MemberStore, pacer: Pacer, loopCount: Int, flushing: FlushPolicy, requestTimeout: Duration)
+        throws
+    {
         switchboard = try Switchboard(
             loopCount: loopCount, passwordThreads: Processors.passwordThreads, keyspace: store.keyspace,
             flushing: flushing)
-        sizes = BackendSizes(store.keyspace)
+        backlogs = Backlogs(pacer, keyspace: store.keyspace, status: status)
+        disk = SystemDisk(pacer: pacer)
+        sizes = BackendSizes(backlogs)
         boot = RequestIDs.Boot(member: store.membership.localID, microseconds: WallTime.microseconds())
-        guests = GuestTurns(switchboard: switchboard, keyspace: store.keyspace, boot: boot)
+        guests = GuestTurns(switchboard: switchboard, backlogs: backlogs, boot: boot)
         engine = EngineLink(
             switchboard: switchboard, guests: guests, status: status, sizes: sizes,
             passwordTimeout: requestTimeout)

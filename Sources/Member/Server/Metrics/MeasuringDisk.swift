@@ -1,6 +1,7 @@
 import Journal
 import Logging
 import Net
+import Pacing
 import Synchronization
 import Telemetry
 
@@ -62,9 +63,7 @@ final class MeasuringDisk: Disk {
         let nanoseconds = now().nanoseconds - began.nanoseconds
         writes.observe(nanoseconds: UInt64(nanoseconds))
         unsynced.add(nanoseconds, ordering: .relaxed)
-        let size = bytes.byteCount
-        unsyncedBytes.add(size, ordering: .relaxed)
-        pacer.with { $0.snapshots.logged(size) }
+        unsyncedBytes.add(bytes.byteCount, ordering: .relaxed)
     }
 
     func sync(_ file: OpenFile) throws(DiskError) {
@@ -75,7 +74,7 @@ final class MeasuringDisk: Disk {
         syncs.observe(nanoseconds: UInt64(nanoseconds))
         if writes != nil {
             let bytes = unsyncedBytes.exchange(0, ordering: .relaxed)
-            pacer.withTime { $0.logSynced(bytes: bytes, in: .nanoseconds(nanoseconds), at: $1) }
+            pacer?.walSynced(bytes: bytes, in: .nanoseconds(nanoseconds))
         }
         guard let logger, nanoseconds > Self.warningTime.saturatedNanoseconds else { return }
         logger.warning(
@@ -112,7 +111,7 @@ final class MeasuringDisk: Disk {
         disk.startWriteback(file, offset: offset, size: size)
     }
 
-    var pacer: SharedPacer { disk.pacer }
+    var pacer: Pacer? { disk.pacer }
 
     func writeUnit(of file: OpenFile) -> Int { disk.writeUnit(of: file) }
 

@@ -5,6 +5,7 @@ import HTTP
 import Journal
 import MVCC
 import MemberCore
+import Pacing
 import Raft
 import Services
 import Store
@@ -45,16 +46,16 @@ final class MemberFeed: Sendable {
         gauges.authRevision.compute { [auth = store.auth] in Double(auth.revision) }
         let keys = telemetry.metrics.keyspace
         let disk = telemetry.metrics.disk
-        let (keyspace, sizes) = (store.keyspace, links.sizes)
+        let (keyspace, sizes, pacer) = (store.keyspace, links.sizes, links.backlogs.pacer)
         keys.keys.compute { Double(keyspace.memory.liveKeys) }
         keys.currentRevision.compute { Double(keyspace.currentRevision) }
         keys.compactRevision.compute { Double(keyspace.compactedRevision) }
         disk.databaseBytes.compute { Double(sizes.current.total) }
         disk.databaseBytesInUse.compute { Double(sizes.current.inUse) }
         disk.openReadTransactions.compute { Double(keyspace.environment.openReads) }
-        disk.snapshotBacklog.compute { Double(SharedPacer.system.withTime { $0.snapshots.size(at: $1) }) }
-        disk.compactionBacklog.compute { Double(SharedPacer.system.with { $0.compactionBacklog }) }
-        disk.writesSlowed.compute { SharedPacer.system.withTime { $0.throttle.slowedShare(at: $1) } }
+        disk.snapshotBacklog.compute { Double(pacer.backlog(of: .snapshot)) }
+        disk.compactionBacklog.compute { Double(pacer.backlog(of: .compaction)) }
+        disk.writesSlowed.compute { pacer.slowedShare }
     }
 
     /// The value for the metric. For 0 etcd shows the default, and for a negative number the number itself.

@@ -36,6 +36,12 @@ final class PeerMail: PeerHost {
         messages.append(message)
     }
 
+    func receiving(snapshot index: LogIndex?) {
+        // Raft must have the message of a snapshot before it says that none is on its way.
+        if !messages.isEmpty { switchboard.replica.push(.messages(exchange(&messages, with: []))) }
+        switchboard.deliver(.receiving(snapshot: index), to: switchboard.replica)
+    }
+
     func unreachable(_ id: MemberID) {
         switchboard.deliver(.event(.unreachable(id)), to: switchboard.replica)
     }

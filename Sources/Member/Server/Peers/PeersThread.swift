@@ -62,7 +62,8 @@ final class PeersThread {
             settings: PeerSettings(configuration),
             snapshots: SnapshotDirectory(
                 snapshots,
-                disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots, areReceived: true)),
+                disk: MeasuringDisk(
+                    snapshots: telemetry.metrics.snapshots, areReceived: true, over: links.disk)),
             loaded: links.loadedSnapshot, pages: pages, budget: budget,
             security: security.calling?.identity,
             metrics: telemetry.metrics.network,

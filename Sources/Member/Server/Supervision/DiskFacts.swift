@@ -35,9 +35,11 @@ final class DiskFacts: Sendable {
 
     var space: DatabaseSpace {
         let size = sizes.current
-        return DatabaseSpace(
+        var space = DatabaseSpace(
             total: size.total, inUse: size.inUse, limit: min(quota, size.capacity),
             diskFree: state.withLock { $0.freeBytes })
+        space.isOutdated = size.isOutdated
+        return space
     }
 
     /// Only one thread may call this.

@@ -16,6 +16,7 @@ final class Backup: Sendable {
     private let id: UInt64
     private let keyspace: Keyspace
     private let directory: String
+    private let disk: SystemDisk
     private let switchboard: Switchboard
     private let metrics: ServerMetrics
     private let copy: SnapshotCopy
@@ -26,17 +27,18 @@ final class Backup: Sendable {
     /// Starts the thread. `id` is that of the waiting call. What a slow client has not taken yet is kept
     /// in `directory`.
     init(
-        for id: UInt64, keyspace: Keyspace, directory: String, switchboard: Switchboard,
+        for id: UInt64, keyspace: Keyspace, directory: String, on disk: SystemDisk, switchboard: Switchboard,
         metrics: ServerMetrics
     ) throws(NetError) {
         self.id = id
         self.keyspace = keyspace
         self.directory = directory
+        self.disk = disk
         self.switchboard = switchboard
         self.metrics = metrics
         copy = try SnapshotCopy(
             wakeReader: { switchboard.tell(waiterOf: id, .copied(id)) },
-            close: { SystemDisk().close(OpenFile(descriptor: $0, path: "")) })
+            close: { disk.close(OpenFile(descriptor: $0, path: "")) })
         try thread.withLock { thread throws(NetError) in thread = try Thread(name: "backup") { self.run() } }
     }
 
@@ -64,7 +66,7 @@ final class Backup: Sendable {
 
     private func send(_ view: consuming BoltView) {
         switchboard.tell(waiterOf: id, .performed(id, .snapshot(copy, size: view.size)))
-        let writer = BackupWriter(to: copy, directory: directory)
+        let writer = BackupWriter(to: copy, directory: directory, on: disk)
         do throws(TransferError) {
             try view.send(to: writer.append)
             do throws(DiskError) { try writer.finish() } catch { throw TransferError.journal(.disk(error)) }

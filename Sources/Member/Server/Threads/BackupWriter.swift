@@ -2,6 +2,7 @@ import CPlatform
 import Glibc
 import Journal
 import Net
+import Pacing
 import Services
 
 /// Cuts the bytes of a backup into the blobs of a `SnapshotCopy`, and adds their SHA-256 as the last one.
@@ -18,7 +19,7 @@ final class BackupWriter {
 
     private let copy: SnapshotCopy
     private let directory: String
-    private let disk = SystemDisk()
+    private let disk: SystemDisk
     private let digest = Digest()
     /// The time for which the writer may still wait.
     private var patience: Duration
@@ -27,7 +28,11 @@ final class BackupWriter {
     private var overflow: (file: OpenFile, size: Int)?
 
     /// A file is made in `directory`.
-    init(to copy: SnapshotCopy, directory: String, patience: Duration = .seconds(1)) {
+    init(
+        to copy: SnapshotCopy, directory: String, on disk: SystemDisk = SystemDisk(),
+        patience: Duration = .seconds(1)
+    ) {
+        self.disk = disk
         self.copy = copy
         self.directory = directory
         self.patience = patience
@@ -88,6 +93,6 @@ final class BackupWriter {
         copy.fileGrew(to: offset + blob.count)
         guard offset >= Self.cachedBytesMax else { return }
         try disk.writeBack(file, offset: UInt64(offset), size: UInt64(blob.count))
-        Thread.pause(for: disk.pacer.withTime { $0.pause(of: .backup, .awaited, at: $1) })
+        Thread.pause(for: disk.pacer?.pauseForDisk() ?? .zero)
     }
 }

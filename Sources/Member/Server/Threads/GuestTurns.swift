@@ -1,6 +1,6 @@
-import MVCC
 import MemberCore
 import Net
+import Pacing
 import Raft
 import Replication
 import Store
@@ -35,14 +35,14 @@ final class GuestTurns: Sendable {
     private static let bytesMax = 128 * 1024
 
     private let switchboard: Switchboard
-    private let keyspace: Keyspace
+    private let backlogs: Backlogs
     private let boot: RequestIDs.Boot
     /// Nil until the workers exist.
     private let workers = AtomicLazyReference<ShortPathDriver>()
 
-    init(switchboard: Switchboard, keyspace: Keyspace, boot: RequestIDs.Boot) {
+    init(switchboard: Switchboard, backlogs: Backlogs, boot: RequestIDs.Boot) {
         self.switchboard = switchboard
-        self.keyspace = keyspace
+        self.backlogs = backlogs
         self.boot = boot
     }
 
@@ -97,7 +97,7 @@ final class GuestTurns: Sendable {
     /// The doorbell of a thread that runs for these entries in any case and is free to apply them. Nil if
     /// they are for the apply thread.
     private func applier(of entries: [Entry], beside letters: [Letter], _ guest: Guest) -> Doorbell? {
-        guard entries.count <= Self.countMax, !keyspace.isOverfull else { return nil }
+        guard entries.count <= Self.countMax, backlogs.awaited == nil else { return nil }
         var (waiter, bytes): (Doorbell?, Int) = (nil, 0)
         for entry in entries {
             bytes += entry.data.count

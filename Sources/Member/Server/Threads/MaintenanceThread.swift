@@ -1,3 +1,4 @@
+import Journal
 import MVCC
 import MemberCore
 import Net
@@ -9,6 +10,7 @@ import Telemetry
 struct MaintenanceThread {
     private let keyspace: Keyspace
     private let directory: DataDirectory
+    private let disk: SystemDisk
     private let switchboard: Switchboard
     private let metrics: ServerMetrics
     private var backup: Backup?
@@ -21,10 +23,12 @@ struct MaintenanceThread {
     private static let waitingBackupsMax = 1024
 
     init(
-        keyspace: Keyspace, directory: DataDirectory, switchboard: Switchboard, metrics: ServerMetrics
+        keyspace: Keyspace, directory: DataDirectory, on disk: SystemDisk, switchboard: Switchboard,
+        metrics: ServerMetrics
     ) {
         self.keyspace = keyspace
         self.directory = directory
+        self.disk = disk
         self.switchboard = switchboard
         self.metrics = metrics
     }
@@ -103,8 +107,8 @@ struct MaintenanceThread {
             let id = waitingBackups.removeFirst()
             do throws(NetError) {
                 backup = try Backup(
-                    for: id, keyspace: keyspace, directory: directory.snapshots, switchboard: switchboard,
-                    metrics: metrics)
+                    for: id, keyspace: keyspace, directory: directory.snapshots, on: disk,
+                    switchboard: switchboard, metrics: metrics)
             } catch {
                 switchboard.tell(waiterOf: id, .performed(id, .failed("snapshot: \(error)")))
             }

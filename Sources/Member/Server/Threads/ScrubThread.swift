@@ -4,6 +4,7 @@ import Journal
 import Logging
 import MemberCore
 import Net
+import Pacing
 import Services
 import Store
 import Synchronization
@@ -44,13 +45,15 @@ final class ScrubThread: Sendable {
     /// Runs until `stop` is called. It begins with a pause, in which the member has other work to do.
     func run() {
         Thread.standBack(by: Self.niceness)
-        var unpaid = 0
-        var scrubber = Scrubber(directory: directory, environment: environment) { [self] size in
+        let pacer = links.backlogs.pacer
+        var (unpaid, work) = (0, PacedWork(pacer))
+        var scrubber = Scrubber(directory: directory, environment: environment, disk: links.disk) {
+            [self] size in
             unpaid += size
             guard unpaid >= Self.portion else { return true }
             defer { unpaid = 0 }
             metrics.readBytes.add(unpaid)
-            return rest(SharedPacer.system.withTime { $0.pause(afterScrubbing: unpaid, at: $1) })
+            return rest(work.pause(toLast: .seconds(unpaid) / pacer.limits.scrubRate, cost: unpaid))
         }
         scrubber.durable = { [links] in links.status.appliedIndex }
         while interval > .zero, rest(interval) {

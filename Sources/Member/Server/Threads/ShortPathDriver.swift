@@ -1,4 +1,3 @@
-import MVCC
 import MemberCore
 import Net
 import Replication
@@ -8,16 +7,16 @@ final class ShortPathDriver: Sendable {
     let replica: SharedWorker<ReplicaDriver>
     let apply: SharedWorker<ApplyDriver>
     private let switchboard: Switchboard
-    private let keyspace: Keyspace
+    private let backlogs: Backlogs
 
     init(
         switchboard: Switchboard, replica: SharedWorker<ReplicaDriver>, apply: SharedWorker<ApplyDriver>,
-        keyspace: Keyspace
+        backlogs: Backlogs
     ) {
         self.switchboard = switchboard
         self.replica = replica
         self.apply = apply
-        self.keyspace = keyspace
+        self.backlogs = backlogs
     }
 
     /// Handles the proposal for the event loop of that number. Does nothing and returns nil when the request
@@ -26,7 +25,7 @@ final class ShortPathDriver: Sendable {
     /// The event loop has to treat the result like a message from its mailbox. The result is empty when the
     /// apply thread is busy: that thread then applies the entry, and sends the answer.
     func take(_ proposals: [ProposedEntry], for loop: Int) -> AppliedBatch? {
-        guard ShortPath.suits(proposals, keyspace) else { return nil }
+        guard ShortPath.suits(proposals, backlogs) else { return nil }
         let taken: AppliedBatch?? = replica.workIfFree { driver in
             let isMailWaiting = !switchboard.replica.isEmpty || !switchboard.apply.isEmpty
             guard driver.beginShortPath(proposals, isMailWaiting: isMailWaiting) else { return nil }

@@ -2,6 +2,7 @@ import CPlatform
 import Journal
 import Logging
 import Net
+import Pacing
 import Services
 import Synchronization
 
@@ -9,7 +10,7 @@ import Synchronization
 /// behind. A file is filled once, and freed when no answer needs a piece of it.
 ///
 /// A thread for each file writes its pieces, because even a write to the page cache may wait for the disk. It
-/// sends them on as the `DiskPacer` allows, because the kernel would write all at once while the WAL waits.
+/// sends them on as the `Pacer` allows, because the kernel would write all at once while the WAL waits.
 final class SpoolFiles: SpoolSpace {
     private static let fileBytes = 256 << 20
     private static let filesMax = 8
@@ -56,10 +57,12 @@ final class SpoolFiles: SpoolSpace {
 
     private let directory: String
     private let logger: Logger
-    private let disk = SystemDisk()
+    private let disk: SystemDisk
     private let state = Mutex(State())
 
-    init(in directory: String, logger: Logger) { (self.directory, self.logger) = (directory, logger) }
+    init(in directory: String, on disk: SystemDisk, logger: Logger) {
+        (self.directory, self.disk, self.logger) = (directory, disk, logger)
+    }
 
     var hasRoom: Bool {
         state.withLock { state in
@@ -140,7 +143,7 @@ final class SpoolFiles: SpoolSpace {
         }
         progress.sent += Self.stepBytes
         state.withLock { $0.cachedBytes[file.handle.descriptor]? -= Self.stepBytes }
-        progress.nextSending = .now() + disk.pacer.withTime { $0.pause(of: .spool, .awaited, at: $1) }
+        progress.nextSending = .now() + (disk.pacer?.pauseForDisk() ?? .zero)
     }
 
     private func noteFailure(_ error: any Error) {

@@ -23,7 +23,7 @@ extension Switchboard {
         case .journal(let input): deliver(input, to: journal)
         case .snapshot(let input): deliver(input, to: snapshot)
         case .catchUp(let request): deliver(.read(request), to: catchUp)
-        case .flushLater: flushDemand.applied()
+        case .flushLater: if flushDemand.hasRisen { flushBell.ring() }
         case .flushForSnapshot: deliver(.forSnapshot, to: flush)
         case .messages(let messages):
             if peers.push(.send(messages)) { return }

@@ -110,7 +110,7 @@ final class Switchboard: Sendable {
         journalBell = try Doorbell()
         catchUpBell = try Doorbell()
         flushBell = try Doorbell()
-        flushDemand = FlushDemand(keyspace: keyspace, bell: flushBell, policy: flushing)
+        flushDemand = FlushDemand(keyspace: keyspace, policy: flushing)
         snapshotBell = try Doorbell()
         maintenanceBell = try Doorbell()
         peersBell = try Doorbell()

@@ -29,6 +29,7 @@ struct Client {
     mutating func act(in cluster: Cluster) -> Bool {
         guard attempt == nil, cluster.phase == .calm || !cluster.phase.isCalm else { return false }
         let operation = call?.operation ?? beginCall(in: cluster)
+        while cluster.lasting?.isAvoided(member) == true { changeMember(in: cluster) }
         if connection?.isOpen != true || connection?.member.place != member {
             connection?.close()
             connection = ClientConnection(to: cluster.members[member], from: "10.1.0.\(number)")

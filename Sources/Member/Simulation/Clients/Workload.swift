@@ -30,6 +30,7 @@ struct Workload {
     }
 
     mutating func next(in cluster: Cluster) -> Operation {
+        if let lasting = cluster.lasting { return lasting.nextCompaction() ?? lastingPut() }
         var draw = chance.below(weights.reduce(0, +))
         var kind = 0
         while draw >= weights[kind] {
@@ -111,6 +112,12 @@ struct Workload {
         var value = Array("\(client).\(written).".utf8)
         if chance.happens(50) { value += [UInt8](repeating: UInt8(ascii: "x"), count: chance.below(600)) }
         return value
+    }
+
+    private mutating func lastingPut() -> Operation {
+        var value = value()
+        value += [UInt8](repeating: 0, count: LastingScenario.valueSize - value.count)
+        return .put(Operation.Put(key: chance.below(scenario.keys), value: value))
     }
 
     private mutating func put(key: Int? = nil) -> Operation.Put {

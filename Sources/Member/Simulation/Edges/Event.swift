@@ -28,7 +28,7 @@ enum Event {
     case catchUp(BootID, LogRead)
     /// The state machine applies what is committed.
     case apply(BootID)
-    /// Applied changes are written to the database, with one slice of compaction.
+    /// The flush worker makes a step.
     case flush(BootID)
     /// The snapshot thread handles everything that has come.
     case snapshot(BootID)

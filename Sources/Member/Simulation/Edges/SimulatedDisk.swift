@@ -1,6 +1,7 @@
 import Glibc
 import Invariants
 import Journal
+import Pacing
 import Synchronization
 
 /// A disk in memory that guarantees what `Disk` says, and nothing more.
@@ -42,18 +43,17 @@ package final class SimulatedDisk: Disk {
         var freeBytes: UInt64?
         var steps = 0
         var fault = Fault.none
+        var pacer: Pacer?
     }
 
     private let state: Mutex<State>
-    package let pacer = SharedPacer()
+    package var pacer: Pacer? { state.withLock { $0.pacer } }
 
-    package init(fault: Fault = .none) {
-        var state = State()
-        state.fault = fault
-        self.state = Mutex(state)
-    }
+    package init(fault: Fault = .none) { state = Mutex(State(fault: fault)) }
 
     private init(restarted state: consuming State) { self.state = Mutex(state) }
+
+    package func pace(by pacer: Pacer) { state.withLock { $0.pacer = pacer } }
 
     /// Steps so far.
     package var steps: Int { state.withLock { $0.steps } }

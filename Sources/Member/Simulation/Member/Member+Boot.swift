@@ -99,6 +99,7 @@ extension Member {
         tokensLost = cluster.now
         compare(running)
         chooseProgram(running)
+        planFlush(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))
         drive(running) { () throws(MemberFailure) in
             try running.replicaWorker.begin(at: now, into: &running.outbox)

@@ -45,7 +45,7 @@ extension Member {
     /// Proposes the entries of a pass of the event loop. Half of those that suit the short path try it.
     func submit(_ entries: [ProposedEntry], haveFewKeys: Bool, _ running: Running) {
         var isTaken = false
-        if running.ownWriteBegan == nil, haveFewKeys, ShortPath.suits(entries, running.keyspace),
+        if running.ownWriteBegan == nil, haveFewKeys, ShortPath.suits(entries, running.backlogs),
             chance.happens(500)
         {
             let isMailWaiting = !running.inbox.isEmpty || !running.applying.isEmpty

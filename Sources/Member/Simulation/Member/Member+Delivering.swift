@@ -28,10 +28,11 @@ extension Member {
         case .snapshot(let input): tell(input, running)
         case .catchUp(let request):
             plan(.catchUp(running.boot, request), in: chance.skewed(20, cluster.scenario.syncTime))
-        case .flushLater: planFlush(running)
+        case .flushLater: if running.flushDemand.hasRisen { planFlush(running) }
         case .flushForSnapshot:
-            flush(running)
-            tell(.flushed, running)
+            running.waitingSnapshots += 1
+            running.flushWorker.wantFlush()
+            planFlush(running)
         case .messages(let messages): send(messages, running)
         case .snapshotMessage(let message, let path): stream(message, from: path, running)
         case .membershipChanged:

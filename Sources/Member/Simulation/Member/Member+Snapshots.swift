@@ -2,6 +2,7 @@ import Backend
 import Journal
 import MVCC
 import MemberCore
+import Pacing
 import Raft
 import Replication
 import Store
@@ -27,37 +28,33 @@ extension Member {
         deliver(running)
     }
 
-    /// Takes the image for the file that is due. The file is written when half of its time has passed, so
-    /// that writes, compactions and received snapshots come in between.
+    /// Takes the image for the file that is due. The file is written some time later, so that writes,
+    /// compactions and received snapshots come in between.
     private func draft(_ running: Running) {
         while !running.isDrafting, running.snapshotWorker.isFileDue {
             do {
-                let image = try DatabaseImage(of: running.keyspace.environment)
+                running.image = try DatabaseImage(of: running.keyspace.environment)
                 running.isDrafting = true
-                let time = chance.skewed(100, cluster.scenario.snapshotTime)
-                let rest = pause {
-                    $0.pause(
-                        of: .snapshot, running.snapshotWorker.isAwaited ? .awaited : .routine,
-                        processorTime: .microseconds(time / 10), at: $1)
-                }
-                let half = max(time, rest) / 2
-                running.image = (image, half)
-                plan(.snapshotDrafted(running.boot), in: half)
+                running.draftPace = SnapshotPace(running.backlogs, for: running.snapshotWorker)
+                plan(.snapshotDrafted(running.boot), in: chance.skewed(50, cluster.scenario.snapshotTime / 2))
             } catch {
                 running.snapshotWorker.failed(error, into: &running.outbox)
             }
         }
     }
 
-    /// Writes the file, which is complete after `time`.
-    private func write(_ image: DatabaseImage, completeIn time: UInt64, _ running: Running) {
+    /// Writes the file at once. Its steps then take their time, and it is complete after the last.
+    private func write(_ image: DatabaseImage, _ running: Running) {
         let (worker, environment) = (running.snapshotWorker, running.keyspace.environment)
         let readsBefore = environment.openReads
         do {
             var cost = SnapshotCost()
             running.draft = try SnapshotWriter.dump(
                 image, into: worker.directory, base: worker.base, cost: &cost
-            ) { _ in
+            ) { size in
+                // The daemon's steps are far smaller than the pacer's unit.
+                let unit = cluster.scenario.pacing.unit / 4
+                running.draftSteps += stride(from: 0, to: size, by: unit).map { min(unit, size - $0) }
                 cluster.referee.expect(
                     environment.openReads == readsBefore,
                     "member \(place) holds pages of its database while a snapshot pauses")
@@ -65,15 +62,13 @@ extension Member {
             }
             running.draftCost = cost
             if cost.isAppended { cluster.note("member \(place) appends a snapshot to the last one") }
-            plan(.snapshotDrafted(running.boot), in: time)
+            plan(.snapshotDrafted(running.boot), in: chance.skewed(50, cluster.scenario.snapshotTime / 2))
         } catch {
             if let error = error as? BackendError {
                 cluster.referee.fail("member \(place) has lost records that a snapshot held: \(error)")
             }
-            running.isDrafting = false
             running.snapshotWorker.failed(error, into: &running.outbox)
-            draft(running)
-            deliver(running)
+            endDraft(running)
         }
     }
 
@@ -91,11 +86,21 @@ extension Member {
             "member \(place) needs its WAL since \(last.rawValue) at rest")
     }
 
-    func finishDraft(_ running: Running) {
-        if let (image, time) = running.image.take() { return write(image, completeIn: time, running) }
-        running.isDrafting = false
+    /// Goes on with the file: writes it, lets a step pass, finishes it, or ends the rest behind it.
+    func advanceDraft(_ running: Running) {
+        if let image = running.image.take() { return write(image, running) }
+        if let size = running.draftSteps.popFirst() {
+            let isSlow = cluster.lasting?.suffers(self, from: .compressor) == true
+            let time = Duration.microseconds(isSlow ? 400 * size : size / 16)
+            let isAwaited = running.snapshotWorker.isAwaited
+            let pause = running.draftPace?.pause(
+                afterReading: size, processorTime: time, isAwaited: isAwaited)
+            return plan(.snapshotDrafted(running.boot), in: max(time, pause ?? .zero).delay)
+        }
         guard let writer = running.draft.take() else {
-            fatalError("A snapshot file was finished, but none was begun.")
+            running.isDrafting = false
+            draft(running)
+            return deliver(running)
         }
         do {
             let summary = try writer.finish()
@@ -103,7 +108,13 @@ extension Member {
         } catch {
             running.snapshotWorker.failed(error, into: &running.outbox)
         }
-        draft(running)
+        endDraft(running)
+    }
+
+    private func endDraft(_ running: Running) {
+        let rest = running.draftPace.take()?.end(isAwaited: running.snapshotWorker.isAwaited)
+        running.draftSteps = []
+        plan(.snapshotDrafted(running.boot), in: rest?.delay ?? 0)
         deliver(running)
     }
 
@@ -122,7 +133,19 @@ extension Member {
         let stream = SnapshotStream(
             sender: running.boot, message: message, metadata: metadata, bytes: bytes, tree: tree)
         stream.isOfCalm = cluster.phase == .calm
-        plan(.snapshotArrives(stream), in: chance.skewed(1_000, cluster.scenario.streamTime))
+        if let receiver = cluster.member(message.to), cluster.network.reaches(from: place, to: receiver.place)
+        {
+            receiver.expect(stream)
+        }
+        let time = cluster.lasting?.sendSnapshot() ?? chance.skewed(1_000, cluster.scenario.streamTime)
+        plan(.snapshotArrives(stream), in: time)
+    }
+
+    /// Tells the replica which snapshot is on its way in, or that none is any more.
+    func expect(_ stream: SnapshotStream?) {
+        guard let running, etcdVersion == nil else { return }
+        running.incoming = stream
+        tell(.receiving(snapshot: stream?.metadata.id.index), running)
     }
 
     private func read(_ path: String, forEtcd: Bool) throws -> (bytes: [UInt8], tree: [UInt8]?) {

@@ -1,6 +1,7 @@
 import Journal
 import MemberCore
 import Net
+import Pacing
 import Raft
 import Replication
 import Store
@@ -142,15 +143,8 @@ final class Member {
     func syncTime() -> UInt64 {
         let slow = cluster.now < slowUntil ? chance.between(20_000, 600_000) : 0
         let time = slow + chance.skewed(20, cluster.scenario.syncTime)
-        let now = Duration.microseconds(cluster.now.microseconds)
-        disk.pacer.with { $0.logSynced(bytes: 4096, in: .microseconds(time), at: now) }
+        disk.pacer?.walSynced(bytes: cluster.scenario.pacing.unit / 256, in: .microseconds(time))
         return time
-    }
-
-    /// Asks the pacer of the disk for a pause, and returns its microseconds.
-    func pause(_ ask: (inout DiskPacer, _ now: Duration) -> Duration) -> UInt64 {
-        let pause = disk.pacer.with { ask(&$0, .microseconds(cluster.now.microseconds)) }
-        return UInt64(pause / .microseconds(1))
     }
 
     /// What the member has in memory, if `boot` is its present start. Events of earlier starts are ignored.

@@ -4,6 +4,7 @@ import Journal
 import MVCC
 import MemberCore
 import Net
+import Pacing
 import Raft
 import Replication
 import Store
@@ -17,6 +18,7 @@ final class Running {
     let boot: BootID
     let store: MemberStore
     let status = MemberStatus()
+    let backlogs: Backlogs
     var outbox = Outbox()
 
     var replicaWorker: ReplicaWorker
@@ -41,10 +43,16 @@ final class Running {
     var applyWorker: ApplyWorker
     var applying: [ApplyInput] = []
     var isApplyPlanned = false
+    var isApplyPaused = false
     var appliesSinceCompared = 0
-    var flusher: Flusher
-    /// The next flush, and the delay with which it was planned. Flushes that it has overtaken are left out.
-    var nextFlush: (due: Moment, delay: UInt64)?
+
+    var flushWorker: FlushWorker
+    let flushDemand: FlushDemand
+    /// The next step of that worker. Steps that it has overtaken are left out.
+    var nextFlush: Moment?
+    /// Until then the disk is busy with the last flush.
+    var flushEnds = Moment.start
+    var waitingSnapshots = 0
     /// The last flushes in which a compaction could have gone on, and has not.
     var idleFlushCount = 0
 
@@ -53,12 +61,18 @@ final class Running {
     var snapshotWorker: SnapshotWorker
     var snapshotting: [SnapshotInput] = []
     var isSnapshotPlanned = false
-    /// The state for the next snapshot file, and the time that is left for the file once it is written.
-    var image: (DatabaseImage, UInt64)?
+    /// The state for the next snapshot file.
+    var image: DatabaseImage?
     /// The snapshot file that is being written.
     var draft: SnapshotWriter?
     var draftCost = SnapshotCost()
+    /// The bytes that each of its steps has read, for the steps whose time has not passed yet.
+    var draftSteps: ArraySlice<Int> = []
+    var draftPace: SnapshotPace?
+    /// True from the image until the rest behind the file is over.
     var isDrafting = false
+    /// The snapshot that the replica was told to be on its way.
+    var incoming: SnapshotStream?
     let loadedSnapshot = LoadedSnapshot()
     var receivedCount = 0
     var archive: (queue: ArchiveQueue, archiver: Archiver)?
@@ -90,8 +104,11 @@ final class Running {
             store.keyspace.needed.patience = patience
             store.keyspace.needed.setSpaceShort(true)
         }
+        let pacer = Pacer(scenario.pacing) { [clock = member.cluster.clock] in clock.now }
+        member.disk.pace(by: pacer)
+        backlogs = Backlogs(pacer, keyspace: store.keyspace, status: status)
         applyWorker = ApplyWorker(
-            settings, machine: machine, status: status,
+            settings, machine: machine, status: status, backlogs: backlogs,
             snapshots: member.snapshots, loaded: loadedSnapshot)
         firstSnapshot = booted.lastSnapshot
         snapshotWorker = SnapshotWorker(
@@ -109,9 +126,12 @@ final class Running {
             settings, replica: replica, journaler: journaler,
             lessor: store.lessor, status: status, logger: Member.logger, lateHeartbeats: Counter(),
             at: member.now)
-        flusher = Flusher(store.keyspace) { engine.now.nanoseconds }
+        flushDemand = FlushDemand(keyspace: store.keyspace, policy: scenario.flushPolicy)
+        flushWorker = FlushWorker(
+            Flusher(store.keyspace) { engine.now.nanoseconds }, backlogs: backlogs, demand: flushDemand,
+            slicePause: .microseconds(scenario.flushInterval / 2))
         reader = store.keyspace.makeReader()
-        loop = SimulatedLoop(member, boot, store, engine, ids: source)
+        loop = SimulatedLoop(member, boot, store, engine, backlogs, ids: source)
     }
 
     var replica: Replica { replicaWorker.replica }

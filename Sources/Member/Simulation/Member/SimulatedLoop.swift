@@ -36,7 +36,7 @@ final class SimulatedLoop {
 
     init(
         _ member: Member, _ boot: BootID, _ store: MemberStore, _ engine: SimulatedEngine,
-        ids: RequestIDs.Boot
+        _ backlogs: Backlogs, ids: RequestIDs.Boot
     ) {
         (self.member, self.boot, self.engine) = (member, boot, engine)
         engine.now = member.loopTime
@@ -47,6 +47,7 @@ final class SimulatedLoop {
             clock: { engine.now })
         spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes)
         context.spoolSpace = spool
+        context.entryPause = backlogs.entryPause(loop: 0, of: 1)
         services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader())
         guard let clients = services.clients else { fatalError("The services count no clients.") }
         scheduler = clients.scheduler
@@ -92,6 +93,8 @@ final class SimulatedLoop {
         cluster.service.checkBudget(of: member, self)
         countLongPaths()
         if hasMore { wake() }
+        // The daemon's loop has a timer for the end of a pause.
+        if scheduler.isLogPaused || scheduler.areSmallEntriesPaused { wake(at: now + .milliseconds(5)) }
         for connection in connections where connection.isServed {
             connection.serveOutput()
             if connection.needsPass { wake() }

@@ -11,6 +11,7 @@ extension WireMessage {
         to = message.to.rawValue
         from = message.from.rawValue
         term = message.term.rawValue
+        remarks = message.remarks
         switch message.payload {
         case .append(let append):
             logTerm = append.previous.term.rawValue
@@ -92,7 +93,9 @@ extension WireMessage {
     func message() throws(MessageError) -> Message? {
         try checkPositions()
         guard let payload = try payload() else { return nil }
-        return Message(from: MemberID(from), to: MemberID(to), term: Term(term), payload: payload)
+        var message = Message(from: MemberID(from), to: MemberID(to), term: Term(term), payload: payload)
+        message.remarks = remarks
+        return message
     }
 
     private func payload() throws(MessageError) -> Message.Payload? {

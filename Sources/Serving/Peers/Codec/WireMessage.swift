@@ -7,6 +7,8 @@ import Wire
 ///     1 type  2 to  3 from  4 term  5 logTerm  6 index  7 entries*  8 commit
 ///     9 snapshot {1 data, 2 metadata}  10 reject  11 rejectHint  12 context
 ///     (newer libraries add 13 vote and 14 responses)
+///     only between our members, and only if set: 100 claim  101 incomingSnapshot  102 stallTicks
+///     103 snapshotSize
 ///
 /// Written as etcd writes it (proto2 through gogo): every scalar also when zero, the snapshot also when
 /// there is none, entries and context only when there are any. Read with any of them missing, in any
@@ -64,6 +66,9 @@ struct WireMessage: Equatable {
     var isReject = false
     var rejectHint: UInt64 = 0
     var context: [UInt8] = []
+    var remarks = Remarks()
+    /// About the bytes that follow the envelope of a snapshot; 0 if that is not told.
+    var snapshotSize: UInt64 = 0
 
     init(_ kind: Kind) { self.kind = kind }
 }
@@ -94,6 +99,10 @@ extension [UInt8] {
         appendField(10, always: message.isReject ? 1 : 0)
         appendField(11, always: message.rejectHint)
         if !message.context.isEmpty { appendField(12, always: message.context) }
+        appendField(100, message.remarks.claim?.rawValue ?? 0)
+        appendField(101, message.remarks.incomingSnapshot?.rawValue ?? 0)
+        appendField(102, message.remarks.stallTicks)
+        appendField(103, message.snapshotSize)
     }
 
     /// Field 9 of a message without a snapshot: empty metadata with an empty configuration, zeros included.
@@ -123,6 +132,10 @@ extension WireMessage {
             case 10: message.isReject = try field.number(10) != 0
             case 11: message.rejectHint = try field.number(11)
             case 12: message.context = bytes.extracting(try field.bytes(12)).copied()
+            case 100: message.remarks.claim = LogIndex(try field.number(100))
+            case 101: message.remarks.incomingSnapshot = LogIndex(try field.number(101))
+            case 102: message.remarks.stallTicks = try field.number(102)
+            case 103: message.snapshotSize = try field.number(103)
             default: break
             }
         }

@@ -11,9 +11,10 @@ enum SnapshotForm {
 
 /// The bytes before a snapshot: a length and the raftpb.Message.
 enum SnapshotEnvelope {
-    static func encode(_ message: Message, tree: [UInt8] = []) -> [UInt8] {
+    static func encode(_ message: Message, tree: [UInt8] = [], size: Int = 0) -> [UInt8] {
         var wire = WireMessage(message)
         wire.snapshotData = tree
+        wire.snapshotSize = UInt64(clamping: size)
         var bytes: [UInt8] = []
         bytes.appendBigEndian(0)
         bytes.append(wire)
@@ -35,6 +36,8 @@ struct EnvelopeDecoder {
     private var bytes: [UInt8] = []
     /// The data of the snapshot in the message, once that is whole.
     private(set) var tree: [UInt8] = []
+    /// About the bytes that follow; 0 if the sender does not tell.
+    private(set) var snapshotSize = 0
 
     init(bytesMax: Int) { self.bytesMax = UInt64(bytesMax) }
 
@@ -50,6 +53,7 @@ struct EnvelopeDecoder {
         do throws(MessageError) {
             let wire = unsafe try WireMessage.decode(bytes.span.bytes.extracting(8..<end))
             (message, tree) = (try wire?.message(), wire?.snapshotData ?? [])
+            snapshotSize = Int(clamping: wire?.snapshotSize ?? 0)
         } catch {
             throw .malformed
         }

@@ -1,72 +1,84 @@
 import Glibc
 import Journal
 import Net
+import Pacing
 import Transfer
 
-/// Reads a `.snap` file that is being sent, no faster than the settings allow.
+/// A `.snap` file that is being sent. Both making and reading it wait for the disk, and need a thread.
 struct SnapshotFileSource: Sendable {
-    let path: String
-    /// Set if the receiver takes the file in etcd's form.
-    let forEtcd: SnapshotForEtcd?
-    let bytesPerSecond: Int
+    private enum Content: Sendable {
+        case file
+        /// A snapshot with parts, as a file of version 1.
+        case joined
+        case forEtcd(SnapshotForEtcd)
+    }
 
     private static let pieceBytes = 128 << 10
 
-    /// What is sent.
-    enum Content: Sendable {
-        /// So many bytes, of the file as it is or of etcd's form.
-        case bytes(Int)
-        /// A snapshot with parts as a file of version 1, whose size is not known before.
-        case joined
+    /// The bytes that are sent. It is an estimate unless `isSizeExact`.
+    let size: Int
+    private let path: String
+    private let disk: any Disk
+    private let content: Content
+
+    /// For etcd this reads the whole file, for as long as `goesOn` says so.
+    init(_ path: String, as form: SnapshotForm, on disk: any Disk, goesOn: () -> Bool) throws {
+        (self.path, self.disk) = (path, disk)
+        if form == .etcd {
+            let snapshot = try SnapshotForEtcd(path, on: disk, goesOn: goesOn)
+            (content, size) = (.forEtcd(snapshot), Int(snapshot.size))
+        } else if try disk.hasParts(at: path) {
+            (content, size) = (.joined, try SnapshotContents(path: path, disk: disk).summary.joinedSize)
+        } else {
+            let file = try disk.open(path, .read)
+            defer { disk.close(file) }
+            (content, size) = (.file, Int(try disk.size(file)))
+        }
     }
 
-    /// Nil when the file cannot be read.
-    var content: Content? {
-        if let forEtcd { return .bytes(Int(forEtcd.size)) }
-        let disk = SystemDisk()
-        if (try? disk.hasParts(at: path)) == true { return .joined }
-        guard let file = try? disk.open(path, .read) else { return nil }
-        defer { disk.close(file) }
-        return try? .bytes(Int(disk.size(file)))
-    }
+    var form: SnapshotForm { if case .forEtcd = content { .etcd } else { .own } }
+    var isSizeExact: Bool { if case .joined = content { false } else { true } }
+    /// The v2 tree that etcd wants in the envelope.
+    var tree: [UInt8] { if case .forEtcd(let snapshot) = content { snapshot.tree } else { [] } }
 
-    /// Reads all of `content` into `pipe`, and returns the reason if it fails. It blocks, and needs a
-    /// thread of its own.
-    func read(_ content: Content, into pipe: BytePipe) -> String? {
+    /// Reads everything into `pipe`, no faster than `bytesPerSecond` and the pacer allow.
+    func read(into pipe: BytePipe, bytesPerSecond: Int) throws {
         let start = MonotonicTime.now()
-        var offset = 0
-        func pass(_ piece: [UInt8]) throws(DiskError) {
+        var (offset, timer, work) = (0, StepTimer(), disk.pacer.map { PacedWork($0) })
+        try forEachPiece { piece throws(DiskError) in
             offset += piece.count
             let isTaken = pipe.writeFromThread(piece)
-            // The earliest time at which so many bytes may have been read.
-            let due = Duration.seconds(Double(offset) / Double(bytesPerSecond))
-            let early = due - (MonotonicTime.now() - start)
-            guard isTaken, early <= .milliseconds(1) || pipe.pauseThread(early) else {
+            let early = .seconds(Double(offset) / Double(bytesPerSecond)) - (MonotonicTime.now() - start)
+            let urgency: PacedWork.Urgency = disk.pacer?.isBusy == true ? .pressing : .awaited
+            let paced = work?.pause(urgency, processorTime: timer.lap(), cost: piece.count)
+            let pause = max(early, paced ?? .zero)
+            guard isTaken, pause < .milliseconds(1) || pipe.pauseThread(pause) else {
                 throw DiskError(.read, path: path, errno: ECANCELED)
             }
         }
-        do {
-            if let forEtcd {
-                try forEtcd.send(to: pass)
-                return nil
-            }
-            let disk = SystemDisk()
-            guard case .bytes(let size) = content else {
-                try SnapshotContents(path: path, disk: disk).join(pieceSize: Self.pieceBytes, to: pass)
-                return nil
-            }
+    }
+
+    private struct Cut: Error, CustomStringConvertible {
+        let description: String
+    }
+
+    private func forEachPiece(_ pass: @escaping ([UInt8]) throws(DiskError) -> Void) throws {
+        switch content {
+        case .forEtcd(let snapshot): try snapshot.send(to: pass)
+        case .joined: try SnapshotContents(path: path, disk: disk).join(pieceSize: Self.pieceBytes, to: pass)
+        case .file:
             let file = try disk.open(path, .read)
             defer { disk.close(file) }
-            while offset < size {
+            for offset in stride(from: 0, to: size, by: Self.pieceBytes) {
                 var piece: [UInt8] = []
                 let count = min(Self.pieceBytes, size - offset)
                 try disk.read(file, at: UInt64(offset), count: count, into: &piece)
-                if piece.isEmpty { return "\(path) was cut at offset \(offset) while it was sent" }
+                guard piece.count == count else {
+                    throw Cut(
+                        description: "\(path) was cut at offset \(offset + piece.count) while it was sent")
+                }
                 try pass(piece)
             }
-            return nil
-        } catch {
-            return "\(error)"
         }
     }
 }

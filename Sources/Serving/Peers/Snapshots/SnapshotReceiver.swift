@@ -12,7 +12,7 @@ import Transfer
 ///
 /// The loop passes the bytes to a thread, which makes a verified and synced `.snap` file of them. The owner
 /// is told after that, and the sender gets its answer. A new snapshot ends an older one from the same sender,
-/// and one from the leader of an earlier term, which Raft would ignore.
+/// and one from the leader of an earlier term: the later leader cannot continue that, or knows nothing of it.
 final class SnapshotReceiver {
     private let context: PeerContext
     private let events: TransferEvents
@@ -53,9 +53,13 @@ final class SnapshotReceiver {
         let download = SnapshotDownload(form, from: sender, responder, context, events, directory, loaded) {
             [weak self] download, refusal in
             self?.downloads[download.number] = nil
+            self?.tellHost()
             if let refusal { self?.warn(of: refusal, download) }
         }
-        download.began = { [weak self] term in self?.endDownloads(before: term) }
+        download.began = { [weak self] term in
+            self?.endDownloads(before: term)
+            self?.tellHost()
+        }
         downloads[download.number] = download
         return download
     }
@@ -82,6 +86,8 @@ final class SnapshotReceiver {
         }
         return nil
     }
+
+    private func tellHost() { context.host?.receiving(snapshot: downloads.values.compactMap(\.index).max()) }
 
     private func endDownloads(before term: Term) {
         for download in downloads.values where download.term ?? term < term {
@@ -118,6 +124,7 @@ final class SnapshotDownload: WebBodyReceiver {
     private var message: Message?
     private var pipe: BytePipe?
     private var lastProgress: MonotonicTime
+    private var progress: TransferProgress
     private var isBodyWhole = false
 
     private static let pipeBytes = 1 << 20
@@ -140,12 +147,14 @@ final class SnapshotDownload: WebBodyReceiver {
         number = events.nextNumber()
         start = context.loop.now
         lastProgress = start
+        progress = TransferProgress(at: start)
         envelope = EnvelopeDecoder(bytesMax: context.settings.envelopeBytesMax)
         transfers?.inFlight.add(1)
     }
 
-    /// Nil until the file begins.
+    /// Both are nil until the file begins.
     var term: Term? { message?.term }
+    private(set) var index: LogIndex?
 
     func received(_ piece: [UInt8]) {
         guard responder != nil else { return }
@@ -173,7 +182,7 @@ final class SnapshotDownload: WebBodyReceiver {
             let index = metadata.id.index.rawValue
             return refuse(409, "the configuration at index \(index) does not hold \(message.to.hex)")
         }
-        self.message = message
+        (self.message, index, progress.total) = (message, metadata.id.index, envelope.snapshotSize)
         began(message.term)
         do throws(NetError) {
             let pipe = try events.pipe(number, capacity: Self.pipeBytes)
@@ -235,6 +244,7 @@ final class SnapshotDownload: WebBodyReceiver {
     }
 
     private func write(_ piece: [UInt8]) {
+        progress.bytes += piece.count
         if pipe?.writeFromLoop(piece) == false { responder?.pauseBody() }
     }
 
@@ -264,11 +274,11 @@ final class SnapshotDownload: WebBodyReceiver {
         transfers?.successes.add()
         transfers?.duration.observe(
             Double((context.loop.now - start).saturatedNanoseconds) / 1e9)
+        context.host?.received(snapshot: message, at: directory.path(of: position))
         finish(
             WebResponse(
                 status: 204,
                 headers: [WebHeader(PeerHeaders.cluster, String(context.identity.cluster, radix: 16))]))
-        context.host?.received(snapshot: message, at: directory.path(of: position))
     }
 
     /// Ends the transfer with an answer.
@@ -285,6 +295,10 @@ final class SnapshotDownload: WebBodyReceiver {
     }
 
     func checkProgress() {
+        if var fields = progress.fieldsIfDue(at: context.loop.now) {
+            fields["from"] = "\(sender?.hex ?? "unknown")"
+            context.logger.info("receiving snapshot", metadata: fields)
+        }
         guard !isBodyWhole, context.loop.now - lastProgress >= context.settings.snapshotStallTimeout else {
             return
         }

@@ -17,10 +17,12 @@ import Transfer
 final class SnapshotSender {
     private let context: PeerContext
     private let events: TransferEvents
+    private let disk: any Disk
     private var uploads: [UInt64: SnapshotUpload] = [:]
     private let metrics: SnapshotTransferMetrics
 
-    init(_ context: PeerContext, _ events: TransferEvents) {
+    init(_ context: PeerContext, _ events: TransferEvents, disk: any Disk) {
+        self.disk = disk
         self.context = context
         self.events = events
         metrics = context.network.snapshotsSent
@@ -30,7 +32,8 @@ final class SnapshotSender {
     func send(_ message: Message, path: String, to id: MemberID, _ peer: Peer?) {
         for upload in uploads.values where upload.id == id { upload.supersede() }
         let count = uploads.count
-        let upload = SnapshotUpload(id, path: path, context, events) { [weak self] upload, failure in
+        let upload = SnapshotUpload(id, path: path, on: disk, context, events) {
+            [weak self] upload, failure in
             self?.ended(upload, failure)
         }
         uploads[upload.number] = upload
@@ -55,6 +58,7 @@ final class SnapshotSender {
         guard uploads.removeValue(forKey: upload.number) != nil else { return }
         let id = upload.id
         metrics.inFlight.with(id.hex).add(-1)
+        context.network.snapshotProgress.with(id.hex).set(0)
         if let failure {
             metrics.failures.with(id.hex).add()
             context.logger.warning(
@@ -79,8 +83,8 @@ final class SnapshotSender {
 /// etcd would take a `.snap` file for its own database, and would never start again. So the receiver is first
 /// asked what it runs, on the connection that carries the file: its program cannot be swapped in between.
 ///
-/// For etcd the file is read once before anything is sent (`SnapshotForEtcd`). etcd would cut a connection
-/// that is silent for so long, so it is dialled and asked again afterwards.
+/// Then the file is opened, and for etcd read once (`SnapshotFileSource`). The receiver might cut a
+/// connection that is silent for so long, so it is dialled and asked again afterwards.
 final class SnapshotUpload: HTTPExchange {
     let id: MemberID
     let path: String
@@ -98,7 +102,9 @@ final class SnapshotUpload: HTTPExchange {
     /// Goes on with the form that the receiver takes. It is set while the receiver is asked what it runs.
     private var whenIdentified: ((SnapshotForm) -> Void)?
     private var isPreparing = false
-    private var forEtcd: SnapshotForEtcd?
+    private let disk: any Disk
+    private var source: SnapshotFileSource?
+    private var progress: TransferProgress
 
     /// The number of bytes that are read before the socket takes them.
     private static let pipeBytes = 1 << 20
@@ -106,17 +112,19 @@ final class SnapshotUpload: HTTPExchange {
     private static let patienceWithEtcd = 10
 
     init(
-        _ id: MemberID, path: String, _ context: PeerContext, _ events: TransferEvents,
+        _ id: MemberID, path: String, on disk: any Disk, _ context: PeerContext, _ events: TransferEvents,
         _ over: @escaping (SnapshotUpload, String?) -> Void
     ) {
         self.id = id
         self.path = path
+        self.disk = disk
         self.context = context
         self.events = events
         self.over = over
         number = events.nextNumber()
         start = context.loop.now
         lastProgress = start
+        progress = TransferProgress(at: start)
     }
 
     var seconds: Double { Double((context.loop.now - start).saturatedNanoseconds) / 1e9 }
@@ -129,9 +137,8 @@ final class SnapshotUpload: HTTPExchange {
     func begin(_ message: Message, _ url: PeerURL) {
         whenIdentified = { [weak self] form in
             guard let self, over != nil else { return }
-            if form == .etcd, forEtcd == nil { return prepare { [weak self] in self?.begin(message, url) } }
-            if form == .own { forEtcd = nil }
-            send(message, url)
+            if let source, source.form == form { return send(message, with: source, url) }
+            prepare(form) { [weak self] in self?.begin(message, url) }
         }
         attempt = context.dialer.connect(url, timeout: context.settings.dialTimeout) { [weak self] result in
             guard let self, over != nil else {
@@ -162,39 +169,33 @@ final class SnapshotUpload: HTTPExchange {
         context.loop.schedule(after: .zero) { next(form) }
     }
 
-    /// Sets `forEtcd` by a thread, without a connection, and then calls `next`.
-    private func prepare(then next: @escaping () -> Void) {
+    /// Sets `source` by a thread, without a connection, and then calls `next`.
+    private func prepare(_ form: SnapshotForm, then next: @escaping () -> Void) {
         connection.take()?.close()
         isPreparing = true
         let made = Preparation()
-        run { [path] pipe in
-            do throws(TransferError) {
-                let snapshot = try SnapshotForEtcd(path, on: SystemDisk()) { !pipe.isCancelled }
-                made.snapshot.withLock { $0 = snapshot }
-                return nil
-            } catch {
-                return "\(error)"
-            }
+        run { [path, disk] pipe in
+            let source = try SnapshotFileSource(path, as: form, on: disk) { !pipe.isCancelled }
+            made.source.withLock { $0 = source }
         } succeeded: { [weak self] in
             guard let self, over != nil else { return }
-            (forEtcd, isPreparing, lastProgress) = (made.snapshot.withLock { $0 }, false, context.loop.now)
+            (source, isPreparing, lastProgress) = (made.source.withLock { $0 }, false, context.loop.now)
             next()
         }
     }
 
     /// Carries the result of `prepare` from its thread to the loop.
     private final class Preparation: Sendable {
-        let snapshot = Mutex<SnapshotForEtcd?>(nil)
+        let source = Mutex<SnapshotFileSource?>(nil)
     }
 
-    private func send(_ message: Message, _ url: PeerURL) {
+    private func send(_ message: Message, with source: SnapshotFileSource, _ url: PeerURL) {
         guard let connection, connection.isIdle else { return fail("connection lost") }
-        let file = SnapshotFileSource(
-            path: path, forEtcd: forEtcd, bytesPerSecond: context.settings.snapshotBytesPerSecond)
-        guard let content = file.content else { return fail("cannot read \(path)") }
-        left = SnapshotEnvelope.encode(message, tree: forEtcd?.tree ?? [])
-        run {
-            file.read(content, into: $0)
+        progress.total = source.size
+        left = SnapshotEnvelope.encode(
+            message, tree: source.tree, size: source.form == .own ? source.size : 0)
+        run { [rate = context.settings.snapshotBytesPerSecond] in
+            try source.read(into: $0, bytesPerSecond: rate)
         } succeeded: { [weak self] in
             self?.isRead = true
             self?.connection?.requestFlush()
@@ -202,25 +203,27 @@ final class SnapshotUpload: HTTPExchange {
         guard over != nil else { return }
         var headers = PeerHeaders.ofRequest(context.identity)
         headers.append(WebHeader("Content-Type", "application/octet-stream"))
-        if forEtcd == nil {
+        if source.form == .own {
             headers.append(WebHeader(PeerHeaders.snapshotFormat, PeerHeaders.ownSnapshotFormat))
         }
         // etcd verifies nothing. Only by the announced length does it notice a body that was cut.
         let body: HTTP1Request.Body =
-            if case .bytes(let size) = content { .stream(length: left.count + size) } else { .chunked }
+            source.isSizeExact ? .stream(length: left.count + source.size) : .chunked
         let request = HTTP1Request(
             method: "POST", target: "/raft/snapshot", host: url.authority, headers: headers, body: body)
         connection.send(request, self)
     }
 
-    /// Gives `work` a thread and a new pipe. The transfer fails with the reason that it returns.
-    private func run(_ work: @escaping @Sendable (BytePipe) -> String?, succeeded: @escaping () -> Void = {})
-    {
+    /// Gives `work` a thread and a new pipe. The transfer fails with the error that it throws.
+    private func run(
+        _ work: @escaping @Sendable (BytePipe) throws -> Void, succeeded: @escaping () -> Void = {}
+    ) {
         do throws(NetError) {
             let pipe = try events.pipe(number, capacity: Self.pipeBytes)
             self.pipe = pipe
             try events.start(number, woken: { [weak self] in self?.connection?.requestFlush() }) {
-                work(pipe)
+                do { try work(pipe) } catch { return "\(error)" }
+                return nil
             } finished: { [weak self] failure in
                 if let failure { self?.fail(failure) } else { succeeded() }
             }
@@ -243,6 +246,7 @@ final class SnapshotUpload: HTTPExchange {
                     break
                 }
                 left = piece
+                progress.bytes += piece.count
             }
             let count = min(left.count, limit - output.count)
             output += left[..<count]
@@ -279,8 +283,14 @@ final class SnapshotUpload: HTTPExchange {
 
     /// The receiver sends `102 Processing` while it verifies. If it sends nothing, the transfer has failed.
     func checkProgress() {
+        context.network.snapshotProgress.with(id.hex).set(progress.share)
+        if var fields = progress.fieldsIfDue(at: context.loop.now) {
+            fields["to"] = "\(id.hex)"
+            context.logger.info("sending snapshot", metadata: fields)
+        }
         if isPreparing { return }
-        let limit = context.settings.snapshotStallTimeout * (forEtcd == nil ? 1 : Self.patienceWithEtcd)
+        let limit =
+            context.settings.snapshotStallTimeout * (source?.form == .etcd ? Self.patienceWithEtcd : 1)
         let heard = connection.map { max($0.lastRead, lastProgress) } ?? lastProgress
         if context.loop.now - heard >= limit { fail("no progress") }
     }

@@ -27,8 +27,6 @@ final class TransferEvents {
 
     /// A pipe wakes the loop once until it has looked, so a transfer has at most three events waiting.
     private static let eventsMax = 4096
-    /// The steps by which the priority of a transfer is lower than that of the threads that serve clients.
-    private static let niceness: Int32 = 5
 
     init(loop: EventLoop) {
         mailbox = Mailbox(doorbell: loop.doorbell, capacity: Self.eventsMax)
@@ -52,7 +50,6 @@ final class TransferEvents {
     ) throws(NetError) {
         let transfer = Transfer(woken: woken, finished: finished)
         transfer.thread = try Thread(name: "snapshot-\(number)") { [mailbox] in
-            Thread.standBack(by: Self.niceness)
             _ = mailbox.push(.finished(number, body()))
         }
         transfers[number] = transfer

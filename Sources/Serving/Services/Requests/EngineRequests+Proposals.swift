@@ -78,7 +78,7 @@ extension EngineRequests {
     /// Small entries are reported together when they have so many bytes, because a report takes a lock.
     private static let unpacedBytesMax = 16 << 10
 
-    /// Holds entries back while the database or the snapshots lag behind, and lets them go on afterwards.
+    /// Holds entries back while background work lags behind, and lets them go on afterwards.
     func pace(after proposedBytes: Int = 0, isLarge: Bool) {
         let pause = context.entryPause(proposedBytes, isLarge)
         if isLarge {
@@ -104,7 +104,8 @@ extension EngineRequests {
     func fitsQuota(cost: Int) -> Bool {
         if cost <= 0 { return true }
         let size = context.engine.backendSize
-        return size.inUse + Int64(cost) < min(context.limits.quotaBytes ?? .max, size.capacity)
+        let quota = size.isOutdated ? nil : context.limits.quotaBytes
+        return size.inUse + Int64(cost) < min(quota ?? .max, size.capacity)
     }
 
     /// Answers "database space exceeded". Before that it raises the alarm by which all members refuse writes.

@@ -12,11 +12,11 @@ import CPlatform
 struct LoadedKeys {
     let index: KeyIndex
     private let newest: Int64
-    /// The revision of the newest record without a key. `snapshot restore --bump-revision` leaves one at the
-    /// new revision; nobody can read it, but every hash includes it.
-    let blank: Int64?
+    /// The revisions of the records without a key, in order. `snapshot restore --bump-revision` leaves one at
+    /// the new revision; nobody can read it, but every hash includes it.
+    let blanks: [Int64]
     private let scheduled: Int64
-    private let finished: Int64
+    let finished: Int64
 
     /// The number of threads, and the size of the parts.
     struct Plan {
@@ -43,7 +43,7 @@ struct LoadedKeys {
         let steps = LoadProgress(records: outline.count, progress)
         let found = try RecordScan(outline, steps, read).run(threads: threads)
         newest = found.newest
-        blank = found.blank
+        blanks = found.blanks.sorted()
         index = LoadedKeys.index(PartSorting(found.piles), steps, threads: threads)
     }
 
@@ -61,7 +61,7 @@ struct LoadedKeys {
         }
         index = saved.index
         newest = saved.newest
-        blank = nil
+        blanks = saved.blanks
     }
 
     private static func index(_ parts: PartSorting, _ steps: LoadProgress, threads: Int) -> KeyIndex {

@@ -22,8 +22,8 @@ final class RecordScan: Sendable {
         var newest: Int64 = 1
         /// The number of records, those without a key too.
         var count = 0
-        /// The revision of the newest record without a key (`LoadedKeys.blank`).
-        var blank: Int64?
+        /// The revisions of the records without a key (`LoadedKeys.blanks`).
+        var blanks: [Int64] = []
         /// The errors, each with the span in which it occurred.
         var faults: [(span: Int, error: MVCCError)] = []
     }
@@ -48,7 +48,7 @@ final class RecordScan: Sendable {
 
     private func work() {
         var piles = Array(repeating: GrowingPile(), count: cuts.partCount)
-        var (newest, blank): (Int64, Int64?) = (1, nil)
+        var newest: Int64 = 1
         var fault: (Int, MVCCError)?
         do throws(BackendError) {
             let transaction = try read()
@@ -56,7 +56,7 @@ final class RecordScan: Sendable {
                 let span = nextSpan.wrappingAdd(1, ordering: .relaxed).oldValue
                 guard span < spans.count else { break }
                 do throws(MVCCError) {
-                    newest = max(newest, try scan(spans[span], transaction, into: &piles, &blank))
+                    newest = max(newest, try scan(spans[span], transaction, into: &piles))
                 } catch {
                     fault = (span, error)
                 }
@@ -68,18 +68,16 @@ final class RecordScan: Sendable {
         outcome.withLock {
             $0.piles.append(filled)
             $0.newest = max($0.newest, newest)
-            $0.blank = [$0.blank, blank].compactMap(\.self).max()
             if let fault { $0.faults.append(fault) }
         }
     }
 
     /// Returns the newest revision of the span.
     private func scan(
-        _ span: ClosedRange<Int64>, _ transaction: borrowing ReadTransaction, into piles: inout [GrowingPile],
-        _ blank: inout Int64?
+        _ span: ClosedRange<Int64>, _ transaction: borrowing ReadTransaction, into piles: inout [GrowingPile]
     ) throws(MVCCError) -> Int64 {
         var last: Revision? = nil
-        var (count, blanks, isDamaged) = (0, 0, false)
+        var (count, blanks, isDamaged) = (0, [Int64](), false)
         do throws(BackendError) {
             var cursor = try Cursor(transaction, .key)
             var found = try unsafe begin(&cursor, at: span.lowerBound)
@@ -92,8 +90,8 @@ final class RecordScan: Sendable {
                 }
                 guard key.revision.main <= span.upperBound else { break }
                 if unsafe record.value.isEmpty, !key.isTombstone {
-                    (last, blank) = (key.revision, key.revision.main)
-                    blanks += 1
+                    last = key.revision
+                    blanks.append(key.revision.main)
                     unsafe found = try unsafe cursor.next()
                     continue
                 }
@@ -112,7 +110,10 @@ final class RecordScan: Sendable {
         }
         if isDamaged { throw .damagedRecord(last ?? Revision(main: span.lowerBound)) }
         progress.add(count)
-        outcome.withLock { $0.count += count + blanks }
+        outcome.withLock {
+            $0.count += count + blanks.count
+            $0.blanks += blanks
+        }
         return last?.main ?? 1
     }
 

@@ -1,6 +1,6 @@
+import Pacing
+import TestSupport
 import Testing
-
-@testable import Journal
 
 /// Models of a member whose background work never ends, under the real pacer. Sizes are in MiB.
 @Suite struct LastingLoadTests {
@@ -15,34 +15,36 @@ import Testing
         var slowedShare = 0.0
     }
 
+    private let clock = ManualClock()
+    private let pacer: Pacer
+    private var now: Duration { clock.now }
+
+    init() { pacer = clock.makePacer() }
+
     /// Clients offer `offered` a second for four minutes. With a whole core, snapshots read `speed` a second.
     /// The first snapshot has `storeSize` to read, and each later one what was written during the last.
     private func run(offered: Double, speed: Double, storeSize: Int = 1, isLarge: Bool = true) -> Outcome {
-        var (pacer, outcome, now) = (DiskPacer(), Outcome(), Duration.seconds(100))
-        let (lane, step) = (WriteThrottle.Lane(loop: 0, of: 1, isLarge: isLarge), Duration.milliseconds(2))
+        var (outcome, snapshot) = (Outcome(), PacedSnapshot(pacer))
+        let (lane, step) = (WriteLane(loop: 0, of: 1, isLarge: isLarge), Duration.milliseconds(2))
         let (writeSize, readSize) = (Int(offered * 2097.152), Int(speed * 2097.152))
         var (left, written, second, steps) = (storeSize << 20, 0, 0, 0)
         var (writeDue, readDue) = (now, now)
-        pacer.snapshots.begin(at: now)
         for tick in 1...120_000 {
-            now += step
+            clock.now += step
             if now >= writeDue {
-                writeDue = now + pacer.pause(afterProposing: writeSize, in: lane, unflushedBytes: 0, at: now)
-                pacer.snapshots.logged(writeSize)
+                writeDue = now + pacer.pause(afterProposing: writeSize, in: lane)
+                pacer.applied(bytes: writeSize)
                 (written, second) = (written + writeSize, second + writeSize)
             }
             if now >= readDue {
-                pacer.snapshots.read(readSize)
-                readDue =
-                    now
-                    + pacer.pause(of: .snapshot, .routine, logBytes: written, processorTime: step, at: now)
+                readDue = now + snapshot.pause(afterReading: readSize, .routine, processorTime: step)
                 (left, steps) = (left - readSize, steps + 1)
             }
             outcome.walPeak = max(outcome.walPeak, written >> 20)
             if tick > 60_000 { outcome.walMax = max(outcome.walMax, written >> 20) }
             if left <= 0 {
-                pacer.snapshots.end(at: now)
-                pacer.snapshots.begin(at: now)
+                snapshot.end()
+                snapshot = PacedSnapshot(pacer)
                 (left, written) = (written, 0)
             }
             guard tick % 500 == 0 else { continue }
@@ -52,7 +54,7 @@ import Testing
             second = 0
         }
         outcome.processorShare = Double(steps) / 120_000
-        outcome.slowedShare = pacer.throttle.slowedShare(at: now)
+        outcome.slowedShare = pacer.slowedShare
         return outcome
     }
 
@@ -83,28 +85,30 @@ import Testing
     /// Clients offer 60 a second for two minutes, beside a compaction that deletes `speed` a second.
     @Test(arguments: [8, 30, 60])
     func `writes are slowed to what a compaction can delete`(speed: Int) {
-        var (pacer, now, due, lastSecond) = (DiskPacer(), Duration.zero, Duration.zero, 0)
-        let lane = WriteThrottle.Lane(loop: 0, of: 1, isLarge: false)
+        var (compaction, due, lastSecond) = (PacedCompaction(pacer), now, 0)
+        let lane = WriteLane(loop: 0, of: 1, isLarge: false)
         for tick in 1...120_000 {
-            now += .milliseconds(1)
+            clock.now += .milliseconds(1)
             let size = now >= due ? (60 << 20) / 1000 : 0
             if size > 0 {
-                due = now + pacer.pause(afterProposing: size, in: lane, unflushedBytes: 0, at: now)
+                due = now + pacer.pause(afterProposing: size, in: lane)
             }
-            pacer.compactionBacklog = max(0, pacer.compactionBacklog + size - (speed << 20) / 1000)
+            _ = compaction.flushed((1, size), deleting: (1, (speed << 20) / 1000), onPages: 1, .onTime)
             if tick > 119_000 { lastSecond += size }
         }
-        #expect(abs(lastSecond >> 20 - speed) <= 1 && pacer.compactionBacklog < 448 << 20)
-        #expect((pacer.throttle.slowedShare(at: now) == 0) == (speed == 60))
+        #expect(abs(lastSecond >> 20 - speed) <= 1 && pacer.backlog(of: .compaction) < 448 << 20)
+        #expect((pacer.slowedShare == 0) == (speed == 60))
     }
 
     @Test func `the backlog ends when no snapshot follows`() {
-        var backlog = SnapshotBacklog()
-        backlog.begin(at: .seconds(100))
-        backlog.logged(1000)
-        backlog.read(400)
-        backlog.end(at: .seconds(101))
-        backlog.logged(5000)
-        #expect(backlog.size(at: .seconds(102)) == 800 && backlog.size(at: .seconds(104)) == 0)
+        var snapshot = PacedSnapshot(pacer)
+        pacer.applied(bytes: 1000)
+        _ = snapshot.pause(afterReading: 400, .routine, processorTime: .zero)
+        snapshot.end()
+        pacer.applied(bytes: 5000)
+        clock.now += .seconds(1)
+        #expect(pacer.backlog(of: .snapshot) == 800)
+        clock.now += .seconds(1)
+        #expect(pacer.backlog(of: .snapshot) == 0)
     }
 }

@@ -1,0 +1,32 @@
+/// What a member adds to its heartbeats, and to its responses to a leader. No promise of Raft rests on them.
+/// etcd and releases before 1.3.0 make none, and ignore those of others.
+package struct Remarks: Equatable, Sendable {
+    /// From a leader: a member that gets a snapshot needs the entries behind this index. The followers keep
+    /// them too, in case one of them leads next.
+    package var claim: LogIndex?
+    /// From a follower: it is getting the snapshot at this index, and needs no other.
+    package var incomingSnapshot: LogIndex?
+    /// The ticks of the longest stall that the member has or has had lately.
+    package var stallTicks: UInt64
+
+    package init(claim: LogIndex? = nil, incomingSnapshot: LogIndex? = nil, stallTicks: UInt64 = 0) {
+        (self.claim, self.incomingSnapshot, self.stallTicks) = (claim, incomingSnapshot, stallTicks)
+    }
+
+    /// Whether a leader with the remarks `other` gains anything if it hands over to this member. Two members
+    /// that stall alike would pass the leadership back and forth.
+    func isBetterOff(than other: Remarks) -> Bool { stallTicks == 0 || stallTicks < other.stallTicks / 2 }
+}
+
+extension Node {
+    /// The remarks that a message of this kind carries.
+    func remarks(on payload: Message.Payload) -> Remarks {
+        switch payload {
+        case .heartbeat: Remarks(claim: remarks.claim)
+        case .heartbeatResponse, .appendAccepted, .appendRejected:
+            Remarks(
+                incomingSnapshot: remarks.incomingSnapshot ?? adoptedSnapshot, stallTicks: remarks.stallTicks)
+        default: Remarks()
+        }
+    }
+}

@@ -1,0 +1,54 @@
+import Pacing
+import Raft
+import Replication
+
+/// A run whose only fault is that some work cannot keep up with the writes. The pacer's MiB is a KiB in it,
+/// so a value stands for a MiB, and the whole run for some gigabytes.
+struct LastingScenario {
+    enum Bottleneck: CaseIterable {
+        /// A follower is away for most of the run, and replays the leader's WAL.
+        case absence
+        case compressor
+        case archive
+        /// A follower needs a snapshot that takes long, and the leader changes meanwhile.
+        case transfer
+        /// The disk of the database.
+        case disk
+        case hangingArchive
+    }
+
+    enum Victims { case follower, leader, all }
+
+    static let unit = 1 << 10
+    static let valueSize = 1_100
+    /// The revisions between two compactions.
+    static let stride: Int64 = 40
+
+    let bottleneck: Bottleneck
+    let victims: Victims
+
+    var hasArchive: Bool { bottleneck == .archive || bottleneck == .hangingArchive }
+}
+
+extension Scenario {
+    /// Seeds 6, 14, 22 and so on have the bottlenecks in turn.
+    mutating func makeLasting(_ chance: inout Chance) {
+        let all = LastingScenario.Bottleneck.allCases
+        let (round, place) = Int(seed / 8).quotientAndRemainder(dividingBy: all.count)
+        let isAway = all[place] == .absence || all[place] == .transfer
+        let victims: [LastingScenario.Victims] = [.follower, .leader, .all]
+        lasting = LastingScenario(
+            bottleneck: all[place], victims: victims[isAway ? 0 : round % victims.count])
+        (voters, clients, watchers, keys, changeInterval, hangsLeader) = (3, 4, 0, 10, 0, false)
+        (wildTime, calmTime, thinkTime) = (22_000_000, 10_000_000, 100_000)
+        (delayMax, syncTime, applyTime, turnTime) = (chance.pick([500, 2_000]), 1_000, 200, 100)
+        (flushInterval, snapshotTime, snapshotCounts, isPreVoting) = (20_000, 20_000, [100], true)
+        let unit = LastingScenario.unit
+        pacing = PacingLimits(unit: unit)
+        (segmentSize, walsMax) = (UInt64(64 * unit), all[place] == .absence ? 1_000 : 5)
+        (node.messageBytesMax, node.applyingBytesMax) = (2 * unit, 4 * unit)
+        (node.inflightBytesMax, node.unappliedBytesMax, replica.spareBytesMax) = (
+            64 * unit, 64 * unit, 64 * unit
+        )
+    }
+}

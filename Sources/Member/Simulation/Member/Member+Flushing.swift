@@ -1,0 +1,55 @@
+import MVCC
+import MemberCore
+import Pacing
+
+/// Drives the flush worker. A transaction is made at once, and the worker then rests for the time it takes.
+extension Member {
+    /// Wakes the worker, which looks when its next step is due.
+    func planFlush(_ running: Running) {
+        guard let due = running.flushWorker.due() else { return }
+        let moment = max(Moment(due.delay), running.flushEnds, cluster.now) + 1
+        guard moment < running.nextFlush ?? Moment(.max) else { return }
+        running.nextFlush = moment
+        cluster.queue.add(.flush(running.boot), at: moment)
+    }
+
+    /// Puts everything that was applied into the database now.
+    func flush(_ running: Running) {
+        running.flushWorker.wantFlush()
+        stepFlush(running)
+    }
+
+    func stepFlush(_ running: Running) {
+        running.nextFlush = nil
+        do {
+            if case .flushed(let report) = try running.flushWorker.step() {
+                let isSlow = cluster.lasting?.suffers(self, from: .disk) == true
+                let time = UInt64(isSlow ? 40 * report.bytes : report.bytes / 2)
+                running.flushEnds = max(running.flushEnds, cluster.now) + time + cluster.scenario.syncTime
+                checkCompaction(after: report, running)
+                for _ in 0..<exchange(&running.waitingSnapshots, with: 0) { tell(.flushed, running) }
+            }
+            planFlush(running)
+        } catch {
+            cluster.referee.fail("member \(place) cannot flush: \(error)")
+        }
+    }
+
+    /// Checks that history does not pile up: a compaction goes on unless a reader or a snapshot needs its
+    /// records. The flush that accepts it deletes nothing yet.
+    private func checkCompaction(after report: FlushReport, _ running: Running) {
+        let isHeldBack = running.image != nil || running.keyspace.isCompactionHeldBack
+        let isIdle = report.hasMore && !isHeldBack && report.deleted == 0 && report.endedCompaction == nil
+        running.idleFlushCount = isIdle ? running.idleFlushCount + 1 : 0
+        cluster.referee.expect(running.idleFlushCount < 5, "a compaction of member \(place) stands still")
+    }
+}
+
+extension Scenario {
+    /// The counts are so small that a run meets every urgency.
+    var flushPolicy: FlushPolicy {
+        var policy = FlushPolicy(interval: .microseconds(flushInterval), limit: 200, limits: pacing)
+        (policy.longDelay, policy.worthwhileCount) = (policy.shortDelay * 3, 20)
+        return policy
+    }
+}

@@ -1,0 +1,82 @@
+import Glibc
+
+/// Every size and rate by which a member paces its work. Sizes are in bytes, and rates in bytes a second.
+package struct PacingLimits: Sendable {
+    /// How the rate of the clients' writes falls as a backlog grows. It falls steadily, and so finds the rate
+    /// that the machine can sustain.
+    package struct Slope: Sendable {
+        /// The backlog from which writes are slowed, and their rate there.
+        package let start: Int
+        let rate: Int
+        /// The further backlog that halves the rate.
+        let halving: Int
+
+        func rate(at backlog: Int) -> Double {
+            backlog < start ? .infinity : Double(rate) * exp2(Double(start - backlog) / Double(halving))
+        }
+    }
+
+    /// All other limits are multiples of this. It is a MiB, except in the simulation.
+    package let unit: Int
+    private let archiveBytes: Int
+
+    /// `memoryBytes` is what the process may use.
+    package init(unit: Int = 1 << 20, memoryBytes: Int = .max) {
+        self.unit = unit
+        archiveBytes = min(64 * unit, memoryBytes / 16)
+    }
+
+    /// The backlog at which a member applies no more entries.
+    package func bound(of work: Pacer.Work) -> Int {
+        switch work {
+        case .flush: 64 * unit
+        case .archive: archiveBytes
+        case .snapshot, .compaction: 512 * unit
+        }
+    }
+
+    /// Each slope reaches `rateMin` before its bound, so that the member's own clients seldom meet that.
+    /// Large entries are slowed sooner by the flush, whose transactions they would make so large that every
+    /// sync of the WAL waits for them.
+    package func slope(of work: Pacer.Work, isLarge: Bool = true) -> Slope {
+        switch work {
+        case .flush where isLarge: Slope(start: 16 * unit, rate: 64 * unit, halving: 9 * unit)
+        case .flush: Slope(start: 32 * unit, rate: 256 * unit, halving: 5 * unit)
+        case .archive: Slope(start: archiveBytes / 4, rate: 256 * unit, halving: max(archiveBytes / 12, 1))
+        case .snapshot, .compaction: Slope(start: 128 * unit, rate: 512 * unit, halving: 48 * unit)
+        }
+    }
+
+    /// What a replay may add to a database of this size while a compaction has still to delete. A larger one
+    /// gets more, because its snapshots hold compactions back for longer.
+    package func replayMargin(databaseSize: Int) -> Int {
+        min(max(8 * unit, databaseSize / 8), bound(of: .compaction))
+    }
+
+    /// Neither the writes of clients nor the background work on a slow disk are slowed below this.
+    var rateMin: Double { Double(4 * unit) }
+    /// A disk that gives background work more than this limits nothing.
+    var diskRateMax: Double { Double(1024 * unit) }
+    /// What a disk writes in the time of one small request.
+    var requestCost: Int { unit / 32 }
+    /// What may lie in the cache of the drive, for which the next sync of the WAL would wait.
+    var unsyncedMax: Int { unit }
+    /// From this rate of the WAL on, its clients notice work that takes a whole core.
+    var busyRate: Double { Double(unit) }
+    /// Work that is so far behind may take a whole core. Below, its share is in proportion.
+    var fullSpeedBacklog: Int { 160 * unit }
+    /// The scrubber takes up to 2 % of a core at this rate.
+    package var scrubRate: Int { 4 * unit }
+
+    /// Unflushed bytes beside which the fixed cost of a transaction is a twentieth.
+    package var flushWorthwhile: Int { unit }
+    /// Unflushed bytes from which a flush is due at once.
+    package var flushDue: Int { 8 * unit }
+    /// Unflushed bytes from which a flush does not wait long for the search of a compaction.
+    var flushOverdue: Int { 48 * unit }
+    /// The pages that a compaction may add to a transaction: in any case, and at most.
+    var compactionPages: ClosedRange<Int> { max(unit >> 15, 1)...max((10_000 * unit) >> 20, 1) }
+}
+
+/// Time that was not used counts for at most this, so that a long wait does not excuse a long burst.
+let creditMax = Duration.milliseconds(20)

@@ -1,0 +1,62 @@
+"""Every backlog is bounded, whoever causes it: a client, the leader, or a replay."""
+
+import os
+import random
+
+import pytest
+
+from framework.archives import metric, put, spans, wait_until_archived
+from framework.clusters import Cluster
+from framework.damage import segments
+from framework.rpc import message
+
+
+def delaying(calls, milliseconds):
+    """A prefix for a server whose system calls of these names are slow."""
+    return ["strace", "-D", "-f", "--seccomp-bpf", "-o", os.devnull, "-e", f"trace={calls}",
+            "-e", f"inject={calls}:delay_enter={milliseconds}ms"]
+
+
+def write_and_compact(client, rounds, count, value, physical=False):
+    for _ in range(rounds):
+        revision = max(put(client, b"%d" % (number % 10), value) for number in range(count))
+        client.compact(revision, physical=physical)
+
+
+def test_a_follower_that_catches_up_needs_little_more_room_than_the_leader_and_raises_no_alarm():
+    # The quota leaves no room for the margin of a replay.
+    with Cluster("--quota-backend-bytes=20000000", "--compaction-sleep-interval=50ms") as cluster:
+        away = cluster.followers()[0]
+        away.stop()
+        client = cluster.leader().client()
+        write_and_compact(client, 25, 20, random.randbytes(250_000), physical=True)
+        put(away.start().client(), b"through the follower")
+        cluster.assert_equal_hashes()
+        assert not client.maintenance("Alarm", message("AlarmRequest")()).alarms
+        # The file also has the pages that the last two transactions have freed.
+        assert away.status().dbSize < cluster.leader().status().dbSize + 3 * (12 << 20)
+
+
+def test_a_slow_archive_slows_the_writes_and_has_no_gap(tmp_path):
+    with Cluster(f"--archive-dir={tmp_path}", size=1) as cluster:
+        member = cluster.members[0]
+        member.stop()
+        client, value = member.start(prefix=delaying("/^rename", 500)).client(), random.randbytes(1000) * 1000
+        wait_until_archived(member, 1)
+        revision = max(put(client, b"large", value) for _ in range(150))
+        wait_until_archived(member, revision)
+        assert metric(member, "gaps_total") == 0
+    assert spans(tmp_path) == [(1, revision)]
+
+
+@pytest.mark.release
+def test_the_wal_of_a_follower_with_slow_snapshots_is_bounded_and_the_others_go_on():
+    with Cluster("--snapshot-count=90", "--quota-backend-bytes=8000000000") as cluster:
+        slow = cluster.followers()[0]
+        slow.stop()
+        slow.start(prefix=delaying("sync_file_range", 2000))
+        write_and_compact(cluster.leader().client(), 12, 100, random.randbytes(1 << 20))
+        assert len(segments(slow)) <= 14
+        slow.kill()
+        slow.start()
+        cluster.assert_equal_hashes()
