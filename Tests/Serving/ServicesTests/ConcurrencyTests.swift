@@ -2,6 +2,7 @@ import EtcdAPI
 import FoundationEssentials
 import HTTP
 import Scheduling
+import Store
 import SwiftProtobuf
 import Synchronization
 import Testing
@@ -128,6 +129,53 @@ import Testing
         member.isStalled = false
         let rival = try ask(member, method, lease: 2)
         #expect(member.status(first)?.code == 0 && member.status(rival) == nil)
+    }
+
+    @Test(arguments: [EtcdAPI.Method.lock, .campaign])
+    func `a waiter and its repetition that is under way leave no key when both are cancelled`(
+        method: EtcdAPI.Method
+    ) throws {
+        let member = try TestMember()
+        try grant(member, 1, 2)
+        _ = try ask(member, method, lease: 2)
+        let first = try ask(member, method, lease: 1)
+        member.isStalled = true
+        member.reset(try ask(member, method, lease: 1))
+        member.reset(first)
+        member.isStalled = false
+        member.run()
+        #expect(try member.get("m/1").kvs.isEmpty)
+        #expect(member.services.concurrency.queues.isEmpty)
+    }
+
+    @Test func `a waiter lets all keys go first that other members have put before it`() throws {
+        let member = try TestMember()
+        try grant(member, 1, 2)
+        let others = (0..<7).map { data("m/other\($0)") }
+        _ = try ask(member, .lock, lease: 1)
+        let puts = TxnRequest.with { $0.success = others.map { .put($0, Data(), lease: 0) } }
+        try member.call(.txn, puts, as: TxnResponse.self)
+        let waiter = try ask(member, .lock, lease: 2)
+        for key in [data("m/1")] + others {
+            #expect(member.status(waiter) == nil)
+            try member.call(.unlock, UnlockRequest.with { $0.key = key }, as: UnlockResponse.self)
+        }
+        #expect(member.status(waiter)?.code == 0)
+    }
+
+    @Test func `the waiters of a long queue hold no room for responses, and do not each walk it`() throws {
+        // With such small portions nearly all of a walk is done in turns, whose cost is counted.
+        let member = try TestMember { $0.reads.portionWork = 4 }
+        let leases = Array(1...120 as ClosedRange<Int64>)
+        for lease in leases { try grant(member, lease) }
+        let before = member.scheduler.totalCost
+        let streams = try leases.map { try ask(member, .lock, lease: $0) }
+        #expect(member.scheduler.held[.answers] == 0)
+        for stream in streams {
+            let key = try #require(try member.responses(stream, LockResponse.self).first?.key)
+            try member.call(.unlock, UnlockRequest.with { $0.key = key }, as: UnlockResponse.self)
+        }
+        #expect(member.scheduler.totalCost - before < leases.count * 4 * (Cost.step + Cost.key))
     }
 
     @Test func `a candidate whose lease has ended while it waited does not win`() throws {

@@ -18,6 +18,8 @@ final class ConcurrencyService {
     let leases: LeaseService
     /// The calls that are under way, by their ids.
     var open: [UInt64: any InnerCall] = [:]
+    /// The queues in which calls are under way, by their names.
+    var queues: [Data: KnownQueue] = [:]
 
     init(
         _ context: ServicesContext, _ responder: Responder, _ requests: EngineRequests, _ access: Access,
@@ -65,12 +67,19 @@ final class ConcurrencyService {
         open.removeAll()
     }
 
-    /// Calls `found` with the first pair of a Range on the newest state, and the revision of that state. It
-    /// may do so in a later pass, if the call is still open then. `step` fails if the call may not read the
-    /// range.
+    /// Calls `found` with the first pair that `read` gives, and the revision of its state.
     func findPair(
         _ query: RangeQuery, for step: any QueueStep, _ call: GRPCCall, _ method: Method,
         found: @escaping (_ pair: KeyValue?, _ revision: Int64) -> Void
+    ) {
+        read(query, for: step, call, method) { found($0.kvs.first, $0.header.revision) }
+    }
+
+    /// Calls `done` with the response to a Range on the newest state. It may do so in a later pass, if the
+    /// call is still open then. `step` fails if the call may not read the range.
+    func read(
+        _ query: RangeQuery, for step: any QueueStep, _ call: GRPCCall, _ method: Method,
+        done: @escaping (RangeResponse) -> Void
     ) {
         let limits = context.limits.serving
         let room = query.keysOnly ? limits.writeAnswerBytes : limits.wholeAnswerBytes
@@ -82,9 +91,7 @@ final class ConcurrencyService {
             }
             do throws(ReadError) {
                 let reader = try AnswerReader(query, readContext(for: call), header: kv.header)
-                collect(reader, for: step, call) { (answer: RangeResponse) in
-                    found(answer.kvs.first, answer.header.revision)
-                }
+                collect(reader, for: step, call, done: done)
             } catch {
                 fail(step, error)
             }
@@ -111,7 +118,7 @@ final class ConcurrencyService {
         ReadTask(kv, call, request, reader, holding: 0).start()
     }
 
-    private func fail(_ step: any QueueStep, _ error: ReadError) {
+    func fail(_ step: any QueueStep, _ error: ReadError) {
         if case .failed(let failure) = error, !failure.isShortage {
             responder.noteFailedRead(failure, for: .lock)
         }

@@ -19,7 +19,11 @@ struct Queue {
     func key(lease: Int64) -> Data { prefix + Array(String(lease, radix: 16).utf8) }
 
     /// Finds the pair that was created first: the holder of the lock, or the leader.
-    var oldest: RangeQuery { first(.ascend) }
+    var oldest: RangeQuery {
+        var query = RangeQuery(key: Array(prefix), rangeEnd: Array(end))
+        (query.sortOrder, query.sortTarget, query.limit) = (.ascend, .create, 1)
+        return query
+    }
 
     /// The same as an operation of a Txn, without the value.
     var getOldest: RequestOp {
@@ -31,16 +35,10 @@ struct Queue {
         }
     }
 
-    /// Finds the key that was created last before `revision`.
-    func newest(before revision: Int64) -> RangeQuery {
-        var query = first(.descend)
-        (query.maxCreateRevision, query.keysOnly) = (revision - 1, true)
-        return query
-    }
-
-    private func first(_ order: RangeQuery.SortOrder) -> RangeQuery {
-        var query = RangeQuery(key: Array(prefix), rangeEnd: Array(end))
-        (query.sortOrder, query.sortTarget, query.limit) = (order, .create, 1)
+    /// Lists the keys that were created first, without their values.
+    func front(count: Int) -> RangeQuery {
+        var query = oldest
+        (query.limit, query.keysOnly) = (Int64(count), true)
         return query
     }
 }

@@ -20,8 +20,7 @@ final class ReadTask: ScheduledTask, MessageSource {
         case readOnly(ReadOnlyTransaction)
         /// A write that is applied.
         case write(Method)
-        /// A read of Lock or Election, of two pairs at most. The closure gets the message, unless the call
-        /// ends.
+        /// A read of Lock or Election, which is short. The closure gets the message, unless the call ends.
         case lookup((Result<[UInt8], ReadError>) -> Void)
     }
 
