@@ -310,7 +310,7 @@ subject(
             "OfflineCommands",
             [
                 "MemberCore", "Transfer", "DaemonConfiguration", "Store", "MVCC", "Backend", "Raft",
-                "Archive", "Journal", "Telemetry", "Terminal", "Wire", arguments, logging,
+                "Archive", "Journal", "Net", "Telemetry", "Terminal", "Wire", arguments, logging,
             ]),
         module(
             "Inspection",

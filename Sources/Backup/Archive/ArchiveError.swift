@@ -14,6 +14,8 @@ package struct Damage: Error, Equatable, Sendable, CustomStringConvertible {
         /// It does not follow the file before it.
         case otherHistory
         case missing
+        /// A folder of a copy ends before the revision of its receipt.
+        case short(ofRevision: Int64)
         case unreadable(DiskError)
     }
 
@@ -41,6 +43,8 @@ package struct Damage: Error, Equatable, Sendable, CustomStringConvertible {
         case .otherHistory:
             "\(path) does not follow the file before it: two histories were mixed in its folder"
         case .missing: "\(path) is missing"
+        case .short(let revision):
+            "\(path) cannot be restored up to revision \(revision), which a round had copied"
         case .unreadable(let error): "cannot read at offset \(offset): \(error)"
         }
     }

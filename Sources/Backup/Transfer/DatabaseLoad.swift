@@ -1,6 +1,7 @@
 import Backend
 import Glibc
 import Journal
+import Synchronization
 import MVCC
 
 /// Makes a database of this server from any state: the common middle of restore, hashes and repairs.
@@ -57,6 +58,9 @@ enum DatabaseLoad {
 
 /// A directory for intermediate files, gone with the value.
 package final class TemporaryDirectory {
+    /// The paths of all that exist.
+    private static let paths = Mutex<Set<String>>([])
+
     package let path: String
 
     /// Made inside `parent`, where the space is.
@@ -68,11 +72,20 @@ package final class TemporaryDirectory {
         }
         guard let made else { throw .system(call: "mkdtemp", path: parent, errno: errno) }
         path = made
+        Self.paths.withLock { _ = $0.insert(made) }
     }
 
     var database: String { path + "/db" }
 
-    deinit { Self.remove(path, on: SystemDisk()) }
+    deinit {
+        Self.remove(path, on: SystemDisk())
+        Self.paths.withLock { _ = $0.remove(path) }
+    }
+
+    /// Removes all of them, because a signal ends the program.
+    package static func removeAll() {
+        for path in paths.withLock({ $0 }) { remove(path, on: SystemDisk()) }
+    }
 
     private static func remove(_ path: String, on disk: SystemDisk) {
         // Whatever is no directory goes at once, so no link is followed.

@@ -146,6 +146,12 @@ package struct Restore {
         let (environment, time) = try ArchiveReplay.run(
             route, to: plan.target, path: plan.database, progress: progress)
         report.archived = (route.folder, time)
+        do throws(DiskError) {
+            try route.writeTag(
+                at: plan.dataDirectory + "/member/archive", random: plan.nonce, on: SystemDisk())
+        } catch {
+            throw .journal(.disk(error))
+        }
         return environment
     }
 

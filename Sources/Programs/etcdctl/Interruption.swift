@@ -1,4 +1,5 @@
 import Glibc
+import OfflineCommands
 import Synchronization
 
 /// Ctrl-C and `kill`: they end the program as ever, until a command wants to end in order.
@@ -7,7 +8,7 @@ enum Interruption {
     private static let waiting = Mutex<[@Sendable () -> Void]>([])
     private static let takesHangup = Atomic(false)
     /// A blocked signal arrives even if it is ignored, so SIGHUP is left alone under `nohup`.
-    private static let signals = [SIGINT, SIGTERM] + (isIgnored(SIGHUP) ? [] : [SIGHUP])
+    private static let signals = [SIGINT, SIGTERM] + (isIgnored(signal: SIGHUP) ? [] : [SIGHUP])
 
     /// Keeps the signals for `watch`; before any other thread is made, which would get them.
     static func begin() { mask(SIG_BLOCK) }
@@ -81,13 +82,6 @@ enum Interruption {
             }
             for action in actions { action() }
         }
-    }
-
-    private static func isIgnored(_ number: Int32) -> Bool {
-        // No handler is installed, so the only other action is the default, which is nil.
-        let previous = signal(number, SIG_IGN)
-        signal(number, previous)
-        return previous != nil
     }
 
     private static func signalSet() -> sigset_t {

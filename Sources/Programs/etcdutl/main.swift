@@ -1,4 +1,5 @@
 import OfflineCommands
 import Terminal
 
+cleanUpAtSignals()
 launch(Etcdutl.self)

@@ -1,7 +1,11 @@
 import Glibc
+import Synchronization
 
 /// Another program that a command runs, with its output among ours and nothing to read.
 package struct ChildProcess: Sendable {
+    /// The programs for which `run` waits. It is nil once this process is about to end.
+    private static let running = Mutex<Set<pid_t>?>([])
+
     private let id: pid_t
 
     /// Starts the program. `variables` are added to ours, as `NAME=value`.
@@ -24,12 +28,21 @@ package struct ChildProcess: Sendable {
             defer { close(ends[1]) }
             child = try ChildProcess(words.map { Array($0.utf8) }, variables: [], channel: ends[1])
         }
+        if running.withLock({ $0?.insert(child.id) }) == nil { kill(child.id, SIGKILL) }
         // If the program ends without reading, its status says why. The kernel copies during the calls.
         _ = unsafe send(ends[0], input, input.utf8.count, Int32(MSG_NOSIGNAL))
         shutdown(ends[0], Int32(SHUT_WR))
         var (output, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 16))
         while case let count = unsafe read(ends[0], &chunk, 1 << 16), count > 0 { output += chunk[..<count] }
-        return (child.wait(), output)
+        let status = child.wait()
+        while running.withLock({ $0?.remove(child.id) }) == nil { pause() }
+        return (status, output)
+    }
+
+    /// Ends the programs of `run`, and waits for them. `run` never returns after this, so that nobody takes
+    /// their end for a failure.
+    package static func endAllBeforeExit() {
+        for id in running.withLock({ $0.take() }) ?? [] where kill(id, SIGTERM) == 0 { waitpid(id, nil, 0) }
     }
 
     /// `channel` becomes the standard input and output.

@@ -5,7 +5,6 @@ import Journal
 import MemberCore
 import Terminal
 import Transfer
-import Wire
 
 /// Keeps a copy of an archive in another store, and gets it back (docs/operating/offsite.md).
 struct ArchiveCommand: ParsableCommand {
@@ -28,31 +27,33 @@ struct ArchiveCommand: ParsableCommand {
         var remote: String
 
         private var pauseMilliseconds: Int32? {
-            every.flatMap { GoDuration.nanoseconds($0) }.map { Int32(clamping: $0 / 1_000_000) }
+            every.flatMap { Age.microseconds($0) }.map { Int32(clamping: $0 / 1000) }
         }
 
         private var retentionText: String { retention ?? variable("ETCD_ARCHIVE_RETENTION") ?? "168h" }
-        private var retentionNanoseconds: Int64 { GoDuration.nanoseconds(retentionText) ?? -1 }
+        private var retentionMicroseconds: Int64 { Age.microseconds(retentionText) ?? -1 }
 
         func validate() throws {
             try refuseEmpty(archive, remote)
             if let every, !(1000...86_400_000).contains(pauseMilliseconds ?? 0) {
                 throw ValidationError("--every \(every): give a duration from 1s to 24h")
             }
-            if retentionNanoseconds < 0 {
-                throw ValidationError("--retention \(retentionText): give a duration such as 168h, or 0")
+            if retentionMicroseconds < 0 {
+                throw ValidationError(
+                    "--retention \(retentionText): give a duration such as 36h or 30d, or 0")
             }
         }
 
         func run() throws {
             let round = CopyRound(
                 root: Rclone.local(archive), store: Rclone(remote: remote),
-                retention: retentionNanoseconds == 0 ? nil : .nanoseconds(retentionNanoseconds),
+                retention: retentionMicroseconds == 0 ? nil : .microseconds(retentionMicroseconds),
                 // One round may fail, and the next may be slow.
                 receiptSeconds: pauseMilliseconds.map { 3 * Int($0) / 1000 } ?? Receipt.unknownIntervalSeconds
             )
+            try round.store.checkForMissingColon()
             guard let pauseMilliseconds else { return try round.run() }
-            // The first process of a container gets no signal for which it has no handler.
+            // For a service this signal is the usual end.
             signal(SIGTERM) { _ in _exit(0) }
             while true {
                 do { try round.run() } catch { report("Error: \(error)") }
@@ -78,8 +79,7 @@ struct ArchiveCommand: ParsableCommand {
             if let root = unlessDataIn, try DurableLog.exists(in: DataDirectory(root: root, wal: "").wal) {
                 return report("\(root) has data, so nothing is fetched")
             }
-            let fetched = try FetchedCopy(from: Rclone(remote: remote), into: folder)
-            if let shortfall = fetched.shortfall { report("warning: \(shortfall)") }
+            _ = try FetchedCopy(from: Rclone(remote: remote), into: folder)
         }
     }
 
@@ -101,7 +101,6 @@ struct ArchiveCommand: ParsableCommand {
                 let fetched = try FetchedCopy(from: store, into: scratch.path)
                 fetched.catalog.verify()
                 let faults = fetched.catalog.damage.map { "\n  \($0)" }.joined()
-                if let shortfall = fetched.shortfall { throw Failure("\(shortfall)" + faults) }
                 let route = try fetched.catalog.route(to: .newest)
                 _ = try WorkingState.replay(route, to: .newest, scratch: scratch.path) { _ in }
                 let result = "\(remote) restores revision \(route.last.revision), as of \(route.last.time)"

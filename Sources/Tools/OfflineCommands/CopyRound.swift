@@ -6,7 +6,7 @@ import Terminal
 import Wire
 
 /// One round of `etcdutl archive copy`. It only adds to the copy, and has succeeded when the store lists all
-/// files that restore the newest revision. Expiry follows as a step of its own, which may fail.
+/// files that restore the newest revision, and a restore would choose them. Expiry may fail.
 struct CopyRound {
     /// A long upload misses files that are merged meanwhile; the next attempt takes the merged one.
     private static let attemptsMax = 3
@@ -20,6 +20,15 @@ struct CopyRound {
     let receiptSeconds: Int
 
     func run() throws {
+        let renewal = try ReceiptRenewal(store, receiptSeconds: receiptSeconds)
+        do { try renewal.run { try copyAll(renewal) } } catch let file as UnreadFile {
+            throw Failure(
+                "\(store.name(file.path)) cannot be read. If the store works and this stays so, "
+                    + "the file is damaged: move it out of the remote with `rclone moveto`")
+        }
+    }
+
+    private func copyAll(_ renewal: ReceiptRenewal) throws {
         let (stamp, began) = (CopyStamp(archive: root), time(nil))
         if stamp.seconds == nil { try stamp.set(seconds: CopyStamp.never) }
         _ = try localRuns()
@@ -27,12 +36,31 @@ struct CopyRound {
         let runs = try localRuns()
         let newest = runs[runs.count - 1]
         if let rival = listing.rival(of: newest, among: runs, at: began) { throw refusal(beside: rival) }
+        let previous = listing.lastCopied(of: runs)
+        if let previous, let receipt = previous.receipt { renewal.keep(receipt, in: previous.path) }
         // The newest run goes first, and one that cannot be copied does not keep the others back.
-        let results = runs.reversed().map { run in
-            Result { try copy(run, listing, isNewest: run.path == newest.path) }
-        }
-        try stamp.set(seconds: began, revision: results[0].get().revision)
-        for result in results { _ = try result.get() }
+        let copied = Result { try copyNewest(newest, listing, renewal) }
+        let earlier = runs.dropLast().reversed().map { run in Result { try copyEnded(run, listing) } }
+        let (folder, revision) = try copied.get()
+        try CopyCheck(root: root, store: store, folder: folder).run()
+        try stamp.set(seconds: began, revision: revision)
+        for result in earlier { try result.get() }
+    }
+
+    private func copyNewest(_ run: LocalRun, _ listing: Listing, _ renewal: ReceiptRenewal) throws -> (
+        folder: String, revision: Int64
+    ) {
+        let (copy, safe) = try upload(run, listing)
+        let receipt = Receipt(safe, until: time(nil) + receiptSeconds)
+        renewal.keep(receipt, in: copy.folder.path)
+        try finish(copy, with: receipt, dropping: [])
+        return (copy.folder.path, safe.revision)
+    }
+
+    private func copyEnded(_ run: LocalRun, _ listing: Listing) throws {
+        let (copy, safe) = try upload(run, listing)
+        let standing = copy.folder.receipt.flatMap { $0.index == safe.index ? $0 : nil }
+        try finish(copy, with: standing ?? Receipt(safe, until: 0), dropping: copy.folder.claims)
     }
 
     private func localRuns() throws(Failure) -> [LocalRun] {
@@ -43,8 +71,9 @@ struct CopyRound {
         return runs
     }
 
-    private func copy(_ run: LocalRun, _ listing: Listing, isNewest: Bool) throws -> Receipt {
-        var copy = try RunCopy(run, in: listing, read: store.heads)
+    /// Returns the folder of the run, and the newest point in time that it now restores.
+    private func upload(_ run: LocalRun, _ listing: Listing) throws -> (RunCopy, Moment) {
+        var copy = try RunCopy(run, in: listing, of: store)
         let path = copy.folder.path
         if let old = copy.abandoned {
             report(
@@ -59,15 +88,8 @@ struct CopyRound {
                 try store.upload(names, from: run.folder, to: path)
                 copy.update(from: try store.list(path)[path])
             }
-            guard let safe = copy.safe, safe.index >= run.end.index else {
-                try run.rescan()
-                continue
-            }
-            var receipt = Receipt(safe, until: isNewest ? time(nil) + receiptSeconds : 0)
-            if !isNewest, let earlier = copy.folder.receipt, earlier.index == safe.index { receipt = earlier }
-            if receipt != copy.folder.receipt { try store.leave(receipt, in: path) }
-            expire(copy, beside: receipt)
-            return receipt
+            if let safe = copy.safe, safe.index >= run.end.index { return (copy, safe) }
+            try run.rescan()
         }
         throw Failure(
             "\(store.name(path)) cannot be restored up to revision \(run.end.revision): the store does not "
@@ -75,8 +97,11 @@ struct CopyRound {
                 + "See `etcdutl snapshot status \(run.folder.shellWord)`")
     }
 
-    private func expire(_ copy: RunCopy, beside receipt: Receipt) {
-        let names = copy.needless(beside: receipt, retention: retention, at: Timestamp(seconds: time(nil)))
+    /// Leaves the receipt, and then removes what is needless.
+    private func finish(_ copy: RunCopy, with receipt: Receipt, dropping claims: [Claim]) throws(Failure) {
+        if receipt != copy.folder.receipt { try store.leave(receipt.name, in: copy.folder.path) }
+        let now = Timestamp(seconds: time(nil))
+        let names = copy.needless(beside: receipt, retention: retention, at: now) + claims.map(\.name)
         if names.isEmpty { return }
         do { try store.delete(names, in: copy.folder.path) } catch {
             report("warning: the copy is up to date, but files that it no longer needs stay in it: \(error)")
@@ -84,15 +109,11 @@ struct CopyRound {
     }
 
     private func refusal(beside rival: ListedFolder) -> Failure {
-        let until = Timestamp(seconds: rival.receipt?.until ?? 0)
+        let until = Timestamp(seconds: rival.until)
         return Failure(
             "another cluster copies into \(store.remote), so nothing was copied: \(store.name(rival.path)) "
                 + "counts as in use until \(until). If this is a rehearsal, give it a remote of its own. "
                 + "If that cluster is lost, stop its `archive copy`; "
                 + "the first round after that time succeeds")
     }
-}
-
-extension Timestamp {
-    fileprivate init(seconds: Int) { self.init(microseconds: Int64(min(seconds, 1 << 37)) * 1_000_000) }
 }

@@ -2,18 +2,19 @@ import Archive
 import Glibc
 import Journal
 import Terminal
+import Wire
 
 /// The copy of an archive, fetched into a folder and made ready for a restore.
 struct FetchedCopy {
     let catalog: Catalog
-    /// Set if the newest writes that a round has reported as safe are not there.
-    let shortfall: Failure?
 
-    /// Throws if there is no archive, or if rclone fails and the newest writes have not arrived.
+    /// Throws if there is no archive, or if the newest writes that a round has copied are not there.
     init(from store: Rclone, into folder: String) throws {
+        try store.checkForMissingColon()
         umask(0o077)
         // The receipts are listed first, so that they promise nothing that the download cannot have seen.
         let listing = try store.list()
+        try listing.writeNotes(into: folder, on: SystemDisk())
         var failure: Failure?
         do { try store.download(into: folder) } catch { failure = error }
         for path in Catalog(folder)?.unfinished(by: listing) ?? [] {
@@ -25,12 +26,20 @@ struct FetchedCopy {
                 ?? Failure("the remote has no archive: check its path, and the password of an encryption")
         }
         self.catalog = catalog
-        shortfall = catalog.shortfall(by: listing).map { folder in
-            let goal = folder.receipt.map { "revision \($0.revision), which a round had copied" } ?? "its end"
-            return Failure("\(store.name(folder.path)) cannot be restored up to \(goal)")
+        if let short = catalog.shortfall(by: listing) {
+            let faults = catalog.faultsOfFiles.map { "\n  \($0)" }.joined()
+            throw Failure(
+                (failure.map { "\($0), and " } ?? "") + Self.text(ofShortfall: short, in: store) + faults)
         }
-        guard let failure else { return }
-        if let shortfall { throw Failure("\(failure), and \(shortfall)") }
-        report("warning: \(failure), but the newest writes have arrived")
+        if let failure { report("warning: \(failure), but the newest writes have arrived") }
+    }
+
+    private static func text(ofShortfall folder: ListedFolder, in store: Rclone) -> String {
+        let start = "\(store.name(folder.path)) cannot be restored up to "
+        guard let receipt = folder.receipt else { return start + "its end" }
+        return start + "revision \(receipt.revision), which a round had copied. "
+            + "If its files are gone for good, restore what `fetch` has brought with --to-revision, "
+            + "or give those writes up with "
+            + "`rclone deletefile \(store.name(folder.path(of: receipt.name)).shellWord)`"
     }
 }

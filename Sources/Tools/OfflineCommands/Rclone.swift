@@ -1,9 +1,10 @@
 import Archive
 import Terminal
+import Wire
 
 /// A copy of an archive in another store. rclone talks to the store, and takes its settings from its own file
 /// and variables. Every flag here means the same in rclone 1.60, which Debian 12 has, and in 1.73.
-struct Rclone {
+struct Rclone: RemoteStore {
     /// The exit status for a folder that does not exist.
     private static let folderNotFound: Int32 = 3
     /// Takes the names of the files to work on from the standard input.
@@ -34,10 +35,25 @@ struct Rclone {
             })
     }
 
-    /// See `RunCopy.HeadReader`. Files that cannot be read are an error only if none can.
+    /// rclone takes a name without a colon for a local folder, which is neither off site nor encrypted.
+    func checkForMissingColon() throws(Failure) {
+        if remote.contains(":") || remote.hasPrefix("/") || remote.hasPrefix(".") { return }
+        let first = remote.prefix { $0 != "/" }
+        let remotes = String(decoding: try run(["listremotes"], []).output, as: UTF8.self).split(
+            separator: "\n")
+        let meant = "\(first):\(remote.dropFirst(first.count + 1))"
+        let advice = "write \(meant.shellWord) for a remote, or \(Self.local(remote).shellWord) for a folder"
+        if remotes.contains(first + ":") { throw Failure("the remote \(first) lacks its colon: \(advice)") }
+        report("warning: \(remote) is taken for a local folder, without encryption: \(advice)")
+    }
+
     func heads(in folder: String, of names: [String], size: Int) throws(Failure) -> [UInt8] {
-        let (status, output) = try run(["cat", "--head=\(size)", Self.namedFiles], [name(folder)], names)
-        if output.isEmpty, names.count > 1 { try Self.check(status) }
+        try run(["cat", "--head=\(size)", Self.namedFiles], [name(folder)], names).output
+    }
+
+    func content(of file: String, in folder: String) throws(Failure) -> [UInt8] {
+        let (status, output) = try run(["cat", Self.namedFiles], [name(folder)], [file])
+        try Self.check(status)
         return output
     }
 
@@ -48,10 +64,9 @@ struct Rclone {
         try Self.check(run(["copy"] + flags, [source, name(folder)], names).status)
     }
 
-    /// The file is not empty, because some stores refuse such files.
-    func leave(_ receipt: Receipt, in folder: String) throws(Failure) {
-        let path = folder.isEmpty ? receipt.name : folder + "/" + receipt.name
-        try Self.check(run(["rcat"], [name(path)], [receipt.name]).status)
+    /// Writes a receipt or a claim. The file is not empty, because some stores refuse such files.
+    func leave(_ note: String, in folder: String) throws(Failure) {
+        try Self.check(run(["rcat"], [name(folder.isEmpty ? note : folder + "/" + note)], [note]).status)
     }
 
     /// A store that refuses deletes would refuse again, so nothing is retried.
@@ -60,9 +75,10 @@ struct Rclone {
         try Self.check(run(["delete"] + flags, [name(folder)], names).status)
     }
 
-    /// Fetches all that can be read, also if it then fails.
+    /// Fetches all that can be read but receipts and claims, also if it then fails.
     func download(into folder: String) throws(Failure) {
-        try Self.check(run(["copy", "--size-only"], [remote, Self.local(folder)]).status)
+        let flags = ["--size-only", "--exclude=safe-*", "--exclude=running-*"]
+        try Self.check(run(["copy"] + flags, [remote, Self.local(folder)]).status)
     }
 
     private func run(

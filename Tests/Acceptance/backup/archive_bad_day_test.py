@@ -3,12 +3,13 @@
 import os
 import random
 import shutil
+import signal
 import time
 
 import pytest
 
 from framework.archives import doctor, metric, restored
-from framework.copies import RCLONES, Site, folders, write
+from framework.copies import Site, folders, write
 from framework.servers import OURS, Server, eventually
 from framework.shipped import running
 from framework.tools import PROGRAMS, run
@@ -32,15 +33,18 @@ def test_a_volume_that_is_rolled_back_takes_nothing_from_the_copy(tmp_path, monk
         before = {each: each.read_bytes() for each in site.stored()}
         site.replace_volume(by_snapshot=True)
         later = write(site.server, 1)
-        assert f"stays as it is, with the writes up to revision {lost[0]}" in site.copy()
-        assert site.copy() == ""
+        status, said = site.round()
+        assert status == 1 and f"stays as it is, with the writes up to revision {lost[0]}" in said
+        assert "the newest revision is ambiguous" in said
+        assert (site.archive / "copied").stat().st_mtime == 1
     assert all(each.read_bytes() == content for each, content in before.items())
     assert [restored(each, tmp_path) for each in sorted(folders(site.fetch()))] == [lost, later]
     status, said = verify(site)
     assert status == 1 and "more than one cluster or history" in said and " in plain:" in said
 
 
-@pytest.mark.parametrize("rclone, remote", [*KINDS, ("debian", "encrypted")])
+@pytest.mark.parametrize("rclone, remote", [
+    *(pytest.param(*each, marks=pytest.mark.release) for each in KINDS), ("debian", "encrypted")])
 def test_an_upload_that_is_killed_harms_no_restore_and_is_made_again(tmp_path, monkeypatch, rclone, remote):
     with Site(tmp_path, monkeypatch, rclone, remote) as site:
         safe = write(site.server, 1)
@@ -104,6 +108,59 @@ def test_the_copy_expires_by_its_own_bases_and_not_by_what_the_member_lacks(tmp_
     assert verify(site)[0] == 0
 
 
+def test_a_cluster_that_is_restored_on_other_addresses_continues_the_copy(tmp_path, monkeypatch):
+    with Site(tmp_path, monkeypatch, "debian", "plain") as site:
+        write(site.server, 1)
+        site.copy()
+        site.restore_elsewhere()
+        newest = write(site.server, 1)
+    assert site.copy() == ""
+    assert len(list(site.store.iterdir())) == 2
+    assert restored(site.fetch(), tmp_path) == newest
+
+
+def test_a_rehearsal_waits_for_a_slow_round_and_both_are_told_if_it_gets_in_later(tmp_path, monkeypatch):
+    with Site(tmp_path, monkeypatch, "debian", "plain") as site:
+        write(site.server, 1)
+        site.copy()
+        with site.slow_round():
+            rehearsal = site.rehearse()
+            assert "If this is a rehearsal" in site.round(archive=rehearsal)[1]
+    site.let_receipts_lapse()
+    assert site.round(archive=rehearsal) == (0, "")
+    status, complaint = site.round()
+    assert status == 1 and "ambiguous" in verify(site)[1] and "ambiguous" in site.round(archive=rehearsal)[1]
+    site.move_out(complaint)
+    assert site.copy() == ""
+
+
+def test_neither_a_failed_read_nor_a_lost_last_file_passes_for_success(tmp_path, monkeypatch):
+    with Site(tmp_path, monkeypatch, "debian", "plain") as site:
+        earlier, newest = write(site.server, 1), write(site.server, 1)
+    site.copy("--retention=30d")
+    with site.fault("bad-reads"):
+        assert "cannot be read" in site.round()[1] and len(list(site.store.glob("*/*"))) == 1
+    max(site.store.rglob("*.entries")).unlink()
+    fetched = tmp_path / "fetched"
+    for words in (["archive", "fetch", site.remote], ["snapshot", "restore", f"--data-dir={tmp_path}/d"]):
+        status, _, errors = run("etcdutl", *words, fetched)
+        assert status == 1 and f"cannot be restored up to revision {newest[0]}" in errors
+    assert restored(fetched, tmp_path, "--to-revision", earlier[0]) == earlier
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
+def test_an_interrupted_verify_leaves_no_files_and_no_rclone(tmp_path, monkeypatch, number):
+    site = Site(tmp_path, monkeypatch, "debian", "plain")
+    (scratch := tmp_path / "scratch").mkdir()
+    command = ["env", "--default-signal", f"TMPDIR={scratch}", PROGRAMS / "etcdutl", "archive", "verify", site.remote]
+    with site.fault("holding", str(scratch)), running(command, tmp_path / "log") as verifier:
+        rclone = eventually(lambda: (tmp_path / "held").exists() and (tmp_path / "held").read_text().strip(), 120)
+        verifier.send_signal(number)
+        assert verifier.wait(60) == -number
+        assert not list(scratch.iterdir()) and not os.path.exists(f"/proc/{rclone}")
+
+
+@pytest.mark.release
 def test_a_rehearsal_stays_out_of_the_copy_and_a_restore_gets_in_when_the_original_is_gone(tmp_path, monkeypatch):
     with Site(tmp_path, monkeypatch, "debian", "plain") as site:
         original = write(site.server, 1)
@@ -139,11 +196,30 @@ def test_a_copy_of_release_1_1_restores_and_its_stump_is_mended(tmp_path, monkey
     assert verify(site)[0] == 0 and len(folders(site.fetch())) == 1
 
 
-@pytest.mark.parametrize("rclone, remote", KINDS, ids=RCLONES)
+def suffer(site, event):
+    if event in ("roll back", "lose"):
+        site.replace_volume(by_snapshot=event == "roll back")
+    elif event == "kill":
+        site.kill_a_round()
+    elif event == "refuse deletes":
+        site.refusal.unlink() if site.refusal.exists() else site.refusal.touch()
+    elif event == "restore elsewhere":
+        site.restore_elsewhere()
+    elif event == "slow round":
+        with site.slow_round():
+            assert "If this is a rehearsal" in site.round(archive=site.rehearse())[1]
+    elif event == "bad reads":
+        with site.fault("bad-reads"):
+            assert "does not continue" not in site.round()[1]
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("rclone, remote", KINDS)
 def test_a_round_that_succeeds_restores_and_loses_no_earlier_one(tmp_path, monkeypatch, rclone, remote):
     seed = os.environ.get("COPY_SEED", rclone)
     chance = random.Random(seed)
-    events = ["write", "large write", "kill", "roll back", "lose", "refuse deletes"]
+    endings = ["roll back", "lose", "restore elsewhere"]
+    events = ["large write", "kill", "refuse deletes", "slow round", "bad reads", *endings]
     events *= int(os.environ.get("COPY_ROUNDS", "1"))
     chance.shuffle(events)
     with Site(tmp_path, monkeypatch, rclone, remote, SMALL) as site:
@@ -155,18 +231,16 @@ def test_a_round_that_succeeds_restores_and_loses_no_earlier_one(tmp_path, monke
                 site.snapshot_volume()
                 safe = write(site.server, chance.randint(1, 2))
                 site.copy()
-            if event in ("roll back", "lose"):
+            if event in endings:
                 ended.append(safe)
-                site.replace_volume(by_snapshot=event == "roll back")
-            elif event == "kill":
-                site.kill_a_round()
-            elif event == "refuse deletes":
-                site.refusal.unlink() if site.refusal.exists() else site.refusal.touch()
+            suffer(site, event)
             safe = write(site.server, chance.randint(1, 3), size=120_000 if event == "large write" else 10)
-            site.copy(chance.choice(["--retention=1ms", "--retention=0"]))
+            status, said = site.round(chance.choice(["--retention=1ms", "--retention=0"]))
             fetched = site.fetch()
-            shutil.rmtree(tmp_path / "restored", ignore_errors=True)
-            refusal = run("etcdutl", "snapshot", "restore", fetched, "--data-dir", tmp_path / "restored")[2]
-            if not (ended and "more than one cluster or history" in refusal):
-                assert restored(fetched, tmp_path) == safe
             assert {restored(each, tmp_path) for each in folders(fetched)} >= {*ended, safe}
+            if status != 0:
+                assert event in ("roll back", "lose") and "ambiguous" in verify(site)[1], said
+                site.move_out(said)
+                site.copy()
+                ended, fetched = [], site.fetch()
+            assert restored(fetched, tmp_path) == safe

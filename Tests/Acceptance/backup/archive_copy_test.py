@@ -64,7 +64,7 @@ def test_a_copy_keeps_what_the_member_has_lost(tmp_path):
     assert "has no archive" in run("etcdutl", "archive", "copy", own, copy)[2]
     with Server(OURS, f"--archive-dir={own}") as server:
         write(server.start(), 1)
-    archive("copy", own, copy)
+    assert "the newest revision is ambiguous" in run("etcdutl", "archive", "copy", own, copy)[2]
     assert names(copy) > whole
 
 
@@ -93,5 +93,9 @@ def test_mistakes_are_refused(tmp_path, monkeypatch):
     assert run("etcdutl", "archive", "copy", "empty", "")[0] == 2
     assert run("etcdutl", "archive", "copy", "--every=0", "empty", "copy")[0] == 2
     assert "the remote has no archive" in run("etcdutl", "archive", "fetch", "empty", "to:here")[2]
+    (tmp_path / "rclone.conf").write_text("[backup]\ntype = local\n")
+    status, _, errors = run("etcdutl", "archive", "copy", "empty", "backup/etcd")
+    assert status == 1 and "write backup:etcd for a remote, or ./backup/etcd for a folder" in errors
+    assert "other is taken for a local folder" in run("etcdutl", "archive", "copy", "empty", "other")[2]
     monkeypatch.setenv("PATH", str(tmp_path))
     assert '"rclone": executable file not found' in run("etcdutl", "archive", "fetch", "empty", "here")[2]

@@ -9,9 +9,23 @@ package struct ListedFolder: Sendable {
     package let path: String
     var sizes: [FileName: UInt64] = [:]
     var receipts: [Receipt] = []
+    package var claims: [Claim] = []
 
     /// The receipt that promises most.
     package var receipt: Receipt? { receipts.max { ($0.index, $0.until) < ($1.index, $1.until) } }
+
+    /// The Unix time up to which its writer counts as running.
+    package var until: Int { receipts.map(\.until).max() ?? 0 }
+
+    var lastClaim: Timestamp? { claims.map(\.seconds).max().map(Timestamp.init(seconds:)) }
+
+    /// The names of the receipts and claims that count.
+    var notes: Set<String> {
+        let latest = receipts.max { $0.until < $1.until }
+        return Set([receipt, latest].compactMap { $0?.name } + claims.map(\.name))
+    }
+
+    package func path(of name: String) -> String { path.isEmpty ? name : path + "/" + name }
 
     var runPath: String { String(path.dropLast(branch == 1 ? 0 : String(branch).count + 1)) }
 
@@ -21,27 +35,14 @@ package struct ListedFolder: Sendable {
     }
 
     /// Who wrote it, by the path `<cluster>/<time>-<member>-<tag>`. Nil for any other path.
-    var writer: Writer? { Writer(ofFolder: runPath) }
-}
-
-/// The ids in the path of a run. The tag is that of a data directory.
-struct Writer: Equatable {
-    let cluster: Substring
-    let member: Substring
-    let tag: Substring
-
-    init?(ofFolder path: String) {
-        let names = path.split(separator: "/").suffix(2)
-        guard names.count == 2, let cluster = names.first, let parts = names.last?.split(separator: "-"),
-            parts.count == 3
-        else { return nil }
-        (self.cluster, member, tag) = (cluster, parts[1], parts[2])
-    }
+    var writer: Writer? { Writer(ofFolder: path) }
 }
 
 /// The files of archives in another store. Other files, such as unfinished uploads of rclone, are left out.
 package struct Listing: Sendable {
-    private(set) var folders: [String: ListedFolder] = [:]
+    package private(set) var folders: [String: ListedFolder] = [:]
+
+    init() {}
 
     /// Each line has the size of a file, a semicolon, and its path below the top of the copy.
     package init(lines: some Sequence<Substring>) {
@@ -50,16 +51,29 @@ package struct Listing: Sendable {
             guard fields.count == 2 else { continue }
             var names = fields[1].split(separator: "/")
             let (name, path) = (names.popLast() ?? "", names.joined(separator: "/"))
-            if let file = FileName(String(name)) {
-                // The size of an encrypted file that is cut short may be unknown, which is -1.
-                folders[path, default: ListedFolder(path: path)].sizes[file] = UInt64(fields[0]) ?? 0
-            } else if let receipt = Receipt(name) {
-                folders[path, default: ListedFolder(path: path)].receipts.append(receipt)
-            }
+            // The size of an encrypted file that is cut short may be unknown, which is -1.
+            if !names.contains("..") { add(String(name), size: UInt64(fields[0]) ?? 0, to: path) }
+        }
+    }
+
+    mutating func add(_ name: String, size: UInt64, to path: String) {
+        if let file = FileName(name) {
+            folders[path, default: ListedFolder(path: path)].sizes[file] = size
+        } else if let receipt = Receipt(name) {
+            folders[path, default: ListedFolder(path: path)].receipts.append(receipt)
+        } else if let claim = Claim(name) {
+            folders[path, default: ListedFolder(path: path)].claims.append(claim)
         }
     }
 
     package subscript(path: String) -> ListedFolder { folders[path] ?? ListedFolder(path: path) }
+
+    var hasReceipts: Bool { folders.values.contains { !$0.receipts.isEmpty } }
+
+    /// The folder of these runs that was copied last.
+    package func lastCopied(of runs: [LocalRun]) -> ListedFolder? {
+        runs.flatMap { branches(of: $0.path) }.max { $0.until < $1.until }
+    }
 
     /// The folders that a run has been copied into, the latest first.
     func branches(of runPath: String) -> [ListedFolder] {
@@ -77,18 +91,12 @@ package struct Listing: Sendable {
         if beganEmpty || folders.values.contains(where: { $0.writer == writer }) { return nil }
         let isClusterKnown = folders.values.contains { $0.writer?.cluster == writer.cluster }
         return folders.values.sorted { $0.path < $1.path }.first { folder in
-            guard let other = folder.writer, let receipt = folder.receipt, receipt.until > now,
+            guard let other = folder.writer, let receipt = folder.receipt, folder.until > now,
                 !own.contains(where: { $0.path == folder.runPath })
             else { return false }
             guard other.cluster == writer.cluster else { return !isClusterKnown }
-            return other.member == writer.member || receipt.contradicts(run.end)
+            return other.member == writer.member || writer.wasRestored(from: other)
+                || receipt.contradicts(run.end)
         }
-    }
-}
-
-extension Run {
-    func isOfDataDirectory(of other: Run) -> Bool {
-        let writer = ListedFolder(path: folder).writer
-        return writer != nil && writer == ListedFolder(path: other.folder).writer
     }
 }

@@ -9,7 +9,7 @@ package struct Receipt: Equatable, Sendable {
     package let revision: Int64
     package let index: LogIndex
     /// The Unix time up to which the writer counts as running; 0 for a run that has ended.
-    package let until: Int
+    package var until: Int
 
     package init(_ moment: Moment, until: Int) {
         (revision, index, self.until) = (moment.revision, moment.index, until)
@@ -30,4 +30,28 @@ package struct Receipt: Equatable, Sendable {
         (index <= moment.index && revision > moment.revision)
             || (index >= moment.index && revision < moment.revision)
     }
+}
+
+/// Says that the writer of a folder still ran when a later history was in the copy, which is therefore not
+/// its successor. The name holds the Unix time: `running-<seconds>`.
+package struct Claim: Equatable, Sendable {
+    private static let prefix = "running-"
+
+    let seconds: Int
+
+    package init(seconds: Int) { self.seconds = seconds }
+
+    init?(_ name: String) {
+        guard name.hasPrefix(Self.prefix), let seconds = Int(name.dropFirst(Self.prefix.count)) else {
+            return nil
+        }
+        self.seconds = seconds
+    }
+
+    package var name: String { Self.prefix + String(seconds) }
+}
+
+extension Timestamp {
+    /// Takes a Unix time from the name of a file, where any number may stand.
+    package init(seconds: Int) { self.init(microseconds: Int64(max(0, min(seconds, 1 << 37))) * 1_000_000) }
 }

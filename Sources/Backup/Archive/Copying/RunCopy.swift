@@ -30,9 +30,6 @@ extension Catalog {
 /// it follows. If the run has the last moment of the folder, it therefore has the folder's history, and
 /// files of the same name and size are the same.
 package struct RunCopy {
-    /// Returns the first `size` bytes of the files that can be read, joined in any order.
-    package typealias HeadReader = (_ folder: String, _ names: [String], _ size: Int) throws -> [UInt8]
-
     /// A round removes at most so many files from a folder, which bounds its work where deletes are refused.
     private static let expiredMax = 1000
 
@@ -45,11 +42,11 @@ package struct RunCopy {
 
     /// Chooses the folder. The run must have been scanned after the listing was taken, or what another
     /// machine has copied meanwhile would look like another history.
-    package init(_ local: LocalRun, in listing: Listing, read: HeadReader) throws {
+    package init(_ local: LocalRun, in listing: Listing, of store: any RemoteStore) throws {
         run = local.run
         let branches = listing.branches(of: local.path)
         for branch in branches {
-            guard let headers = try Self.wholeFiles(in: branch, continuedBy: run, read) else { continue }
+            guard let headers = try Self.wholeFiles(in: branch, continuedBy: run, store) else { continue }
             (folder, whole) = (branch, headers)
             return
         }
@@ -57,9 +54,9 @@ package struct RunCopy {
         folder = listing[local.path + (branches.first.map { ".\($0.branch + 1)" } ?? "")]
     }
 
-    /// Nil unless the run continues the folder.
+    /// Nil unless the run continues the folder. Throws `UnreadFile` if a file that would tell cannot be read.
     private static func wholeFiles(
-        in folder: ListedFolder, continuedBy run: Run, _ read: HeadReader
+        in folder: ListedFolder, continuedBy run: Run, _ store: any RemoteStore
     ) throws -> [FileName: FileHeader]? {
         let own = Dictionary(uniqueKeysWithValues: run.files.map { ($0.header.name, $0.header) })
         let twins = own.filter { folder.sizes[$0] == $1.size }
@@ -71,15 +68,20 @@ package struct RunCopy {
             twins.filter { $1.kind == kind }.keys.max { $0.last < $1.last }
         }
         let asked = (others + lastTwins).filter { folder.sizes[$0] ?? 0 >= FileHeader.size }
-        let bytes = asked.isEmpty ? [] : try read(folder.path, asked.map(\.text), FileHeader.size)
-        let headers = FileHeader.all(in: bytes)
+        let headers = try store.headers(of: asked, in: folder)
         let tip = headers.values.filter { $0.kind == .entries }.map(\.to).max { $0.index < $1.index }
+        // Other files may be stumps, which an encrypted store can never read.
+        let promised = asked.filter {
+            $0.last == folder.receipt?.index && $0.last > tip?.index ?? LogIndex(0)
+        }
+        if let name = (lastTwins + promised).first(where: { headers[$0] == nil }) {
+            throw UnreadFile(name, in: folder)
+        }
         let agrees = headers.allSatisfy { name, header in
             if let ownHeader = own[name] { return ownHeader == header }
             return run.hasExpired(name.last) || tip.map { name.last <= $0.index } ?? false
         }
-        guard agrees, lastTwins.allSatisfy({ headers[$0] != nil }),
-            tip.map({ run.hasExpired($0.index) || run.has($0) }) ?? true,
+        guard agrees, tip.map({ run.hasExpired($0.index) || run.has($0) }) ?? true,
             others.allSatisfy({ $0.last <= run.lastIndex ?? LogIndex(0) })
         else { return nil }
         return twins.merging(headers.filter { folder.sizes[$0] == $1.size }) { twin, _ in twin }
@@ -158,23 +160,10 @@ extension Run {
 
 extension FileName {
     /// Whether this is another file of entries, which has all those of `other`.
-    fileprivate func covers(_ other: FileName) -> Bool {
+    func covers(_ other: FileName) -> Bool {
         guard case .entries(let first, let last) = self, case .entries(let from, let to) = other else {
             return false
         }
         return self != other && first <= from && to <= last
-    }
-}
-
-extension FileHeader {
-    /// The sound headers among these bytes, by the names of their files.
-    fileprivate static func all(in bytes: [UInt8]) -> [FileName: FileHeader] {
-        var (headers, rest) = ([FileName: FileHeader](), bytes[...])
-        while rest.count >= size {
-            let header = try? FileHeader(Array(rest.prefix(size)), path: "")
-            if let header { headers[header.name] = header }
-            rest.removeFirst(header == nil ? 1 : size)
-        }
-        return headers
     }
 }

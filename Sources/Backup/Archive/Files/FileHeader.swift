@@ -106,6 +106,12 @@ enum FileName: Hashable, Sendable {
         }
     }
 
+    var first: LogIndex {
+        switch self {
+        case .base(let index), .entries(let index, _): index
+        }
+    }
+
     var last: LogIndex {
         switch self {
         case .base(let index), .entries(_, let index): index

@@ -36,7 +36,7 @@ extension Catalog {
     /// A route whose files were all read and found whole. Damage is avoided where another run, another base
     /// or a file from before a merge allows that.
     package func route(to target: Target) throws(ArchiveError) -> Route {
-        guard Set(runs.compactMap(\.origin?.cluster)).count <= 1 else { throw .ambiguous(target, spans) }
+        guard areClustersLinked else { throw .ambiguous(target, spans) }
         // Each further round knows of more damage, or of a file that is gone.
         while true {
             let before = runs.map(\.damage)
@@ -54,6 +54,16 @@ extension Catalog {
             }
             if isWhole(&route, for: target) { return route }
         }
+    }
+
+    /// Whether restores link all clusters. Of unrelated ones, the one that wrote last is no successor.
+    var areClustersLinked: Bool {
+        var rest = Array(Dictionary(grouping: runs.filter { $0.origin != nil }, by: \.origin?.cluster).values)
+        var reached = rest.popLast() ?? []
+        while let next = rest.firstIndex(where: { $0.contains { reached.contains(where: $0.isLinked) } }) {
+            reached += rest.remove(at: next)
+        }
+        return rest.isEmpty
     }
 
     /// Reads the files of a route, and shortens it to those that a revision needs.
@@ -91,15 +101,15 @@ extension Catalog {
         return Route(run: best.run, base: base, last: best.to)
     }
 
-    private func route(toTime time: Timestamp, _ target: Target) throws(ArchiveError) -> Route? {
+    func route(toTime time: Timestamp, _ target: Target) throws(ArchiveError) -> Route? {
         let history = try history(at: time, target)
         let vote = ClockVote(history, at: time)
         let winners = try vote.winners()
         // Where files tell of later entries and none has the next one, that may have been before the time.
-        // So may the beginning of another history, if its files for that time have expired.
-        let hasExpired = runs.contains { $0.hasExpired(time) }
+        // So may the beginning of another history, if its files for that time have expired or are lost.
+        let lacksFiles = runs.contains { $0.hasExpired(time) } || lostEnd != nil
         guard let index = winners.first?.moment.index,
-            (!hasExpired && !history.contains(where: { $0.run.lastIndex ?? index > index }))
+            (!lacksFiles && !history.contains(where: { $0.run.lastIndex ?? index > index }))
                 || winners.contains(where: { $0.moment.time == time || $0.stretch.to.index > index })
         else {
             if vote.undecided.isEmpty { return nil }
@@ -125,9 +135,11 @@ extension Catalog {
         var history: [Stretch] = []
         for stretch in all {
             let kinship = stretch.kinship(with: leading)
+            // An idle cluster writes nothing, and only its copy can tell that it still ran.
+            let ranUntil = max(stretch.to.time, listing[path(of: stretch.run)].lastClaim ?? stretch.to.time)
             if kinship == .same {
                 history.append(stretch)
-            } else if stretch.from.time <= time, kinship == .unclear || stretch.to.time > leading.from.time {
+            } else if stretch.from.time <= time, kinship == .unclear || ranUntil > leading.from.time {
                 throw .ambiguous(target, spans)
             }
         }

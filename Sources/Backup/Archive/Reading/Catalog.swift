@@ -6,6 +6,8 @@ import Raft
 package struct Catalog {
     private let root: String
     private(set) var runs: [Run] = []
+    /// The names of the files, for the receipts and claims that a copy has among them.
+    private(set) var listing = Listing()
     /// Folders that could not be listed.
     private var unreadable: [Damage] = []
 
@@ -21,6 +23,7 @@ package struct Catalog {
     private mutating func search(_ folder: String, on disk: any Disk, depth: Int) {
         do throws(DiskError) {
             let names = try disk.list(folder) ?? []
+            for name in names { listing.add(name, size: 0, to: path(of: folder)) }
             let others = names.filter { FileName($0) == nil }
             if others.count < names.count {
                 let run = Run(folder, on: disk)
@@ -36,7 +39,18 @@ package struct Catalog {
     }
 
     /// The path of a run below the folder that was searched.
-    func path(of run: Run) -> String { String(run.folder.dropFirst(root.count + 1)) }
+    func path(of run: Run) -> String { path(of: run.folder) }
+
+    private func path(of folder: String) -> String { String(folder.dropFirst(root.count + 1)) }
+
+    /// Set if this is a copy whose newest writes are gone. Only a receipt tells of them.
+    var lostEnd: Damage? {
+        guard listing.hasReceipts, let folder = shortfall(by: listing), let receipt = folder.receipt else {
+            return nil
+        }
+        return Damage(
+            folder.path.isEmpty ? root : root + "/" + folder.path, .short(ofRevision: receipt.revision))
+    }
 
     /// Without those at index 0, where a new member has nothing yet, whatever its cluster has.
     var stretches: [Stretch] { runs.flatMap(\.stretches).filter { $0.to.index > LogIndex(0) } }
@@ -44,7 +58,9 @@ package struct Catalog {
     /// What can be restored as far as is known, the oldest first.
     package var spans: [MomentSpan] { stretches.compactMap(\.span).sorted { $0.first.time < $1.first.time } }
     /// The damaged and the missing files as far as they are known.
-    package var damage: [Damage] { unreadable + runs.flatMap(\.faults) }
+    package var damage: [Damage] { faultsOfFiles + [lostEnd].compactMap(\.self) }
+    /// The same without what only a receipt tells.
+    package var faultsOfFiles: [Damage] { unreadable + runs.flatMap(\.faults) }
     package var size: UInt64 { runs.reduce(0) { $0 + $1.size } }
     package var fileCount: Int { runs.reduce(0) { $0 + $1.files.count } }
 

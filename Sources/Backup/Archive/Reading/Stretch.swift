@@ -25,7 +25,7 @@ struct Stretch {
         return MomentSpan(folder: run.folder, first: base.end.index == to.index ? to : base.end, last: to)
     }
 
-    /// Whether two stretches with the same id of the cluster are parts of one log. They need not be: a
+    /// Whether two stretches are parts of one log. The same id of the cluster does not prove it: a
     /// restored cluster has the ids of the lost one if it has its URLs and its token.
     enum Kinship {
         case same, different
@@ -35,6 +35,7 @@ struct Stretch {
 
     func kinship(with other: Stretch) -> Kinship {
         if run === other.run { return .same }
+        guard run.origin?.cluster == other.run.origin?.cluster else { return .different }
         guard to.index <= other.to.index else { return other.kinship(with: self) }
         let unproven: Kinship = to.index < other.to.index && from.time > other.to.time ? .unclear : .same
         if to.index < other.from.index { return to.revision > other.from.revision ? .different : unproven }

@@ -31,6 +31,11 @@ package struct ArchiveSettings: Sendable {
         let text = String(decoding: bytes, as: UTF8.self)
         if UInt64(text, radix: 16).map(hexadecimal) == text { return text }
         let tag = hexadecimal(UInt64.random(in: .min ... .max))
+        try write(tag: tag, at: path, on: disk)
+        return tag
+    }
+
+    static func write(tag: String, at path: String, on disk: any Disk) throws(DiskError) {
         let (new, line) = (
             try FileHandle(path, .create(permissions: 0o600), on: disk), Array(tag.utf8) + [10]
         )
@@ -38,7 +43,6 @@ package struct ArchiveSettings: Sendable {
         try unsafe disk.write(new.file, at: 0, line.span.bytes)
         try disk.sync(new.file)
         try disk.syncDirectory(parent(of: path))
-        return tag
     }
 
     var clusterFolder: String { directory + "/" + String(identity.clusterID, radix: 16) }

@@ -1,6 +1,5 @@
 import Archive
 import Glibc
-import Wire
 
 /// Reads the point in time of `--to-time` as people type it.
 ///
@@ -17,7 +16,7 @@ enum TypedTime {
     static func read(_ text: String, now: Timestamp, zone: Zone = localOffset) throws(Exit) -> Timestamp {
         var words = text.lowercased().split(whereSeparator: \.isWhitespace).map(String.init)
         if words.last == "ago" { words.removeLast() }
-        if let age = microseconds(ofAge: words == ["yesterday"] ? "1d" : words.joined()) {
+        if let age = Age.microseconds(words == ["yesterday"] ? "1d" : words.joined()) {
             return Timestamp(microseconds: now.microseconds - age)
         }
         if words.first?.prefix(3).contains(":") == true { words.insert("today", at: 0) }
@@ -52,19 +51,6 @@ enum TypedTime {
         var (seconds, local) = unsafe (Int(time.microseconds / 1_000_000), tm())
         _ = unsafe localtime_r(&seconds, &local)
         return unsafe local.tm_gmtoff
-    }
-
-    /// Go's durations, which may follow whole weeks and days.
-    private static func microseconds(ofAge text: String) -> Int64? {
-        var (rest, days) = (text[...], 0)
-        for (unit, length) in [("w", 7), ("d", 1)] {
-            let digits = rest.prefix(while: \.isNumber)
-            guard let count = UInt16(digits), rest.dropFirst(digits.count).hasPrefix(unit) else { continue }
-            days += Int(count) * length
-            rest = rest.dropFirst(digits.count + 1)
-        }
-        let nanoseconds = rest.isEmpty && !text.isEmpty ? 0 : GoDuration.nanoseconds(String(rest))
-        return nanoseconds.map { $0 / 1000 + Int64(days * secondsPerDay) * 1_000_000 }
     }
 
     /// Adds to a date and what follows it the digits that RFC 3339 wants and people leave out.
