@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdClient
+import FoundationEssentials
 import Wire
 
 /// What came of writing a plan.
@@ -26,7 +27,7 @@ package struct UndoOutcome: Sendable {
     package var revisionBefore: Int64?
     /// The revisions of its own writes. Taking these back to `revisionBefore` undoes the undo.
     package var revisions = RevisionSet()
-    /// Whether a key was written with a lease.
+    /// Whether a key with a lease was written or deleted.
     package var hasLeases = false
     /// Why the rest of the plan was not written.
     package var error: String?
@@ -86,8 +87,9 @@ struct PlanWriter {
         var (count, size) = (0, 0)
         while count < countMax {
             while count == pending.count {
-                guard let step = try nextStep() else { return pending }
-                if step.action.writes { pending.append(Step(action: step.action, pair: step.pair)) }
+                guard var step = try nextStep() else { return pending }
+                step.present.value = .init()
+                if step.action.writes { pending.append(step) }
             }
             size += pending[count].size
             if count > 0, size > sizeMax { break }
@@ -112,7 +114,7 @@ struct PlanWriter {
         outcome.revisionBefore = outcome.transactions == 0 ? revision - 1 : seenRevision
         outcome.revisions.append(revision...revision)
         outcome.deleted += batch.count { $0.action == .delete }
-        if batch.contains(where: { $0.lease != 0 }) { outcome.hasLeases = true }
+        if batch.contains(where: { $0.lease != 0 || $0.present.lease != 0 }) { outcome.hasLeases = true }
         outcome.written += batch.count
         outcome.transactions += 1
         pending.removeFirst(batch.count)

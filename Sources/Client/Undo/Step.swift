@@ -9,7 +9,7 @@ package struct Step: Sendable {
         case keep
         /// The key had a lease that has ended. Without that it would never expire, so it is left out.
         case leaseGone
-        /// The key has a lease now, so it may be a lock or the registration of a running client.
+        /// The key has a living lease, or would come back with one. It may be a lock or a registration.
         case leased
 
         var writes: Bool { self == .create || self == .change || self == .delete }
@@ -23,7 +23,7 @@ package struct Step: Sendable {
     var present = Pair()
 
     package var key: [UInt8] { Array(pair.key) }
-    package var lease: Int64 { action == .leased ? present.lease : pair.lease }
+    package var lease: Int64 { action == .leased && present.lease != 0 ? present.lease : pair.lease }
 
     /// Holds while nobody else has written the key.
     var condition: Compare {

@@ -57,6 +57,8 @@ package struct UndoPlan {
                 if try await deletions?.contains(pair) == false { action = .keep }
             }
             if action.writes, let old, try await leases.isGone(old.lease) { action = .leaseGone }
+            // The owner of a released lock would not know that it has the key again.
+            if action == .create, pair.lease != 0, !scope.includesLeased { action = .leased }
             try add(action, key: pair.key, old: old ?? Pair(), new: new ?? Pair())
         }
     }
@@ -127,6 +129,7 @@ package struct UndoPlan {
                 let previews = step.previews
                 json.text("oldPreview", omitEmpty: previews.old ?? "")
                 json.text("newPreview", omitEmpty: previews.new ?? "")
+                json.text("difference", omitEmpty: step.objectDifference?.joined(separator: "\n") ?? "")
             }
         }
         if let failure { throw failure }

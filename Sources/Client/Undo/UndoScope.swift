@@ -5,7 +5,7 @@ import FoundationEssentials
 package struct UndoScope: Sendable {
     /// Leaves alone every key that exists, so that only deleted keys come back.
     package var keepsNewer: Bool
-    /// Also changes and deletes keys that have a lease now, such as locks and registrations.
+    /// Also creates, changes and deletes keys with a living lease, such as locks and registrations.
     package var includesLeased: Bool
     /// Leaves alone every key whose last change has another revision.
     package var revisions: RevisionSet?

@@ -62,6 +62,21 @@ def test_the_files_of_another_cluster_give_only_missing_keys(tmp_path):
         assert store.pairs().keys() == {b"/app/own", b"/app/theirs"}
 
 
+def test_a_released_lock_does_not_come_back_unless_it_is_asked_for(store):
+    lease = store.lease()
+    revision = store.put(key := b"/app/lock/%x" % lease, b"", lease)
+    released = store.delete(key)
+    assert f"(its lease {lease:016x} is alive)" in store.undo("--to-revision", revision, "--yes")
+    assert store.pairs() == {}
+    store.undo("--to-revision", revision, "--yes", "--include-leased")
+    shell(command(store.undo("--to-revision", released, "--yes", "--include-leased"), "to undo this"))
+    assert store.pairs() == {key: (b"", lease)}
+
+
+def test_the_beginning_of_a_word_suggests_its_flags(store):
+    assert "this?\n\t--only-revisions\n\t--to-revision\n\n" in store.undo("--rev", 2, status=1)
+
+
 def test_a_held_lock_and_a_registration_stay_unless_they_are_asked_for(store):
     revision, lease = store.put(b"/app/service", b"static"), store.lease()
     store.put(b"/app/service", b"live", lease)

@@ -100,7 +100,7 @@ def test_what_changes_while_the_terminal_asks_is_reported_and_not_overwritten(st
     store.delete()
     store.put(b"/app/change")
     last = store.put(b"/app/delete")
-    declined, interrupted, terminal = (store.asking(revision) for _ in range(3))
+    declined, interrupted, terminal = (store.asking(revision, "--include-leased") for _ in range(3))
     declined.type("")
     interrupted.process.send_signal(signal.SIGINT)
     assert (declined.finish()[0], interrupted.finish()[0], store.read().header.revision) == (0, 5, last)

@@ -57,9 +57,9 @@ class Store:
     def undo(self, *flags, status=0):
         return "".join(self.run("undo", "/app/", "--prefix", *flags, status=status))
 
-    def asking(self, revision):
+    def asking(self, revision, *flags):
         """An undo that has made its plan, and waits for the answer."""
-        terminal = Terminal(*self.tool, "undo", "/app/", "--prefix", f"--to-revision={revision}", "--limit=1")
+        terminal = Terminal(*self.tool, "undo", "/app/", "--prefix", f"--to-revision={revision}", "--limit=1", *flags)
         terminal.read(b"[y/N]", 60)
         return terminal
 

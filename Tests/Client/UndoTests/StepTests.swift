@@ -11,6 +11,15 @@ private func pair(_ value: String, key: String = "k", revision: Int64 = 5, lease
     return pair
 }
 
+/// An object of Kubernetes with one entry in its `data`.
+private func object(_ kind: String, _ value: String) -> Pair {
+    func field(_ number: UInt8, _ text: String) -> String {
+        String(decoding: [number << 3 | 2, UInt8(text.utf8.count)], as: UTF8.self) + text
+    }
+    let body = field(1, field(1, "db")) + field(2, field(1, "mode") + field(2, value))
+    return pair("k8s\0" + field(1, field(1, "v1") + field(2, kind)) + field(2, body))
+}
+
 @Suite struct StepTests {
     @Test(arguments: [true, false])
     func `a key with a lease is written only if that is asked for`(existed: Bool) {
@@ -40,6 +49,15 @@ private func pair(_ value: String, key: String = "k", revision: Int64 = 5, lease
         #expect(previews.new == nil)
         let secret = pair(#"{"kind":"Secret","apiVersion":"v1","data":"hunter2"}"#)
         #expect(Step(action: .create, pair: secret).previews.new == "(a Secret of 52 B)")
+    }
+
+    @Test func `a change of a Kubernetes object is shown as YAML, without the data of a Secret`() {
+        let step = Step(
+            action: .change, pair: object("ConfigMap", "safe"), present: object("ConfigMap", "fast"))
+        #expect(step.objectDifference?.suffix(3) == ["  data:", "-   mode: fast", "+   mode: safe"])
+        #expect(step.previews.new == "(ConfigMap db, 43 B)")
+        let secret = Step(action: .change, pair: object("Secret", "hunter2"), present: object("Secret", "x"))
+        #expect(secret.objectDifference?.last == "+   mode: (hidden, 7 B)")
     }
 
     @Test func `the sorter gives the last state of each key that is not deleted`() async throws {

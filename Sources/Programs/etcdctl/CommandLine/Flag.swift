@@ -96,7 +96,10 @@ struct FlagParser {
 
     private func advice(for error: FlagError) -> String {
         guard error.reason == .unknown, case .long(let name) = error.name else { return "" }
-        let near = nearNames(to: name, among: flags.filter { !$0.isHidden || isGlobal($0) }.map(\.name))
+        let names = flags.filter { !$0.isHidden || isGlobal($0) }.map(\.name)
+        // Any two short names are a few letters apart, so the beginning of a word is the better guess.
+        let begun = names.filter { "-\($0)".contains("-\(name)") }
+        let near = begun.isEmpty ? nearNames(to: name, among: names) : begun
         return near.isEmpty ? "" : "\n\nDid you mean this?\n" + near.map { "\t--\($0)\n" }.joined()
     }
 

@@ -17,7 +17,7 @@ private enum UndoFlags {
     static let keepNewer = Flag(
         "keep-newer", false, "leave alone what was written since, and bring back deleted keys only")
     static let includeLeased = Flag(
-        "include-leased", false, "also change and delete keys that have a lease now, such as locks")
+        "include-leased", false, "also create, change and delete keys with a living lease, such as locks")
     static let onlyRevisions = Flag(
         "only-revisions", [UInt8](), "take only keys whose last change has one of these revisions: 58-60+63")
     static let limit = Flag("limit", Int64(1000), "most keys to list for each action (0: all)")
@@ -30,7 +30,7 @@ extension Etcdctl {
         long: """
             Prints which keys have to be created, changed and deleted to be as they were at --to-revision or
             --to-time. It writes that plan with --yes, or after a question on a terminal. A key that somebody
-            changes meanwhile is reported, and not overwritten. Keys that have a lease now are left alone.
+            changes meanwhile is reported, and not overwritten. Keys with a living lease are left alone.
 
             The moment is read from the cluster's history, or from --archive or --backup if one is given.
             --to-time needs --archive or --audit-log.
@@ -53,7 +53,8 @@ extension Etcdctl {
         let plan = try await UndoPlan(keys, to: past, scope)
         try printer.print(plan, at: past.archived?.time, limit: Int(invocation[UndoFlags.limit]))
         if case let count = plan.count(of: .leased), count > 0 {
-            report("--include-leased would also change or delete \(counted(count, "key")) with a lease")
+            report(
+                "--include-leased would also create, change or delete \(counted(count, "key")) with a lease")
         }
         if plan.writeCount == 0 {
             report("there is nothing to write")

@@ -22,9 +22,7 @@ extension Printer {
             counts[step.action, default: 0] += 1
             if limit == 0 || counts[step.action, default: 0] <= limit {
                 line(text(of: step))
-                let previews = step.previews
-                if let old = previews.old { line("    - " + old) }
-                if let new = previews.new { line("    + " + new) }
+                for detail in details(of: step) { line("    " + detail) }
             } else {
                 unlisted += 1
             }
@@ -52,6 +50,12 @@ extension Printer {
                 + (outcome.deleted > 0 ? " (\(outcome.deleted) deleted)" : ""))
         if outcome.isUncertain { line("a further transaction got no answer, and may have been written") }
         if let wayBack { line("to undo this: \(wayBack)") }
+    }
+
+    private func details(of step: Step) -> [String] {
+        if let difference = step.objectDifference { return difference }
+        let (old, new) = step.previews
+        return [old.map { "- " + $0 }, new.map { "+ " + $0 }].compactMap(\.self)
     }
 
     private func text(of step: Step) -> String {

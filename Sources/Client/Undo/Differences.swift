@@ -4,7 +4,7 @@ private let contextCount = 2
 private let comparedLinesMax = 4000
 
 /// Returns the lines that were removed with `-`, those that were added with `+`, and some around them.
-func differences(from old: [String], to new: [String]) -> [String] {
+package func differences(from old: [String], to new: [String]) -> [String] {
     let all = marked(old, new)
     var (shown, next) = ([String](), 0)
     for place in all.indices {

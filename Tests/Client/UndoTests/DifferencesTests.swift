@@ -1,6 +1,6 @@
 import Testing
 
-@testable import etcdctl
+@testable import Undo
 
 @Suite struct DifferencesTests {
     @Test func `a changed line is shown with two lines on each side`() {
