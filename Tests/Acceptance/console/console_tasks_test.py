@@ -2,7 +2,9 @@
 
 import datetime
 import json
+import os
 import re
+import time
 import urllib.error
 
 import pytest
@@ -27,6 +29,7 @@ from framework.consoles import (
     visit,
 )
 from framework.servers import OURS, Server, eventually
+from framework.tools import PROGRAMS
 
 __all__ = ["browser", "guarded", "page", "store"]
 
@@ -98,8 +101,8 @@ def test_a_plan_that_deletes_needs_its_count_typed_and_leaves_a_lock(page, store
     page.get_by_label("Back to revision").fill("1,000,000")
     expect(region(page, "Plan")).to_contain_text("no revision 1000000")
     page.get_by_label("Back to revision").fill("1")
-    expect(region(page, "Plan")).to_contain_text('Delete1,200Leave: lease1Delete/slip/0000"v"')
-    expect(region(page, "Plan").get_by_role("listitem").last).to_contain_text("Leave: lease/slip/lock/")
+    expect(region(page, "Plan")).to_contain_text('Delete1,200Has a lease1Delete/slip/0000"v"')
+    expect(region(page, "Plan").get_by_role("listitem").last).to_contain_text("Has a lease/slip/lock/")
     for typed in ("", "1", "120"):
         page.keyboard.type(typed)
         page.keyboard.press("Enter")
@@ -113,6 +116,43 @@ def test_a_plan_that_deletes_needs_its_count_typed_and_leaves_a_lock(page, store
         "Deleted 1,200 keys that revision 1 did not have.")
     picture(page, "undo-deleted")
     assert store.pair("/slip/0000") is None and store.pair(f"/slip/lock/{lease:x}")
+
+
+def config_map(mode):
+    def field(number, text):
+        return chr(number << 3 | 2) + chr(len(text)) + text
+
+    body = field(1, field(1, "db") + field(3, "shop")) + field(2, field(1, "mode") + field(2, mode))
+    return "k8s\0" + field(1, field(1, "v1") + field(2, "ConfigMap")) + field(2, body)
+
+
+def test_a_plan_shows_ten_keys_at_once_and_objects_as_yaml(page, store):
+    page.set_viewport_size({"width": 1280, "height": 900})
+    for mode in ("safe", "fast"):
+        store.put("/ten/0", config_map(mode))
+        for number in range(1, 10):
+            store.put(f"/ten/{number}", mode)
+    revision = str(int(store.pair("/ten/0")["mod_revision"]) - 1)
+    visit(page, store, "prefix=/ten/")
+    click(page, "Undo")
+    page.get_by_label("Back to revision").fill(revision)
+    expect(region(page, "Plan").get_by_role("deletion").first).to_have_text("mode: fast")
+    expect(region(page, "Plan").get_by_text("/ten/9")).to_be_in_viewport(ratio=1)
+    picture(page, "undo-ten")
+    printed = run([PROGRAMS / "etcdctl", "--endpoints", store.url, "undo", "/ten/0", "--to-revision", revision]).stdout
+    assert "      data:\n    -   mode: fast\n    +   mode: safe\n" in printed
+
+
+def test_the_first_page_tells_of_the_archive_and_its_copy(page, store, tmp_path):
+    visit(page, store)
+    expect(region(page, "Archive")).to_contain_text("keeps no archive")
+    (tmp_path / "copied").write_text("1\n")
+    os.utime(tmp_path / "copied", (time.time() - 3 * 3600,) * 2)
+    with Server(OURS, "--enable-ui", f"--archive-dir={tmp_path}").start() as server:
+        server.etcdctl("put", "a", "b")
+        visit(page, Gateway(server))
+        expect(region(page, "Archive")).to_contain_text(re.compile("Up to revision 2.*Up to revision 1, 3 h agoLate"))
+        picture(page, "archive")
 
 
 def test_enter_alone_compacts_nothing(page, store):
@@ -226,7 +266,7 @@ def test_a_prefix_is_exported_and_imported_below_another(page, store, tmp_path):
             ("[1", "This is no file of Export"),
             (run(etcdctl(store.server, "get", "/to/", "--prefix", "-w", "json")).stdout, "The same1There is nothing"),
             (run(etcdctl(store.server, "get", "/from/lock", "-w", "json")).stdout, "keys outside this prefix"),
-            (download.value.path().read_text(), "Create130The same1Skip: lease1")):
+            (download.value.path().read_text(), "Create130The same1Lease ended1")):
         page.get_by_label("File").set_input_files({"name": "a.json", "mimeType": "text/json", "buffer": text.encode()})
         expect(region(page, "Plan")).to_contain_text(plan)
     store.put("/to/many/1", "theirs")

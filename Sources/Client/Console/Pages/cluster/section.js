@@ -5,6 +5,7 @@ import { session } from "../client/session.js";
 import { h, update } from "../widgets/dom.js";
 import { count, size } from "../widgets/format.js";
 import { card, muted, quotaMeter } from "../widgets/parts.js";
+import { archiveCard } from "./archive.js";
 import { clientsCard } from "./clients.js";
 import { Doctor, findingsCard } from "./doctor.js";
 import { maintenanceList } from "./maintenance.js";
@@ -14,7 +15,7 @@ import { latencyPlot, requestsPlot, Traffic } from "./traffic.js";
 /** @type {import("../main.js").Show} */
 export function showCluster(parent, signal) {
   const [tiles, members, requests, latency] = [h("dl", { class: "tiles" }), h("div"), h("div"), h("div")];
-  const maintenance = h("div");
+  const [maintenance, archive] = [h("div"), h("div", { class: "archive" })];
   const doctor = new Doctor(signal);
   const traffic = new Traffic(signal);
   const here = () => muted("this member");
@@ -23,6 +24,7 @@ export function showCluster(parent, signal) {
     tiles,
     h("div", { class: "pair" }, findingsCard(doctor), tasks),
     card("Members", undefined, members),
+    archive,
     h("div", { class: "pair" }, card("Requests", here(), requests), card("Latency", here(), latency)),
     clientsCard(signal),
   );
@@ -30,6 +32,7 @@ export function showCluster(parent, signal) {
     update(maintenance, maintenanceList());
     update(tiles, ...summary(doctor, traffic));
     update(members, membersTable(doctor));
+    update(archive, archiveCard(traffic));
     update(requests, requestsPlot(traffic));
     update(latency, latencyPlot(traffic));
   }

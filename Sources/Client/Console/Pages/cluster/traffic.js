@@ -32,6 +32,9 @@ export class Traffic extends EventTarget {
   keys = undefined;
   /** Older releases of etcd only count their calls. */
   hasDurations = true;
+  /** The Unix time of the last scrape, by the clock of the server if it tells that. */
+  serverSeconds = 0;
+  #page = "";
   /** @type {Totals | undefined} */
   #last = undefined;
 
@@ -46,11 +49,18 @@ export class Traffic extends EventTarget {
     return samples.map((sample) => sample[name]);
   }
 
+  /** @param {string} name Of a metric with one series. */
+  gauge(name) {
+    const text = this.#page.match(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)$`, "m"))?.[1];
+    return text === undefined ? undefined : Number(text);
+  }
+
   async #scrape() {
-    const page = await (await send("../metrics", undefined)).text().catch(silence);
-    /** @param {string} name */
-    const gauge = (name) => Number(page.match(new RegExp(`^${name} (\\S+)$`, "m"))?.[1] ?? 0);
-    this.keys = gauge("etcd_debugging_mvcc_keys_total");
+    const response = await send("../metrics", undefined);
+    const page = await response.text().catch(silence);
+    this.#page = page;
+    this.serverSeconds = (Date.parse(response.headers.get("date") ?? "") || Date.now()) / 1000;
+    this.keys = this.gauge("etcd_debugging_mvcc_keys_total") ?? 0;
     const timed = totals(page);
     const now = timed.calls ? timed : { ...timed, ...counts(page) };
     this.hasDurations = now.calls === timed.calls;

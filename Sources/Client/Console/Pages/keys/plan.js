@@ -15,6 +15,7 @@ import { badge, countInput, facts, field, muted } from "../widgets/parts.js";
  * @property {import("../client/bytes.js").Bytes} key
  * @property {string} [oldPreview] The value that it removes, in one line.
  * @property {string} [newPreview] The value that it writes.
+ * @property {string} [difference] Lines of YAML that begin with `-`, `+` or a space, in place of both values.
  */
 /**
  * @typedef {object} Plan
@@ -29,9 +30,9 @@ const actions = /** @type {const} */ ({
   change: ["Change", "accent"],
   delete: ["Delete", "problem"],
   keep: ["Leave alone", "plain"],
-  leased: ["Leave: lease", "warning"],
+  leased: ["Has a lease", "warning"],
   same: ["The same", "plain"],
-  leaseGone: ["Skip: lease", "warning"],
+  leaseGone: ["Lease ended", "warning"],
 });
 const stepsMax = 200;
 const typingMs = 300;
@@ -118,10 +119,9 @@ function planParts(plan) {
   const listed = [...order].flatMap((each) =>
     steps.filter(({ action }) => action === each).slice(0, stepsMax),
   );
-  const items = listed.map(({ action, key, oldPreview, newPreview }) => {
-    const [label, tone] = actions[action];
-    const values = [oldPreview && h("del", {}, oldPreview), newPreview && h("ins", {}, newPreview)];
-    return h("li", {}, badge(label, tone), h("div", {}, code(key), ...values));
+  const items = listed.map((step) => {
+    const [label, tone] = actions[step.action];
+    return h("li", {}, badge(label, tone), h("div", {}, code(step.key), ...details(step)));
   });
   return [
     figures.length > 0 && facts(Object.fromEntries(figures)),
@@ -131,7 +131,17 @@ function planParts(plan) {
     present.some((action) => action !== "same" && (counts[action] ?? 0) > stepsMax) &&
       muted(`These are the first ${stepsMax} keys of each kind.`),
     Boolean(counts.leased) &&
-      muted("A key with a living lease is left alone: it may be a lock that is held."),
+      muted("A key with a living lease is left alone: it may be a lock, held or released."),
     Boolean(counts.leaseGone) && muted("A key is skipped if it would come back without its lease."),
   ];
+}
+
+/** @param {Step} step */
+function details({ oldPreview, newPreview, difference }) {
+  if (!difference) return [oldPreview && h("del", {}, oldPreview), newPreview && h("ins", {}, newPreview)];
+  const lines = difference.split("\n").map((line) => {
+    if (line.startsWith("-")) return h("del", {}, line.slice(2));
+    return h(line.startsWith("+") ? "ins" : "samp", {}, line.slice(2));
+  });
+  return [h("div", { class: "lines" }, ...lines)];
 }

@@ -39,7 +39,7 @@ export function askToUndo(prefix, result, suggested, only) {
     field("Back to revision", revision),
     about.hasTimes && field("Or to this time", time),
     option("Leave alone what was written since", keepsNewer),
-    option("Also change and delete keys with a lease", includesLeased),
+    option("Include keys with a lease", includesLeased),
   ];
   const inputs = only ? [muted("This takes back the writes of the last undo, and no others.")] : choices;
   return askWithPlan("Undo", prefix, inputs, async () => {
