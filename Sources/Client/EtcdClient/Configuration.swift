@@ -38,6 +38,8 @@ public struct Configuration: Sendable {
     /// A token from elsewhere, such as a JSON web token; `credentials` are not used beside it.
     public var token: String?
     public var tls: TLS?
+    /// Only `etcdctl` sets it.
+    package var proxy: HTTPProxy?
     /// How long a call may take, with everything that is tried again meanwhile; nil: for ever. Watches,
     /// leases and snapshots have no such bound.
     public var timeout: Duration? = .seconds(5)

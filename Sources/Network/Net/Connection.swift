@@ -102,6 +102,18 @@ package final class Connection: ReadinessHandler {
         try begin(carrier)
     }
 
+    /// Takes the machine off without telling it, and lets `attachNext` attach another or a carrier. That
+    /// first receives `unread`: the bytes that came behind the end of the first protocol.
+    package func replaceMachine(unread: [UInt8], _ attachNext: () -> Void) {
+        invariant(!isInCallback, "A machine was replaced during one of its calls.")
+        if let registration, let number = descriptor?.number { loop.deregister(registration, number) }
+        (registration, machine) = (nil, nil)
+        attachNext()
+        if unread.isEmpty { return }
+        // The buffer does not leave the closure.
+        unsafe unread.withUnsafeBytes { bytes in callMachine { unsafe $0.received(bytes) } }
+    }
+
     private func begin(_ machine: any ByteMachine) throws(NetError) {
         invariant(
             self.machine == nil, "A second machine was attached to a connection, but its input goes to one.")

@@ -26,6 +26,20 @@ package struct SocketAddress: Sendable {
         address.family == 4 ? address.bytes.0 == 127 : description == "[::1]:\(address.port)"
     }
 
+    /// Whether the first `bits` of this address are those of `network`. Nil compares all of them.
+    package func isIn(_ network: SocketAddress, bits: Int? = nil) -> Bool {
+        let width = address.family == 4 ? 32 : 128
+        guard address.family == network.address.family, (0...width).contains(bits ?? width) else {
+            return false
+        }
+        return (number ^ network.number).leadingZeroBitCount >= bits ?? width
+    }
+
+    private var number: UInt128 {
+        // The buffer does not leave the closure.
+        unsafe withUnsafeBytes(of: address.bytes) { unsafe $0.reduce(0) { $0 << 8 | UInt128($1) } }
+    }
+
     /// A socket file, whichever.
     static var unix: SocketAddress {
         var address = platform_address()

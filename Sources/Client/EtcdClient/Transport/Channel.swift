@@ -6,7 +6,7 @@ import TLS
 
 /// One connection to one of several endpoints, kept alive: what it loses it dials again.
 ///
-///     idle ──begin──▶ dialling ──▶ greeting (TLS) ──▶ connected ──lost──▶ idle
+///     idle ──begin──▶ dialling ──▶ greeting ──▶ connected ──lost──▶ idle
 ///      ▲                 └───────────┴─refused: next endpoint, after a pause─┘
 ///
 /// A call that finds no connection waits for the dial that is running; when that fails, it ends with code 14
@@ -19,7 +19,7 @@ package final class Channel {
         /// No dial before the pause is over.
         case resting
         case dialling(ConnectAttempt)
-        /// Connected, and not yet secure.
+        /// Connected, and waiting for the tunnel of a proxy or for TLS.
         case greeting(Connection)
         case connected(GRPCClientConnection)
         case closed
@@ -49,6 +49,7 @@ package final class Channel {
     }
     /// Streams end when their server has lost its leader (`hasleader`), so that another can be asked.
     package var requiresLeader = false
+    var proxy: HTTPProxy?
 
     private static let pause: Duration = .milliseconds(100)
 
@@ -145,19 +146,35 @@ package final class Channel {
     private func dial() {
         dialCount += 1
         dialDeadline = loop.now + dialTimeout
+        let proxy = proxy?.leading(to: endpoint)
+        let first = proxy?.address ?? endpoint
         state = .dialling(
-            connector.connect(host: endpoint.host, port: endpoint.port, timeout: dialTimeout) {
-                [self] result in
-                dialled(result)
+            connector.connect(host: first.host, port: first.port, timeout: dialTimeout) { [self] result in
+                dialled(result, proxy)
             })
     }
 
-    private func dialled(_ result: Result<Connection, NetError>) {
+    private func dialled(_ result: Result<Connection, NetError>, _ proxy: HTTPProxy?) {
         switch result {
         case .success(let socket):
-            if let context = context(endpoint) { greet(socket, context) } else { connected(socket) }
-        case .failure(let error): refused("Error while dialing: \(dialText(error))")
+            if let proxy { tunnel(socket, proxy) } else { reached(socket) }
+        case .failure(let error):
+            refused("Error while dialing: " + (proxy?.failure("is not reached: \(error)") ?? dialText(error)))
         }
+    }
+
+    private func tunnel(_ socket: Connection, _ proxy: HTTPProxy) {
+        func ended(_ failure: String?) {
+            guard case .greeting(let mine) = state, mine === socket else { return }
+            cancelDialEnd()
+            if let failure { refused("Error while dialing: \(failure)") } else { reached(socket) }
+        }
+        beginHandshake(socket) { ended(proxy.failure("does not answer")) }
+        ProxyTunnel(socket, proxy, to: endpoint, done: ended)
+    }
+
+    private func reached(_ socket: Connection) {
+        if let context = context(endpoint) { greet(socket, context) } else { connected(socket) }
     }
 
     /// As Go says it, with the address.
@@ -180,12 +197,16 @@ package final class Channel {
         }
     }
 
-    private func greet(_ socket: Connection, _ context: TLSContext) {
+    private func beginHandshake(_ socket: Connection, timedOut: @escaping () -> Void) {
         state = .greeting(socket)
-        dialEnd = loop.schedule(after: max(dialDeadline - loop.now, .zero)) { [self] in
-            greeted(socket, "context deadline exceeded")
+        dialEnd = loop.schedule(after: max(dialDeadline - loop.now, .zero)) {
+            timedOut()
             socket.close()
         }
+    }
+
+    private func greet(_ socket: Connection, _ context: TLSContext) {
+        beginHandshake(socket) { [self] in greeted(socket, "context deadline exceeded") }
         TLSSession(socket, context, host: serverName ?? endpoint.serverName) { [self] error in
             greeted(socket, error?.description)
         }

@@ -69,7 +69,7 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
         self.port = port
     }
 
-    private var isFile: Bool { host.contains("/") }
+    var isFile: Bool { host.contains("/") }
 
     /// What a client sends as `:authority`.
     package var authority: String {

@@ -27,6 +27,7 @@ extension Transport {
         let context = try security(endpoint, protocols: ["http/1.1"])
         let result: Result<WebPage, EtcdError> = await withCheckedContinuation { continuation in
             let fetch = PageFetch(endpoint, path) { continuation.resume(returning: $0) }
+            fetch.proxy = configuration.proxy?.leading(to: endpoint)
             fetch.begin(connector, loop, context, configuration.tls?.serverName, configuration.attemptTimeout)
         }
         return try result.get()
@@ -41,6 +42,7 @@ package final class PageFetch: HTTPExchange {
     private var socket: Connection?
     private var connection: HTTPClientConnection?
     private var page = WebPage()
+    fileprivate var proxy: HTTPProxy?
 
     package init(
         _ endpoint: Endpoint, _ path: String, _ done: @escaping (Result<WebPage, EtcdError>) -> Void
@@ -56,10 +58,11 @@ package final class PageFetch: HTTPExchange {
         _ connector: Connector, _ loop: EventLoop, _ context: TLSContext?, _ serverName: String?,
         _ dialTimeout: Duration
     ) {
-        _ = connector.connect(host: endpoint.host, port: endpoint.port, timeout: dialTimeout) {
+        let first = proxy?.address ?? endpoint
+        _ = connector.connect(host: first.host, port: first.port, timeout: dialTimeout) {
             [self] result in
             switch result {
-            case .success(let socket): greet(socket, context, serverName)
+            case .success(let socket): tunnel(socket) { [self] in greet(socket, context, serverName) }
             case .failure(let error): end(.failure(EtcdError(.unavailable, "\(error)")))
             }
         }
@@ -68,8 +71,15 @@ package final class PageFetch: HTTPExchange {
         }
     }
 
-    private func greet(_ socket: Connection, _ context: TLSContext?, _ serverName: String?) {
+    private func tunnel(_ socket: Connection, then proceed: @escaping () -> Void) {
         self.socket = socket
+        guard let proxy else { return proceed() }
+        ProxyTunnel(socket, proxy, to: endpoint) { [self] failure in
+            if let failure { end(.failure(EtcdError(.unavailable, failure))) } else { proceed() }
+        }
+    }
+
+    private func greet(_ socket: Connection, _ context: TLSContext?, _ serverName: String?) {
         guard let context else { return ask(socket) }
         TLSSession(socket, context, host: serverName ?? endpoint.serverName) { [self] error in
             if let error { end(.failure(EtcdError(.unavailable, error.description))) } else { ask(socket) }

@@ -73,6 +73,7 @@ actor Transport {
             endpoints, connector: connector, loop: loop,
             configuration: GRPCClientConfiguration(limits: limits), security: try security(),
             serverName: configuration.tls?.serverName, dialTimeout: configuration.attemptTimeout)
+        made.proxy = configuration.proxy
         made.token = configuration.token
         made.requiresLeader = true
         opened = made

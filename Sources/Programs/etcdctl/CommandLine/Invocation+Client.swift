@@ -71,6 +71,7 @@ extension Invocation {
         // Endpoints are printed, and the password in a URL has no use.
         let given = self[GlobalFlags.endpoints].texts.map(Secrets.hidden(inURLsOf:))
         var configuration = Configuration(endpoints: domain.isEmpty ? given : try await discovered(domain))
+        configuration.proxy = HTTPProxy { environmentValue($0).map { String(decoding: $0, as: UTF8.self) } }
         configuration.timeout = self[GlobalFlags.commandTimeout]
         configuration.dialTimeout = self[GlobalFlags.dialTimeout]
         configuration.keepaliveTime = self[GlobalFlags.keepaliveTime]
