@@ -156,17 +156,17 @@ int platform_listen_tcp(const char *host, uint16_t port, int reuse_port, int bac
             break;
         }
     int descriptor = -1;
-    if (is_wildcard(chosen)) {  // as Go: one socket for both families where the kernel has IPv6
+    if (is_wildcard(chosen)) {  // as Go: one socket for both families where the kernel has IPv6, else IPv4
         struct sockaddr_in6 any = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
         descriptor =
             listen_at(AF_INET6, (struct sockaddr *)&any, sizeof any, reuse_port, 1, backlog, failure);
-        if (descriptor >= 0 || descriptor == -EADDRINUSE || descriptor == -EACCES) {
-            freeaddrinfo(found);
-            return descriptor;
-        }
+        struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
+        if (descriptor < 0 && descriptor != -EADDRINUSE && descriptor != -EACCES)
+            descriptor = listen_at(AF_INET, (void *)&v4, sizeof v4, reuse_port, 0, backlog, failure);
+    } else {
+        descriptor = listen_at(
+            chosen->ai_family, chosen->ai_addr, chosen->ai_addrlen, reuse_port, 0, backlog, failure);
     }
-    descriptor = listen_at(
-        chosen->ai_family, chosen->ai_addr, chosen->ai_addrlen, reuse_port, 0, backlog, failure);
     freeaddrinfo(found);
     return descriptor;
 }

@@ -1,5 +1,6 @@
 import EtcdClient
 import Glibc
+import Net
 import Terminal
 
 /// Ends the program as a command did.
@@ -20,5 +21,10 @@ private func run(_ line: [[UInt8]]) async {
 // The main thread takes the signals; the tasks of the command run on others. (A main thread that ends, as it
 // does behind a top-level `await`, costs a static program 6 ms: its stack is unwound.)
 Interruption.begin()
-Task.detached { await run(Etcdctl.arguments()) }
+do throws(NetError) {
+    // Where no thread can be started, the runtime of tasks would try for ever and say nothing.
+    try Thread(name: "start") { Task.detached { await run(Etcdctl.arguments()) } }.detach()
+} catch {
+    end(Exit(.error, "cannot start a thread: \(error). Check the limit of processes and the seccomp profile"))
+}
 Interruption.watch()

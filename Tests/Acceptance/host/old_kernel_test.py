@@ -1,19 +1,23 @@
-"""The programs with the system calls of Linux 3.10, the kernel of CentOS 7."""
+"""The programs with the system calls of Linux 3.10, the kernel of CentOS 7, and in sandboxes that lack others."""
 
 import pathlib
 import subprocess
 import sys
 
+import pytest
+
 from framework.backups import MEGABYTES, begin, complete, listed
+from framework.clusters import in_own_network
 from framework.rpc import Client, message
 from framework.servers import OURS, REAL, TEST_PROGRAMS, Server, eventually
 from framework.tools import PROGRAMS
 
-OLD_KERNEL = [sys.executable, TEST_PROGRAMS / "linux_3_10.py"]
+OLD_HOST = [sys.executable, TEST_PROGRAMS / "old_host.py"]
+OLD_KERNEL = [*OLD_HOST, "linux-3.10"]
 
 
-def run(*command):
-    return subprocess.run([*OLD_KERNEL, *command], capture_output=True, text=True, timeout=120, check=False)
+def run(*command, host="linux-3.10"):
+    return subprocess.run([*OLD_HOST, host, *command], capture_output=True, text=True, timeout=120, check=False)
 
 
 def test_the_filter_takes_away_later_calls_and_flags(tmp_path):
@@ -39,3 +43,26 @@ def test_a_member_takes_over_sends_a_slow_backup_and_returns_after_a_kill(tmp_pa
         assert run(PROGRAMS / "etcdctl", "--endpoints", server.endpoint, "get", "old").stdout == "old\nkept\n"
     done = run(PROGRAMS / "etcdutl", "snapshot", "restore", tmp_path / "backup.db", "--data-dir", tmp_path / "restored")
     assert done.returncode == 0, done.stderr
+
+
+@in_own_network
+def test_without_ipv6_its_wildcard_address_stands_for_that_of_ipv4():
+    for binary in (REAL, OURS):
+        with Server(binary) as server:
+            server.flags.append(f"--listen-client-urls=http://[::]:{server.client_port}")
+            assert server.start(prefix=[*OLD_HOST, "bare"]).etcdctl("put", "a", "b")[0] == 0
+
+
+@pytest.mark.parametrize("host", ["old-docker", "bare"])
+def test_a_backup_is_saved_and_restored_in_a_sandbox(host, tmp_path):
+    with Server(OURS).start(prefix=[*OLD_HOST, host]) as server:
+        etcdctl = [PROGRAMS / "etcdctl", f"--endpoints=localhost:{server.client_port}"]
+        for command in (
+                [*etcdctl, "lock", "a", "true"], [*etcdctl, "defrag"], [*etcdctl, "snapshot", "save", tmp_path / "db"],
+                [PROGRAMS / "etcdutl", "snapshot", "restore", tmp_path / "db", "--data-dir", tmp_path / "restored"]):
+            assert (done := run(*command, host=host)).returncode == 0, done.stderr
+
+
+def test_etcdctl_says_so_if_it_gets_no_thread():
+    done = run(PROGRAMS / "etcdctl", "version", host="no-threads")
+    assert done.returncode == 1 and "cannot start a thread" in done.stderr

@@ -1,17 +1,19 @@
-"""linux_3_10.py PROGRAM ARGUMENT…: runs a program for amd64 without what Linux got after 3.10.
+"""old_host.py HOST PROGRAM ARGUMENT…: runs a program for amd64 without the system calls that one of HOSTS lacks.
 
-A seccomp filter gives the errors that such a kernel gives. Source: seccomp(2).
+A seccomp filter gives the errors that such a host gives. Source: seccomp(2).
 """
 
 import ctypes
 import errno
 import os
+import socket
 import struct
 import sys
 
 LOAD, IF_EQUAL, IF_ABOVE, IF_ANY_BIT, RETURN = 0x20, 0x15, 0x25, 0x45, 0x06
 ALLOW, FAIL = 0x7FFF0000, 0x00050000
 OPEN, MADVISE, FCNTL, OPENAT, FINIT_MODULE = 2, 28, 72, 257, 313
+SOCKET, CLONE, SYNC_FILE_RANGE, FALLOCATE, PWRITEV2 = 41, 56, 277, 285, 328
 PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER = 22, 38, 2
 
 
@@ -26,19 +28,33 @@ def refuse(call: int, argument: int, test: int, value: int, error: int) -> bytes
         instruction(test, value, 1), instruction(RETURN, FAIL | error)])
 
 
+def refuse_calls(test: int, number: int, error: int) -> bytes:
+    return instruction(LOAD, 0) + instruction(test, number, 1) + instruction(RETURN, FAIL | error)
+
+
 TMPFILE = os.O_TMPFILE & ~os.O_DIRECTORY
-FILTER = b"".join([
-    instruction(LOAD, 0), instruction(IF_ABOVE, FINIT_MODULE, 1), instruction(RETURN, FAIL | errno.ENOSYS),
+LINUX_3_10 = [
+    refuse_calls(IF_ABOVE, FINIT_MODULE, errno.ENOSYS),
     refuse(OPEN, 1, IF_ANY_BIT, TMPFILE, errno.EISDIR), refuse(OPENAT, 2, IF_ANY_BIT, TMPFILE, errno.EISDIR),
     # F_OFD_GETLK, F_OFD_SETLK, F_OFD_SETLKW, F_ADD_SEALS.
     *(refuse(FCNTL, 1, IF_EQUAL, command, errno.EINVAL) for command in (36, 37, 38, 1033)),
     # MADV_FREE, and MADV_WIPEONFORK up to MADV_COLLAPSE.
-    *(refuse(MADVISE, 2, IF_EQUAL, advice, errno.EINVAL) for advice in (8, *range(18, 26))),
-    instruction(RETURN, ALLOW)])
+    *(refuse(MADVISE, 2, IF_EQUAL, advice, errno.EINVAL) for advice in (8, *range(18, 26)))]
+# Before 20.10.10 its profile answers all calls that it does not know with this error.
+OLD_DOCKER = refuse_calls(IF_ABOVE, PWRITEV2, errno.EPERM)
+HOSTS = {
+    "linux-3.10": LINUX_3_10,
+    "old-docker": [OLD_DOCKER],
+    "no-threads": [OLD_DOCKER, refuse_calls(IF_EQUAL, CLONE, errno.EAGAIN)],
+    "bare": [
+        *(refuse(SOCKET, 0, IF_EQUAL, family, errno.EAFNOSUPPORT) for family in (socket.AF_INET6, socket.AF_NETLINK)),
+        refuse_calls(IF_EQUAL, FALLOCATE, errno.EOPNOTSUPP), refuse_calls(IF_EQUAL, SYNC_FILE_RANGE, errno.ENOSYS)],
+}
+FILTER = b"".join(HOSTS[sys.argv[1]]) + instruction(RETURN, ALLOW)
 
 instructions = ctypes.create_string_buffer(FILTER)
 program = struct.pack("HP", len(FILTER) // 8, ctypes.addressof(instructions))
 prctl = ctypes.CDLL(None).prctl
 if prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) or prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, program):
     sys.exit("the filter was refused")
-os.execv(sys.argv[1], sys.argv[1:])
+os.execv(sys.argv[2], sys.argv[2:])
