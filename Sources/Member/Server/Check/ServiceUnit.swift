@@ -2,7 +2,7 @@ import DaemonConfiguration
 import Glibc
 import Journal
 
-/// The `etcd.service` that comes with this server, with its drop-ins: the settings that it gives the member,
+/// The `etcd.service` that runs this server, with its drop-ins: the settings that it gives the member,
 /// its user, and where it lets the member write. Source: systemd.exec(5).
 struct ServiceUnit {
     private typealias Assignment = (name: String, value: String)
@@ -20,9 +20,9 @@ struct ServiceUnit {
         let names = Self.folders.flatMap { (try? SystemDisk().list($0 + "etcd.service.d")) ?? [] }
         let dropIns = Set(names).filter { $0.hasSuffix(".conf") }.sorted().map { "etcd.service.d/" + $0 }
         assignments = (["etcd.service"] + dropIns).flatMap(first)
-        guard list("Documentation").contains(where: { $0.split(separator: "/").contains("swift-etcd") }),
-            environment["ETCD_DATA_DIR"] != nil
-        else { return nil }
+        let isShipped = list("Documentation").contains { $0.split(separator: "/").contains("swift-etcd") }
+        let runsThisBinary = command.first.map(resolved) == resolved("/proc/self/exe")
+        guard runsThisBinary || isShipped && environment["ETCD_DATA_DIR"] != nil else { return nil }
     }
 
     var environment: [String: String] {
@@ -33,11 +33,40 @@ struct ServiceUnit {
         return Dictionary(pairs.map { ($0.0, $0.1) }) { _, later in later }
     }
 
-    var flags: [String] { Self.words(environment["DAEMON_ARGS"] ?? "") }
+    /// The server's binary and its arguments in `ExecStart`, also if that hands them to a shell with `-c`.
+    private var command: [String] {
+        var words = list("ExecStart")
+        if words.count == 3, words[1] == "-c" {
+            words = Self.words(expanded(words[2]))
+        } else {
+            // systemd splits the value of `$NAME` into words, and not that of `${NAME}`.
+            words = words.flatMap {
+                $0.hasPrefix("$") && !$0.hasPrefix("${") ? Self.words(expanded($0)) : [expanded($0)]
+            }
+        }
+        return Array(words.drop { !$0.hasSuffix("/etcd") || $0.contains("=") })
+    }
+
+    /// Replaces `$NAME` and `${NAME}` by their values.
+    private func expanded(_ text: String) -> String {
+        let (variables, parts) = (environment, text.split(separator: "$", omittingEmptySubsequences: false))
+        return parts.dropFirst().reduce(String(parts[0])) { done, part in
+            let name = part.trimmingPrefix("{").prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+            let rest = part.dropFirst(name.count + (part.hasPrefix("{") ? 2 : 0))
+            return done + (name.isEmpty ? "$\(part)" : "\(variables[String(name)] ?? "")\(rest)")
+        }
+    }
+
+    var flags: [String] { Array(command.dropFirst()) }
     var workingDirectory: String { paths("WorkingDirectory").last ?? "/" }
     var userName: String { list("User").last ?? "root" }
     var account: Account? {
         Account(userName, group: list("Group").last, moreGroups: list("SupplementaryGroups"))
+    }
+
+    /// What a path means to the service.
+    func absolute(_ path: String) -> String {
+        resolved(path.hasPrefix("/") ? path : workingDirectory + "/" + path)
     }
 
     /// The line of a drop-in without which the service cannot write to an absolute path without links.

@@ -25,7 +25,7 @@ extension StartCheck {
         guard let unit = ServiceUnit(),
             case .run(let service, _) = StartCommand.parse(
                 StartInputs(arguments: ["etcd"] + unit.flags, environment: unit.environment)),
-            resolved(service.member.dataDirectory) == resolved(directory.root)
+            unit.absolute(service.member.dataDirectory) == resolved(directory.root)
         else { return }
         if unit.account?.assume() == true {
             flags.add(
