@@ -34,6 +34,14 @@ getent passwd etcd >/dev/null ||
 if [ "$1" = 1 ] && [ -e /etc/etcd/etcd.conf ]; then
   cp --archive /etc/etcd/etcd.conf /etc/etcd/etcd.conf.kept
 fi
+# rpm overwrites files that were copied by hand, and no package could bring those back.
+kept=/opt/etcd-before-rpm
+for file in /usr/bin/etcd /usr/bin/etcdctl /usr/bin/etcdutl /usr/lib/systemd/system/etcd.service; do
+  if [ "$1" = 1 ] && [ -e "$file" ]; then
+    mkdir -p "$kept" && cp -p --backup=numbered "$file" "$kept" || exit 1
+    echo "$file is kept in $kept"
+  fi
+done
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then

@@ -95,6 +95,23 @@ def test_the_rpm_is_installed_upgraded_and_erased(tmp_path):
         assert not run.succeeds("systemctl is-active etcd") and not run.succeeds("ls /usr/bin/etcd")
 
 
+def test_the_rpm_keeps_a_copied_binary_and_unit_that_it_overwrites(tmp_path):
+    spec = (REPOSITORY / "conf/rpm/swift-etcd.spec").read_text()
+    (tmp_path / "pre").write_text(re.search(r"^%pre\n(.*?)^%", spec, re.MULTILINE | re.DOTALL)[1])
+    (tmp_path / "install").write_text("""mkdir layers; mount -t tmpfs tmpfs layers
+        for top in usr etc opt var; do
+          mkdir layers/$top layers/$top.work
+          mount -t overlay overlay -o lowerdir=/$top,upperdir=layers/$top,workdir=layers/$top.work /$top
+        done
+        echo binary | install /dev/stdin /usr/bin/etcd
+        echo unit | install -D /dev/stdin /usr/lib/systemd/system/etcd.service
+        sh pre 1
+        echo ours >/usr/bin/etcd
+        sh pre 2
+        cat /opt/etcd-before-rpm/etcd /opt/etcd-before-rpm/etcd.service""")
+    assert shell("unshare --mount sh -e install", cwd=tmp_path).endswith("in /opt/etcd-before-rpm\nbinary\nunit\n")
+
+
 def test_the_rpm_takes_the_place_of_the_distributions_etcd_and_gives_it_back(tmp_path):
     for name, text in (("etcd.conf", SETTINGS), ("etcd.service", UNIT), ("etcd.spec", THEIRS)):
         (tmp_path / name).write_text(text)
