@@ -83,6 +83,8 @@ spec:
     spec:
       # Otherwise the services become variables named ETCD_…, which are the server's settings.
       enableServiceLinks: false
+      # Left out, the account of an earlier chart would stay, by the deprecated field `serviceAccount`.
+      serviceAccountName: "default"
       automountServiceAccountToken: false
       # The controller stops pods whatever state the others are in, so a member waits until it can be spared.
       terminationGracePeriodSeconds: 86400

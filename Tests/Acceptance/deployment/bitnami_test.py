@@ -70,7 +70,7 @@ def move(service, _):
 
 
 def go_back(service, _):
-    service.node(examples("bitnami", "Go back")[0].replace("version=3.5", f"version={minor_version(REAL)}"))
+    service.node(examples("bitnami", "Go back")[0].replace("version=3.6", f"version={minor_version(REAL)}"))
     service.assert_runs("real")
 
 

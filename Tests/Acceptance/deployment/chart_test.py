@@ -38,6 +38,10 @@ def pod_of(objects):
     return objects["StatefulSet", "store-etcd"]["spec"]["template"]["spec"]
 
 
+def test_the_pod_always_names_its_account_so_that_none_survives_from_another_chart():
+    assert [pod_of(render(each))["serviceAccountName"] for each in ("", "serviceAccountName: a")] == ["default", "a"]
+
+
 @pytest.mark.parametrize("values", [
     "", MANUAL, "tls: {source: cert-manager}", "tls: {source: secrets, secrets: {peer: given, server: given}}",
     "{tls: {peers: false, requireClientCertificate: false}, restore: {to: 7, from: 'old:'}, spreading: required}",

@@ -25,13 +25,15 @@ spec:
     spec:
       # Otherwise the services become variables named ETCD_…, which are the server's settings.
       enableServiceLinks: false
+      # Left out, the account of an earlier chart would stay, by the deprecated field `serviceAccount`.
+      serviceAccountName: {{ .Values.serviceAccountName | default "default" | quote }}
       automountServiceAccountToken: false
       # The controller stops pods whatever state the others are in, so a member waits until it can be spared.
       terminationGracePeriodSeconds: {{ include "swift-etcd.gracePeriod" . }}
       securityContext:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- range list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName"
-        "serviceAccountName" "topologySpreadConstraints" }}
+        "topologySpreadConstraints" }}
       {{- if get $.Values . }}{{ pick $.Values . | toYaml | nindent 6 }}{{ end }}
       {{- end }}
       affinity:

@@ -3,6 +3,11 @@
 {{- $domain := "etcd-headless.default.svc.cluster.local" }}
 {{- $key := lookup "v1" "Secret" "default" "etcd-jwt-token" | dig "data" "jwt-token.pem" "" }}
 apiVersion: v1
+kind: ServiceAccount
+metadata: {name: etcd}
+automountServiceAccountToken: false
+---
+apiVersion: v1
 kind: Secret
 metadata: {name: etcd}
 data: {etcd-root-password: {{ b64enc "secret" }}}
@@ -44,6 +49,7 @@ spec:
   template:
     metadata: {labels: {{ $labels }}}
     spec:
+      serviceAccountName: etcd
       enableServiceLinks: false
       securityContext: {fsGroup: 1001, fsGroupChangePolicy: Always}
       initContainers: {{ .Values.initContainers | default list | toJson }}
