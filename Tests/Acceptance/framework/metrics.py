@@ -6,7 +6,7 @@ import time
 from framework.rpc import Client, message
 
 # Of etcd 3.4 and of nothing that lives here: its Go runtime, and what its v2 store was asked.
-FOREIGN = re.compile(r"^(go_|etcd_debugging_store_(reads|writes)_)")
+FOREIGN = re.compile(r"^(go_|etcd_debugging_store_(reads|writes)_failed_)")
 
 
 class Metrics:
