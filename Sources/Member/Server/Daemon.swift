@@ -120,7 +120,7 @@ package enum Daemon {
             sockets: sockets, security: security, proof: booter.recovery.proof, rootPassword: rootPassword)
         try member.startLoops(budget: budget)
         try member.directoryWatch.start(for: member)
-        try member.start(booted, budget: budget, healing: healing) {
+        try member.start(booted, budget: budget.forPeers, healing: healing) {
             member.ending.serves()
             member.progress.published()
             logger.info("ready to serve client requests")

@@ -3,6 +3,7 @@ import Net
 import Raft
 import Services
 import Store
+import Telemetry
 import Wire
 
 /// The state of the member as the health pages of one event loop need it.
@@ -13,6 +14,7 @@ final class LoopHealth: HealthSource {
     private let probe: HealthProbe
     private let healing: HealingProgress?
     private let calls: CallMetrics
+    private let wal: BlockingWork
     private let loop: EventLoop
     private let loopBells: [Doorbell]
     /// Whether the client ports are open.
@@ -20,16 +22,20 @@ final class LoopHealth: HealthSource {
 
     /// How long a scrape waits for a busy loop. It then shows the counters that this loop published last.
     private static let counterPatience: Duration = .milliseconds(250)
+    /// Unlike in etcd, a read does not wait for the WAL. So a disk that hangs for this long is reported by
+    /// itself.
+    private static let walCallTimeMax: Duration = .seconds(3)
 
     init(
         store: MemberStore, links: MemberLinks, probe: HealthProbe, healing: HealingProgress?,
-        calls: CallMetrics, loop: EventLoop
+        calls: CallMetrics, wal: BlockingWork, loop: EventLoop
     ) {
         membership = store.membership
         status = links.status
         alarms = store.alarms
         loopBells = links.switchboard.loopBells
         self.calls = calls
+        self.wal = wal
         self.loop = loop
         self.probe = probe
         self.healing = healing
@@ -67,6 +73,9 @@ final class LoopHealth: HealthSource {
         guard isServing else { return completion("member does not serve clients yet") }
         if status.hasLostDirectory { return completion("member has lost its data directory") }
         if status.hasDiverged { return completion("member holds other data than the cluster") }
+        if wal.duration(at: loop.now.nanoseconds) >= Self.walCallTimeMax {
+            return completion("the disk of the WAL hangs")
+        }
         probe.readLinearizable(completion)
     }
 

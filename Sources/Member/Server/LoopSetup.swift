@@ -58,9 +58,10 @@ struct LoopSetup: Sendable {
             let listeners = LoopListeners()
             let health = LoopHealth(
                 store: store, links: links, probe: services.probe, healing: healing, calls: telemetry.calls,
-                loop: loop)
+                wal: telemetry.metrics.disk.walCall, loop: loop)
             try listeners.serve(
-                server(loop, services, grpc: nil, web: endpoints(.metrics, health)), sockets.metrics,
+                server(loop, services, grpc: nil, web: endpoints(.metrics, health), budget.forProbes),
+                sockets.metrics,
                 Acceptors(loop, security.web?.identity, "client", telemetry.logger))
             let thread = LoopThread(
                 index: index, loop: loop, services: services, link: links.engine,
@@ -139,7 +140,8 @@ struct LoopSetup: Sendable {
     }
 
     private func server(
-        _ loop: EventLoop, _ services: LoopServices, grpc: LoopServices?, web: (any WebApplication)?
+        _ loop: EventLoop, _ services: LoopServices, grpc: LoopServices?, web: (any WebApplication)?,
+        _ budget: ConnectionBudget
     ) -> HTTPServer {
         let server = HTTPServer(loop: loop, configuration: http, grpc: grpc, web: web, budget: budget)
         server.offersHTTP2 = true
@@ -161,9 +163,9 @@ struct LoopSetup: Sendable {
             // --listen-client-http-urls takes plain HTTP away from the client port.
             let client = Acceptors(loop, security.client?.identity, "client", telemetry.logger)
             let web = Acceptors(loop, security.web?.identity, "client", telemetry.logger)
-            let main = server(loop, services, grpc: services, web: sockets.web.isEmpty ? pages : nil)
+            let main = server(loop, services, grpc: services, web: sockets.web.isEmpty ? pages : nil, budget)
             try listeners.serve(main, sockets.client, client)
-            try listeners.serve(server(loop, services, grpc: nil, web: pages), sockets.web, web)
+            try listeners.serve(server(loop, services, grpc: nil, web: pages, budget), sockets.web, web)
         } catch {
             telemetry.fatal(
                 "the member cannot accept connections of clients: \(error). Correct its certificates or "

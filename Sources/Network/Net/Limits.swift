@@ -45,4 +45,7 @@ package enum NetLimits {
     static let lookupsMax = 16
     /// The number of descriptors reserved for files; it is the same in etcd's server/embed.
     package static let reservedDescriptors = 150
+    /// So many of them are lent to probes and to peers while clients hold all the others.
+    static let probeDescriptors = 16
+    static let peerDescriptors = 64
 }

@@ -64,14 +64,27 @@ package final class ListeningSocket: Sendable {
 
 /// Limits the number of open connections of all event loops.
 package final class ConnectionBudget: Sendable {
-    /// The number of open connections of all event loops.
-    private let open = Atomic<Int>(0)
+    private final class Counter: Sendable { let open = Atomic<Int>(0) }
+
+    /// The number of open connections of all event loops, also of those under an `extended` budget.
+    private let counter: Counter
     private let limit: Int
 
     /// Allows at most `limit` connections at a time. Further ones wait in the kernel's backlog.
     package init(limit: Int) {
         invariant(limit > 0, "The limit of connections is \(limit), so no client could connect.")
-        self.limit = limit
+        (counter, self.limit) = (Counter(), limit)
+    }
+
+    private init(_ counter: Counter, limit: Int) { (self.counter, self.limit) = (counter, limit) }
+
+    /// The same budget for health probes and scrapes, which still get in when clients have used it up.
+    package var forProbes: ConnectionBudget { extended(by: NetLimits.probeDescriptors) }
+    /// The same budget for connections with members, which neither clients nor probes can crowd out.
+    package var forPeers: ConnectionBudget { forProbes.extended(by: NetLimits.peerDescriptors) }
+
+    private func extended(by count: Int) -> ConnectionBudget {
+        ConnectionBudget(counter, limit: limit + count)
     }
 
     /// A limit made of the number of descriptors that the process may open, without those reserved for files.
@@ -82,16 +95,16 @@ package final class ConnectionBudget: Sendable {
     }
 
     /// The number of open connections.
-    package var count: Int { open.load(ordering: .relaxed) }
+    package var count: Int { counter.open.load(ordering: .relaxed) }
 
     func take() -> Bool {
-        if open.add(1, ordering: .relaxed).newValue <= limit { return true }
+        if counter.open.add(1, ordering: .relaxed).newValue <= limit { return true }
         giveBack()
         return false
     }
 
     func giveBack() {
-        let left = open.subtract(1, ordering: .relaxed).newValue
+        let left = counter.open.subtract(1, ordering: .relaxed).newValue
         invariant(
             left >= 0,
             "More connections were given back than were taken, so the limit of connections is wrong.")

@@ -24,7 +24,7 @@ final class Proxy {
     ) throws {
         self.loop = loop
         self.logger = logger
-        let members = try Members(sockets.endpoints, options, loop: loop, budget: budget, logger)
+        let members = try Members(sockets.endpoints, options, loop: loop, budget: budget.forPeers, logger)
         directory = options.advertisedAddress.isEmpty ? nil : ProxyDirectory(members, options, logger)
         identity = try options.clientSecurity(host: sockets.host)
         let metrics = ProxyMetrics()

@@ -13,6 +13,7 @@ final class MeasuringDisk: Disk {
     private let disk: any Disk
     private let writes: Histogram?
     private let syncs: Histogram
+    private let call: BlockingWork?
     /// The nanoseconds of writes to the log since its last sync.
     private let unsynced = Atomic<Int64>(0)
     private let unsyncedBytes = Atomic(0)
@@ -33,6 +34,7 @@ final class MeasuringDisk: Disk {
         self.logger = logger
         self.disk = disk
         self.now = now
+        call = metrics.walCall
         writes = metrics.walWriteDuration
         syncs = metrics.walFsyncDuration
         suffix = Array(".wal".utf8)
@@ -43,6 +45,7 @@ final class MeasuringDisk: Disk {
         self.disk = disk
         logger = nil
         now = MonotonicTime.now
+        call = nil
         writes = nil
         syncs = areReceived ? metrics.databaseFsyncDuration : metrics.fsyncDuration
         suffix = []
@@ -56,9 +59,11 @@ final class MeasuringDisk: Disk {
     }
 
     func write(_ file: OpenFile, at offset: UInt64, _ bytes: borrowing RawSpan) throws(DiskError) {
+        guard let writes, isMeasured(file) else { return try disk.write(file, at: offset, bytes) }
         let began = now()
+        call?.begin(at: began.nanoseconds)
+        defer { call?.end() }
         try disk.write(file, at: offset, bytes)
-        guard let writes, isMeasured(file) else { return }
         let nanoseconds = now().nanoseconds - began.nanoseconds
         writes.observe(nanoseconds: UInt64(nanoseconds))
         unsynced.add(nanoseconds, ordering: .relaxed)
@@ -68,9 +73,11 @@ final class MeasuringDisk: Disk {
     }
 
     func sync(_ file: OpenFile) throws(DiskError) {
+        guard isMeasured(file) else { return try disk.sync(file) }
         let began = now()
+        call?.begin(at: began.nanoseconds)
+        defer { call?.end() }
         try disk.sync(file)
-        guard isMeasured(file) else { return }
         let nanoseconds = now().nanoseconds - began.nanoseconds + unsynced.exchange(0, ordering: .relaxed)
         syncs.observe(nanoseconds: UInt64(nanoseconds))
         if writes != nil {
