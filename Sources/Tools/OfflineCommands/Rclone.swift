@@ -51,8 +51,8 @@ struct Rclone: RemoteStore {
         try run(["cat", "--head=\(size)", Self.namedFiles], [name(folder)], names).output
     }
 
-    func content(of file: String, in folder: String) throws(Failure) -> [UInt8] {
-        let (status, output) = try run(["cat", Self.namedFiles], [name(folder)], [file])
+    func contents(of names: [String], in folder: String) throws(Failure) -> [UInt8] {
+        let (status, output) = try run(["cat", Self.namedFiles], [name(folder)], names)
         try Self.check(status)
         return output
     }

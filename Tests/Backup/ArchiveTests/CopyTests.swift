@@ -14,7 +14,11 @@ private struct FolderStore: RemoteStore {
         names.flatMap { content(of: $0, in: folder).prefix(size) }
     }
 
-    func content(of name: String, in folder: String) -> [UInt8] {
+    func contents(of names: [String], in folder: String) -> [UInt8] {
+        heads(in: folder, of: names, size: .max)
+    }
+
+    private func content(of name: String, in folder: String) -> [UInt8] {
         let path = "\(root)/\(folder)/\(name)"
         return path == failing ? [] : readFile(path)
     }

@@ -10,6 +10,8 @@ final class RemoteDisk: Disk {
     static let root = "copy"
     /// Downloaded files are forgotten when they exceed this size together.
     private static let keptBytesMax = 32 << 20
+    /// Files up to this size are downloaded together with a neighbour.
+    private static let smallFileSize = 256 << 10
 
     private let store: any RemoteStore
     private let files: [String: (folder: ListedFolder, header: FileHeader)]
@@ -95,17 +97,33 @@ final class RemoteDisk: Disk {
         -> [UInt8]
     {
         if let kept = contents.withLock({ $0[path] }) { return kept }
-        guard let bytes = try? store.content(of: header.name.text, in: folder.path),
-            bytes.count == header.size
-        else {
+        let arrived = download(around: header, in: folder)
+        guard let bytes = arrived[path] else {
             failure.withLock { $0 = UnreadFile(header.name, in: folder) }
             throw DiskError(.read, path: path, errno: EIO)
         }
         contents.withLock { contents in
             if contents.values.reduce(bytes.count, { $0 + $1.count }) > Self.keptBytesMax { contents = [:] }
-            contents[path] = bytes
+            contents.merge(arrived) { kept, _ in kept }
         }
         return bytes
+    }
+
+    /// Returns the files that have arrived, by their paths. The entries by which two histories are compared
+    /// may each have a file, and each call of the store starts a process.
+    private func download(around header: FileHeader, in folder: ListedFolder) -> [String: [UInt8]] {
+        let reach = Limits.comparedEntries
+        let near = header.from.index.lowered(by: reach)...LogIndex(header.to.index.rawValue + reach)
+        let wanted = files.values.filter { $0.folder.path == folder.path }.map(\.header).filter {
+            $0 == header || (near.contains($0.to.index) && $0.size <= Self.smallFileSize)
+        }
+        var rest = ArraySlice((try? store.contents(of: wanted.map(\.name.text), in: folder.path)) ?? [])
+        var arrived: [String: [UInt8]] = [:]
+        while let next = wanted.first(where: { rest.starts(with: $0.bytes) }), rest.count >= next.size {
+            arrived[Self.root + "/" + folder.path(of: next.name.text)] = Array(rest.prefix(Int(next.size)))
+            rest.removeFirst(Int(next.size))
+        }
+        return arrived
     }
 }
 

@@ -2,7 +2,8 @@
 package protocol RemoteStore: Sendable {
     /// Returns the first `size` bytes of those files that can be read, joined in any order.
     func heads(in folder: String, of names: [String], size: Int) throws -> [UInt8]
-    func content(of name: String, in folder: String) throws -> [UInt8]
+    /// Returns the whole files, joined in any order.
+    func contents(of names: [String], in folder: String) throws -> [UInt8]
 }
 
 /// A file that the store lists and has not delivered. That says nothing about the history in it.
