@@ -40,7 +40,7 @@ extension ClusterExamination {
             let remove = etcdctl("member remove \(String(id, radix: 16))")
             return .problem(
                 name(of: id), "has other data than the rest of the cluster (alarm CORRUPT)",
-                next: "\(remove) && \(etcdctl("alarm disarm"))  # then delete its data, and add it anew")
+                next: "\(remove) && \(etcdctl("alarm disarm"))  # then move its data aside, and add it anew")
         }
     }
 

@@ -10,9 +10,11 @@ extension ClusterExamination {
 
     /// Without a majority every member has something to complain of. That is one finding, with its cause.
     func availability() -> [Finding] {
-        let absent = members.compactMap { $0.absence(etcdctl) }
-        if let outage = stalemate() ?? lostMajority() { return [outage] + absent }
-        let missing = silent.map(\.silence) + absent + disconnected()
+        let absent = members.compactMap { each in each.absence(etcdctl).map { explained($0, about: each) } }
+        let silences = silent.map { explained($0.silence, about: $0) }
+        if let outage = stalemate() { return [outage] + silences + absent }
+        if let outage = lostMajority() { return [outage] + absent }
+        let missing = silences + absent + disconnected()
         if let outage = standstill() { return [outage] + missing }
         return margin(missing) + members.compactMap(ailment)
     }
@@ -30,12 +32,22 @@ extension ClusterExamination {
         }
         guard available < needed else { return nil }
         let count = "\(available) of \(voters.count) members answer"
-        let causes = silent.map { "; \($0.name): \($0.failure ?? "")" }.joined()
+        let empty = silent.filter { $0.isVoter && awaited(by: $0) != nil }
+        let causes = silent.map {
+            "; \($0.name): " + (awaited(by: $0) == nil ? $0.failure ?? "" : "runs without its data")
+        }.joined()
+        if voters.count - empty.count < needed {
+            return .problem(
+                nil, "has no majority that has its data: \(count)\(causes)",
+                next: Supervisor.local.status(of: names(empty)) + "; put their disks back" + lastResort)
+        }
         // A member that is slow may be frozen for good, so waiting is advised only if no start would help.
         let absent = voters.filter { $0.status == nil }
         let down = absent.filter { $0.isSilent ? $0.obstacle != .slow : !$0.hasStarted }
         let startHelps = available + down.count >= needed
-        if !startHelps, available + silent.count(where: { $0.isVoter && $0.obstacle == .slow }) >= needed {
+        if !startHelps,
+            available + silent.count(where: { $0.isVoter && $0.obstacle == .slow }) - empty.count >= needed
+        {
             return .problem(
                 nil, "has no majority that answers in time, and may be overloaded: \(count)\(causes)",
                 next: etcdctl("doctor --command-timeout=60s"))

@@ -1,3 +1,5 @@
+import EtcdAPI
+
 extension ClusterExamination {
     /// What the members themselves have found out about their peers, which this client may not reach.
     func waits() -> [Finding] {
@@ -16,5 +18,26 @@ extension ClusterExamination {
             }
             return foreign + changes
         }
+    }
+
+    /// What a member waits for whose process runs without its data. Its client port looks like a slow one.
+    func awaited(by member: Examination) -> String? { reason("etcd_server_waiting_peers", of: member) }
+
+    /// Adds to the finding about a missing member what the others find at its peer URL.
+    func explained(_ finding: Finding, about member: Examination) -> Finding {
+        if let awaited = awaited(by: member) {
+            return .problem(
+                member.name, "runs without its data, and waits for \(awaited)",
+                next: Supervisor.local.status(of: member.name) + "; see docs/operating/automatic.md")
+        }
+        guard let reason = reason("etcd_server_silent_peers", of: member) else { return finding }
+        let urls = member.member.peerUrls.joined(separator: ",")
+        return .problem(
+            member.name, "\(finding.text). The others do not reach it at \(urls): \(reason)",
+            next: finding.next)
+    }
+
+    private func reason(_ metric: String, of member: Examination) -> String? {
+        pages.compactMap { $0.reason(metric, of: member.member.id) }.first
     }
 }

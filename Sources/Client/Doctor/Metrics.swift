@@ -47,6 +47,13 @@ extension Metrics {
     /// The other members of its cluster. Older releases of etcd do not tell them.
     var knownPeers: Set<UInt64> { ids("etcd_network_known_peers", by: "Remote").filter { $0 != memberID } }
 
+    /// The label `reason` that a metric has for one member.
+    func reason(_ name: String, of member: UInt64) -> String? {
+        var own = self
+        own.samples = samples.filter { $0.key.contains("member=\"\(String(member, radix: 16))\"") }
+        return own.values(name, by: "reason").first?.label
+    }
+
     private func ids(_ name: String, by label: String) -> Set<UInt64> {
         Set(values(name, by: label).compactMap { $0.value >= 1 ? UInt64($0.label, radix: 16) : nil })
     }

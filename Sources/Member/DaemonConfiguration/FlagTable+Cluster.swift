@@ -16,6 +16,9 @@ extension FlagTable {
             "shutdown-quorum-timeout", .duration(\.configuration.cluster.shutdownQuorumTimeout),
             "How long a member goes on serving after SIGTERM while the quorum needs it."),
         Flag(
+            "leader-priority", .unsigned(\.configuration.cluster.leaderPriority),
+            "The leadership moves to the healthy voter with the highest priority."),
+        Flag(
             "initial-cluster-token", .string(\.configuration.cluster.token),
             "Word that keeps clusters with equal members apart."),
         Flag(

@@ -64,6 +64,8 @@ extension ServerConfiguration {
         package var membersFile = ""
         /// `--shutdown-quorum-timeout`.
         package var shutdownQuorumTimeout = Duration.zero
+        /// `--leader-priority`.
+        package var leaderPriority: UInt = 0
         /// `--initial-cluster-token`; part of the cluster and member ids.
         package var token = "etcd-cluster"
         /// `--force-new-cluster`.

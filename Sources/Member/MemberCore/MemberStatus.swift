@@ -16,7 +16,12 @@ package final class MemberStatus: Sendable {
         package fileprivate(set) var leaderSince: Instant?
         package fileprivate(set) var hasOfferedLeadership = false
         package fileprivate(set) var healing: HealingStage?
+        /// How often a leader has asked this member to take over.
+        fileprivate(set) var handoverCount = 0
     }
+
+    /// The driver requests a stop that waits for the quorum, and the supervisor grants it.
+    package enum StopStage: Sendable { case running, requested, granted }
 
     private struct State {
         var standing = Standing()
@@ -40,7 +45,7 @@ package final class MemberStatus: Sendable {
     private let expiryPassCount = Atomic<UInt64>(0)
     private let diverged = Atomic(false)
     private let unproved = Atomic(false)
-    private let departureStage = Mutex(PeerReport.Departure.staying)
+    private let stopStage = Mutex(StopStage.running)
 
     package init() {}
 
@@ -62,10 +67,12 @@ package final class MemberStatus: Sendable {
         isStateUnproved ? nil : membership.history
     }
 
-    package var departure: PeerReport.Departure {
-        get { departureStage.withLock { $0 } }
-        set { departureStage.withLock { $0 = newValue } }
+    package var stop: StopStage {
+        get { stopStage.withLock { $0 } }
+        set { stopStage.withLock { $0 = newValue } }
     }
+
+    func countHandover() { state.withLock { $0.standing.handoverCount += 1 } }
 
     package var standing: Standing { state.withLock { $0.standing } }
 

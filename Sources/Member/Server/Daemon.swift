@@ -70,8 +70,9 @@ package enum Daemon {
                 let name = Signals.name(number)
                 logger.info("received signal; shutting down", metadata: ["signal": "\(name)"])
             }
-            if number == SIGTERM { member.departure.wait() }
+            if number == SIGTERM { member.waitForQuorum(signals) }
             member.stop()
+            if member.ending.isRemoved { member.explainRemoval() }
             logger.info("closed etcd server", metadata: ["name": "\(configuration.member.name)"])
             daemonLog.flush()
             if member.ending.isRemoved { exit(member.ending.exitStatus) }

@@ -41,6 +41,7 @@ final class Cluster {
     var steadiness = SteadinessChecker()
     var progress = ProgressChecker()
     var catchUp = CatchUpChecker()
+    var transfers = TransferChecker()
     var hungLeader = HungLeaderChecker()
     var service: ServiceChecker { ServiceChecker(cluster: self) }
     private var longPaths: Set<LongPath> = []

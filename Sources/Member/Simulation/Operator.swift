@@ -95,6 +95,10 @@ struct Operator {
                 cluster.queue.add(.start(member: member.place), at: cluster.now + rest)
                 continue
             }
+            if cluster.scenario.isCourteous {
+                running.status.stop = .requested
+                continue
+            }
             // A leader hands its leadership over before it stops.
             if running.leads, members.count == 1, let heir = up.first(where: { $0 !== member }) {
                 member.tell(.transferLeadership(to: heir.id), in: running)

@@ -96,6 +96,8 @@ struct Scenario {
     var archiveSizeMax: UInt64?
 
     var electionTimeout: UInt64 { tick * electionTicks }
+    /// Whether members have --leader-priority and --shutdown-quorum-timeout.
+    var isCourteous: Bool { seed % 8 == 2 && !isTuned && !chasesLeaders }
     var minimumTTL: Int64 { 2 }
     var ttlMax: Int64 { 9 }
     /// The number of batches that a member applies between two checks of its whole state.
@@ -141,6 +143,12 @@ struct Scenario {
         } else {
             drawFaults(&chance)
         }
+    }
+
+    /// The --leader-priority of a member.
+    func priority(of place: Int) -> UInt {
+        var chance = Chance(seed: seed << 8 | UInt64(place))
+        return isCourteous ? UInt(chance.below(3)) : 0
     }
 
     private mutating func drawFaults(_ chance: inout Chance) {

@@ -49,6 +49,13 @@ package final class Signals: Sendable {
         return received.load(ordering: .acquiring)
     }
 
+    /// Sleeps for a tenth of a second, or until SIGINT comes, and returns whether it has. `wait` must have
+    /// returned before.
+    package func pollInterrupt() -> Bool {
+        var (set, timeout) = (Self.set, timespec(tv_sec: 0, tv_nsec: 100_000_000))
+        return unsafe sigtimedwait(&set, nil, &timeout) == SIGINT
+    }
+
     /// Ends the process as the signal would have, so that its parent sees "killed by"; as process 1, whose
     /// signals have no default action, with status 0.
     package func raiseAgain(_ number: Int32) -> Never {

@@ -1,6 +1,7 @@
 """--shutdown-quorum-timeout: a member that is told to stop goes on until the quorum can spare it."""
 
 import signal
+import socket
 
 from framework.automatic import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
 from framework.servers import eventually
@@ -24,13 +25,29 @@ def test_a_member_waits_for_one_that_is_down_and_hands_the_leadership_on():
         down, other = (each for each in cluster.members if each is not leader)
         down.kill()
         terminate(leader)
-        assert f'"waiting-for":"{down.name}"' in leader.logged(NEEDED)[0]
+        assert f'"waiting-for":"{down.name}, which does not answer ({down.peer_url}' in leader.logged(NEEDED)[0]
         eventually(lambda: cluster.leader() is other)
         put(other, b"meanwhile")
         assert values(leader) == [b"meanwhile"]
         down.start()
         assert_stops(leader)
         assert values(down) == [b"meanwhile"]
+
+
+def test_a_member_that_waits_tells_systemd_and_stops_on_sigint(tmp_path):
+    with AutomaticCluster(*QUICK, WAITING) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind(str(tmp_path / "notify"))
+        systemd.settimeout(30)
+        first, _, down = cluster.members
+        first.stop(signal.SIGINT)
+        first.environment = {"NOTIFY_SOCKET": str(tmp_path / "notify")}
+        first.start()
+        down.kill()
+        terminate(first)
+        for notice in ("STOPPING=1", "EXTEND_TIMEOUT_USEC=", f"{NEEDED}, because the quorum needs this member: m3"):
+            eventually(lambda notice=notice: notice in systemd.recv(4096).decode())
+        first.process.send_signal(signal.SIGINT)
+        assert_stops(first)
 
 
 def test_a_member_waits_until_the_others_reach_each_other_by_their_urls():

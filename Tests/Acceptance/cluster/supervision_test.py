@@ -3,7 +3,6 @@
 import json
 import shutil
 import socket
-import subprocess
 import urllib.request
 
 import pytest
@@ -15,32 +14,18 @@ from framework.damage import count_keys, flip, flush, put_many, segments
 from framework.doctor import findings
 from framework.foreign_files import check, put_foreign
 from framework.lost_state import FORCE, LAZY
+from framework.restores import BUMP, MISMATCH, restore, save
 from framework.servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports
 from framework.tools import PROGRAMS
 from framework.tools import run as run_tool
 
-MISMATCH = "cluster history mismatch"
 FOREIGN = "peers of this member serve another cluster"
-BUMP = ["--bump-revision=1000000000", "--mark-compacted"]
 
 
 def told_origin(member):
     request = urllib.request.Request(member.peer_url + "/members", headers={"X-Report": "plain"})
     with urllib.request.urlopen(request, timeout=20) as response:
         return int(response.headers.get("X-Cluster-Origin", "0"), 16)
-
-
-def restore(member, backup, *flags, etcdutl=f"{PROGRAMS}/etcdutl", folder="d"):
-    shutil.rmtree(member.data / folder, ignore_errors=True)
-    subprocess.run(
-        [etcdutl, "snapshot", "restore", backup, "--data-dir", member.data / folder, "--name", member.name,
-         "--initial-cluster", member.cluster.initial, "--initial-cluster-token", member.cluster.token,
-         "--initial-advertise-peer-urls", member.peer_url, *flags], check=True, capture_output=True)
-
-
-def save(member, path):
-    assert member.etcdctl("snapshot", "save", str(path))[0] == 0
-    return path
 
 
 @pytest.mark.parametrize("role", ["follower", "leader"])

@@ -43,12 +43,14 @@ case $1 in
     tail --pid="$(cat /etc/etcd/pid)" --follow /dev/null
     rm /etc/etcd/pid ;;
   start | enable)
+    if [ -e /etc/etcd/pid ] && kill -0 "$(cat /etc/etcd/pid)"; then exit 0; fi
     set -a
     . /etc/etcd/etcd.conf
     program=$FOLDER/ours
     export ETCD_LOG_LEVEL=warn
     setpriv --reuid=etcd --regid=etcd --clear-groups "$program" </dev/null &>>"$FOLDER/$ETCD_NAME.log" &
     echo $! >/etc/etcd/pid
+    [ "$2" != --no-block ] || exit 0
     until curl --silent --fail --output /dev/null "$ETCD_ADVERTISE_CLIENT_URLS/health"; do
       kill -0 $! || { tail -5 "$FOLDER/$ETCD_NAME.log"; exit 1; }
       sleep 0.1

@@ -1,3 +1,4 @@
+import MVCC
 import Raft
 import Store
 import Testing
@@ -15,10 +16,10 @@ import Testing
     ) -> SupervisorRig {
         var rig = SupervisorRig(edit)
         rig.state.revisions = Revisions(keys: 9, compaction: 7, auth: 1)
-        rig.respond = { [members = rig.state.members] name, subject in
+        rig.respond = { [report = rig.running()] name, subject in
             switch subject {
             case .hash: name == "a" ? Self.hash(1) : name == "b" ? second : third
-            case .members: .members(members)
+            case .report: .report(report)
             default: .caughtUp
             }
         }
@@ -58,6 +59,16 @@ import Testing
         #expect(rig.run(seconds: 3) == alarms(3))
         rig.state.alarms = [AlarmRecord(member: MemberID(3), kind: .corrupt)]
         #expect(rig.run(seconds: 5) == [])
+    }
+
+    @Test func `the hash of another history raises no alarm`() {
+        var rig = rig(Self.hash(1), Self.hash(5)) { $0.comparisonInterval = .seconds(2) }
+        rig.state.history = History(lineage: .unknown, origin: 5)
+        let (usual, foreign) = (
+            rig.respond, rig.running { $0.history = History(lineage: .unknown, origin: 6) }
+        )
+        rig.respond = { $1 == .report ? .report(foreign) : usual($0, $1) }
+        #expect(rig.run(seconds: 5) == [SupervisorRig.publication, .serve])
     }
 
     @Test func `a start is refused for another hash, and not for a peer that is silent or behind`() {

@@ -23,13 +23,16 @@ import Testing
         var reports = ["1": report(), "3": report(), "4": report()]
         #expect(plan(voters: 5)?.verdict(reports) == .spare)
         reports["4"] = report(.going)
-        #expect(plan(voters: 5)?.verdict(reports) == .needed(awaited: "4, 5", isHopeful: true))
+        let awaited = "4, which is stopping (4); 5, which does not answer (5: it was not asked)"
+        #expect(plan(voters: 5)?.verdict(reports) == .needed(awaited: awaited, isHopeful: true))
     }
 
     @Test func `of the members that wait the lowest name goes first`() {
         #expect(plan(voters: 3)?.verdict(["1": report(), "3": report(.waiting)]) == .spare)
         let reports = ["1": report(.waiting), "3": report(.waiting)]
-        #expect(plan(voters: 3)?.verdict(reports) == .needed(awaited: "1", isHopeful: false))
+        #expect(
+            plan(voters: 3)?.verdict(reports)
+                == .needed(awaited: "1, which is stopping (1)", isHopeful: false))
     }
 
     @Test func `a member that heals, or that the other does not reach, makes no quorum`() {
@@ -37,7 +40,8 @@ import Testing
             plan(voters: 3)?.verdict(["1": report(reached: first), "3": report(reached: third)])
         }
         #expect(verdict([3], [1]) == .spare)
-        #expect(verdict([2, 3], []) == .needed(awaited: "3", isHopeful: true))
+        #expect(
+            verdict([2, 3], []) == .needed(awaited: "3, which heals, or reaches nobody (3)", isHopeful: true))
         #expect(verdict([2], [1, 2]) == .needed(awaited: "the others to reach each other", isHopeful: true))
     }
 
@@ -49,5 +53,7 @@ import Testing
 }
 
 extension DeparturePlan {
-    fileprivate func verdict(_ byURL: [String: PeerReport]) -> Verdict { verdict(PeerReports(byURL)) }
+    fileprivate func verdict(_ byURL: [String: PeerReport]) -> Verdict {
+        verdict(PeerReports(byURL, for: nil))
+    }
 }

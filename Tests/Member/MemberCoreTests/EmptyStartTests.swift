@@ -29,12 +29,14 @@ import Testing
 
     /// The decision of member a after these reports of c, while b is empty. It is nil if the member waits.
     private func decision(
-        _ start: inout EmptyStart, after time: Duration = .seconds(9), _ rounds: PeerReport...
+        _ start: inout EmptyStart, after time: Duration = .seconds(9), _ rounds: PeerReport...,
+        caller: PeerReport? = nil
     ) -> EmptyStart.Decision? {
         var last: EmptyStart.Decision?
         for report in rounds {
-            start.reports.byURL.merge(["url-b": empty("b", 12), "url-c": report]) { $1 }
-            last = start.decide(as: members[0], in: list, origin: "empty", after: time)
+            let responses = ["url-b": empty("b", 12), "url-c": report, "url-old": caller].compactMapValues(
+                \.self)
+            last = start.decide(responses, as: members[0], in: list, origin: "empty", after: time)
         }
         if case .wait = last { return nil }
         return last
@@ -84,18 +86,19 @@ import Testing
         #expect(decision(&start, empty("c", 13), empty("c", 13)) == nil)
         #expect(start.report?.origin == nil)
         let grown = replaced(by: 11)
-        start.reports.byURL["url-old"] = running(grown) { $0.listChecksum = "other" }
-        #expect(decision(&start, empty("c", 13)) == nil)
-        start.reports.byURL["url-old"] = running(grown) { $0.listChecksum = "sum" }
-        #expect(decision(&start, empty("c", 13)) == join(as: 11, among: grown))
+        let (other, same) = (
+            running(grown) { $0.listChecksum = "other" }, running(grown) { $0.listChecksum = "sum" }
+        )
+        #expect(decision(&start, empty("c", 13), caller: other) == nil)
+        #expect(decision(&start, empty("c", 13), caller: same) == join(as: 11, among: grown))
     }
 
     @Test func `a member whose peers name different clusters joins neither`() {
         var start = EmptyStart(ticket: 11)
-        start.reports.byURL = [
+        let responses = [
             "url-b": running(replaced(by: 11)), "url-c": running(members) { $0.clusterID = 8 },
         ]
-        _ = start.decide(as: members[0], in: list, origin: "empty", after: .zero)
+        _ = start.decide(responses, as: members[0], in: list, origin: "empty", after: .zero)
         #expect(start.report?.awaited?.hasPrefix("its peers to be of one cluster") == true)
     }
 
@@ -119,9 +122,8 @@ import Testing
     @Test func `the data of a removed member gives way only to a cluster that has all of it`() {
         let (grown, last) = (replaced(by: 19), EntryID(term: Term(2), index: LogIndex(50)))
         func joins(_ edit: (inout PeerReport.Running) -> Void) -> Bool {
-            let former = EmptyStart.Former(
-                identity: LogMetadata(memberID: MemberID(1), clusterID: 7), last: last,
-                history: History(lineage: .unknown, origin: 5))
+            let former = Provenance(
+                clusterID: 7, history: History(lineage: .unknown, origin: 5), owner: MemberID(1), last: last)
             var start = EmptyStart(ticket: 19, former: former)
             let joins = decision(&start, running(grown, edit)) == join(as: 19, among: grown)
             #expect(joins == (start.report?.ticket != nil))
@@ -133,6 +135,11 @@ import Testing
         #expect(!joins { $0.forcedRemovals = [MemberID(1): ForcedRemoval(kept: before)] })
         #expect(!joins { $0.clusterID = 8 })
         #expect(!joins { $0.history = History(lineage: .unknown, origin: 6) })
+    }
+
+    @Test func `a member that its cluster still lists stops waiting, and keeps its data`() {
+        var start = EmptyStart(ticket: 19, former: Provenance(clusterID: 7, owner: MemberID(1)))
+        #expect(decision(&start, running(members)) == .restart)
     }
 
     @Test func `a state without a log counts as empty only after a restore that was interrupted`() throws {

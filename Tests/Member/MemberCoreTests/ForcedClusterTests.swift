@@ -16,7 +16,7 @@ import Testing
 
     private func forced(_ voters: [UInt64], _ entries: [Entry], commit: UInt64) throws -> ForcedCluster {
         try ForcedCluster(
-            localID: local, peerURL: "http://localhost:2380", base: .zero, entries: entries,
+            localID: local, peerURLs: ["http://a:2380"], base: .zero, entries: entries,
             hardState: HardState(term: Term(5), vote: MemberID(3), commit: LogIndex(commit)),
             configuration: ConfigurationState(voters: voters.map { MemberID($0) }), applied: LogIndex(1))
     }
@@ -56,6 +56,9 @@ import Testing
 
     @Test func `a member that is not in its own configuration is added`() throws {
         let cluster = try forced([2], [entry(1)], commit: 1)
-        #expect(try changes(cluster) == [.init(.addNode, local), .init(.removeNode, MemberID(2))])
+        #expect(
+            try changes(cluster) == [
+                .init(.addNode, local), .init(.removeNode, MemberID(2)), .init(.updateNode, local),
+            ])
     }
 }

@@ -22,11 +22,11 @@ import Testing
         for report in [rig.running { $0.isReclaiming = true }, .silent(reason: "timeout")] {
             rig.reports["url-c"] = report
             #expect(rig.run(seconds: 3) == [])
-            #expect(!rig.supervisor.report(rig.state).isReclaiming)
+            #expect(!rig.supervisor.report(rig.state, at: rig.now).isReclaiming)
         }
         rig.state.connected.remove(MemberID(3))
         #expect(rig.run(seconds: 3) == [.defragment])
-        #expect(rig.supervisor.report(rig.state).isReclaiming)
+        #expect(rig.supervisor.report(rig.state, at: rig.now).isReclaiming)
         _ = rig.handle(.defragmented(succeeded: true))
         #expect(rig.run(seconds: 9) == [])
         #expect(rig.run(seconds: 2) == [.defragment])

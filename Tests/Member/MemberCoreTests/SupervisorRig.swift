@@ -15,6 +15,7 @@ struct SupervisorRig {
     var respond: (String, Question.Subject) -> Question.Response? = { _, _ in nil }
     var failingRequests: [OwnRequest] = []
     var probeCount = 0
+    private var isChanging = false
 
     init(version: ClusterVersion? = .newest, _ edit: (inout Supervisor.Settings) -> Void = { _ in }) {
         var settings = Supervisor.Settings(name: "a", electionTimeout: .seconds(1), seed: 77)
@@ -46,7 +47,7 @@ struct SupervisorRig {
             each(&self)
             actions += handle(.tick)
         }
-        return actions + handle(.changed(refusal: nil))
+        return actions + (exchange(&isChanging, with: false) ? handle(.changed(refusal: nil)) : [])
     }
 
     /// Runs until the member serves.
@@ -64,7 +65,7 @@ struct SupervisorRig {
 
     private mutating func perform(_ action: Supervisor.Action) -> [Supervisor.Action] {
         switch action {
-        case .probe(let urls, _):
+        case .probe(let urls, _, _):
             probeCount += 1
             return handle(.reports(Dictionary(urls.map { ($0, reports[$0] ?? running()) }) { $1 }))
         case .ask(let question):
@@ -74,6 +75,9 @@ struct SupervisorRig {
                 _ = state.membership.setClusterVersion(version)
             }
             return [action] + handle(.requested(succeeded: !failingRequests.contains(request)))
+        case .change:
+            isChanging = true
+            return [action]
         default: return [action]
         }
     }

@@ -62,6 +62,24 @@ import Testing
         #expect(run(seconds: 2, isAsked: true) == [])
     }
 
+    @Test mutating func `nobody is removed for a successor that cannot be added`() {
+        rig.state.programs[MemberID(2)] = PeerProgram(isEtcd: true, version: .v3_5)
+        rig.reports["url-c"] = claim(of: 3)
+        #expect(!run(seconds: 2, isAsked: true).contains(.change(.remove(MemberID(3)))))
+        #expect(rig.supervisor.waits[.members] == "the last member of etcd to be migrated")
+    }
+
+    @Test func `a stop waits while the quorum would need a member of another cluster`() {
+        var rig = SupervisorRig { $0.stopTimeout = .seconds(3600) }.started()
+        (rig.state.leader, rig.state.isStopRequested) = (MemberID(2), true)
+        let working = rig.running { $0.isConfirmed = true }
+        rig.reports = ["url-b": working, "url-c": rig.running { ($0.isConfirmed, $0.clusterID) = (true, 8) }]
+        #expect(rig.run(seconds: 200) == [])
+        #expect(rig.supervisor.waits[.quorum] == "c, which is in cluster 8 and not in 7 (url-c)")
+        rig.reports["url-c"] = working
+        #expect(rig.run(seconds: 5) == [.stop])
+    }
+
     @Test mutating func `a history is named only when every member has said which name it has`() {
         rig.state.history = History(lineage: .unknown, origin: 0)
         rig.reports["url-c"] = running(nil)

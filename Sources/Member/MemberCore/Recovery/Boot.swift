@@ -24,6 +24,13 @@ package struct Boot: ~Copyable {
         if case .restart(let restart) = start { restart.amnesia != nil } else { false }
     }
 
+    /// The members that a forced start has removed by entries which may not be applied yet. They are of
+    /// another history, so the member must not connect to them meanwhile.
+    package var forcedOut: Set<MemberID> {
+        guard case .restart(let restart) = start else { return [] }
+        return Set(ForcedRemoval.all(in: restart.entries).keys)
+    }
+
     /// Returns the log. New records are appended to it.
     package consuming func intoLog() -> DurableLog { log }
 }

@@ -114,7 +114,8 @@ extension BootError: CustomStringConvertible {
             "the empty log in \(directory.wal) is of member \(member.hex), "
                 + "which --initial-cluster does not name; remove \(directory.member) to found another"
         case .removed(let directory):
-            "the member has been permanently removed from the cluster; "
+            "the member has been permanently removed from the cluster, which had all of its writes then. "
+                + "If that cluster is lost, start this member once with --force-new-cluster. Otherwise "
                 + "the data-dir \(directory.root) used by this member must be removed. To use this machine "
                 + "again, add it with `etcdctl member add` first, and start it with what that prints"
         case .healing(let directory):

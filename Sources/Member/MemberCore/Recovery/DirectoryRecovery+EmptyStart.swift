@@ -35,18 +35,34 @@ extension DirectoryRecovery {
         let ticket = file.ticket ?? newTicket
         (file.ticket, file.proof) = (ticket, nil)
         try file.write()
-        return EmptyStart(ticket: ticket)
+        return EmptyStart(ticket: ticket, claim: file.claim)
     }
 
-    /// For a member that was removed. Returns nil if its log does not tell its ids.
-    package func beginStartAfterRemoval(newTicket: UInt64) throws(BootError) -> EmptyStart? {
-        guard let identity = loggedIdentity else { return nil }
+    /// Returns nil unless the member was removed. One that was down then does not find that in its own data,
+    /// so `probe` asks the peers about these ids.
+    package func beginStartAfterRemoval(
+        newTicket: UInt64, probe: (LogMetadata) -> [String: PeerReport]
+    ) throws(BootError) -> EmptyStart? {
+        guard !isForced, let identity = loggedIdentity else { return nil }
+        let responses = probe(identity)
+        // The usual restart is spared a second reading of the directory.
+        guard responses.values.contains(where: { $0.running?.lists(identity.memberID) == false }) else {
+            return nil
+        }
         let survey = try survey()
-        // Files that are to be discarded anyway, or were never written to, hold nothing.
-        let isSound = survey.mismatch == nil && survey.loss == nil
-        let last = survey.holding?.last ?? (isSound || survey.mark?.discardsState == true ? .zero : nil)
-        let former = EmptyStart.Former(identity: identity, last: last, history: survey.history)
-        return EmptyStart(ticket: newTicket, former: former)
+        let data = Provenance(survey, of: identity)
+        guard !survey.isFreshRestore, Removal(of: data, PeerReports(responses, for: data)) != .unconfirmed
+        else { return nil }
+        return EmptyStart(
+            ticket: newTicket, former: data, claim: try TicketFile(in: directory, on: disk).claim)
+    }
+
+    /// Has to be called after each round, before the member tells its report.
+    package func storeClaim(of start: EmptyStart) throws(BootError) {
+        var file = try TicketFile(in: directory, on: disk)
+        guard file.claim != start.claim else { return }
+        file.claim = start.claim
+        try file.write()
     }
 
     /// Makes `run` do what was decided.
@@ -57,13 +73,16 @@ extension DirectoryRecovery {
         let lock = try lock()
         defer { withExtendedLifetime(lock) {} }
         switch decision {
-        case .wait: break
+        case .wait, .restart: break
         case .bootstrap(let proof):
             var file = try TicketFile(in: directory, on: disk)
             file.proof = proof
             try file.write()
         case .join(let identity, let members):
-            try PromiseFile.markState(in: directory, of: identity, on: disk)
+            // Nothing was promised under an id that was made for this volume, so no voter has to be asked.
+            let isNew = members.contains { $0.id.isOf(ticket: start.ticket) && $0.isLearner && !$0.isStarted }
+            let promises = isNew ? Promises(term: Term(1), vote: nil, last: .zero) : nil
+            try PromiseFile.markState(in: directory, of: identity, promises: promises, on: disk)
             knownPeers = members.filter { $0.id != identity.memberID }
         }
     }
@@ -72,7 +91,9 @@ extension DirectoryRecovery {
     package func requireUnchanged(since start: EmptyStart) throws(BootError) {
         _ = try DataFormat(of: directory, on: disk)
         let (file, hasLog) = (try TicketFile(in: directory, on: disk), try hasLog())
-        if start.former.map({ $0.identity == loggedIdentity }) ?? (!hasLog && file.ticket == start.ticket) {
+        if start.former.map({ $0.owner == loggedIdentity?.memberID })
+            ?? (!hasLog && file.ticket == start.ticket)
+        {
             return
         }
         throw .configuration("\(directory.root) has changed while the member waited: start it again")
@@ -81,7 +102,9 @@ extension DirectoryRecovery {
     /// Has to be called before the member runs, however it was started.
     func spendTicket() throws(BootError) {
         var file = try TicketFile(in: directory, on: disk)
-        if file.ticket.take() != nil { try file.write() }
+        guard file.ticket != nil || file.claim != nil else { return }
+        (file.ticket, file.claim) = (nil, nil)
+        try file.write()
     }
 
     private func hasLog() throws(BootError) -> Bool {

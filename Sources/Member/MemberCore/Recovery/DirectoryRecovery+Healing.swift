@@ -12,12 +12,30 @@ extension DirectoryRecovery {
     var healingMark: PromiseFile { PromiseFile(.healing, in: directory, on: disk) }
     var stopMark: PromiseFile { PromiseFile(.stopped, in: directory, on: disk) }
 
+    /// Has the WAL of a member that knows of its own removal written again under a new id, for a forced
+    /// start. No program admits a removed id again, so a member that joins later could not apply that.
+    func renewRemovedID() throws(BootError) {
+        let survey = try survey()
+        guard let old = survey.identity, survey.holding != nil, !survey.isOfEtcd else { return }
+        var removed = survey.newestState?.removed ?? []
+        for entry in survey.unappliedChanges {
+            // The span does not outlive the entry's data.
+            let decoded = try? unsafe MembershipChange.decode(entry.data.span.bytes)
+            if case .remove(let id) = decoded?.change { removed.append(id) }
+        }
+        guard let id = MemberID(ticket: old.memberID.rawValue, avoiding: removed), id != old.memberID else {
+            return
+        }
+        let identity = LogMetadata(memberID: id, clusterID: old.clusterID)
+        try PromiseFile.markLog(in: directory, of: identity, promises: nil, on: disk)
+    }
+
     /// Leaves log and mark as the plan has them.
     func prepareLog(_ plan: StartPlan, _ survey: DirectorySurvey) throws(BootError) {
         guard case .replace(let identity, let base, let state, let entries) = plan.log, let mark = plan.mark
         else { return try keepLog(plan, survey) }
         if let loss = plan.loss {
-            let remedy = forcedPeerURL == nil ? "heals from the others" : "goes on with what is left"
+            let remedy = isForced ? "goes on with what is left" : "heals from the others"
             logger.error(
                 "the member has lost data, and \(remedy)",
                 metadata: ["local-member-id": "\(identity.memberID.hex)", "error": "\(loss.text)"])
@@ -50,7 +68,7 @@ extension DirectoryRecovery {
         try stopMark.remove()
         try healingMark.write(mark)
         if begun.discardsState, !survey.hasLog { return }
-        let rest = forcedPeerURL == nil ? "; what it lacks will come from the other members" : ""
+        let rest = isForced ? "" : "; what it lacks will come from the other members"
         logger.warning(
             "replaced the log\(rest)",
             metadata: [

@@ -45,8 +45,8 @@ package struct DirectoryRecovery {
     package var consent: (DirectorySurvey) -> Consent = { $0.identity.map(Consent.granted) ?? .denied }
     /// Which of the stored members the flags describe, if they leave no doubt.
     package var intended: ([ClusterMember]) -> MemberID? = { _ in nil }
-    /// Set for --force-new-cluster: the URL with which the member is added if it is no voter.
-    package var forcedPeerURL: String?
+    /// Set for --force-new-cluster: the URLs with which the member is added if it is none.
+    package var forcedPeerURLs: [String]?
     /// Begins to read the log beside the database, and returns what waits for the result. Without a second
     /// thread the log is read when it is waited for.
     package var meanwhile: (@escaping OutlineReading) -> OutlineReading = { $0 }
@@ -72,6 +72,7 @@ package struct DirectoryRecovery {
         isFounder = false
     }
 
+    var isForced: Bool { forcedPeerURLs != nil }
     var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
 
     /// The directory stays locked as long as the database of the result is open.
@@ -85,6 +86,7 @@ package struct DirectoryRecovery {
         defer { withExtendedLifetime(claim) {} }
         let opener = DatabaseOpener(
             path: directory.database, options: databaseOptions, lock: lock, progress: loadProgress)
+        if isForced { try renewRemovedID() }
         var opened: OpenDatabase?
         let (survey, plan) = try plan { () throws(BootError) in
             try self.survey { known throws(DatabaseOpener.Failure) in
@@ -113,7 +115,7 @@ package struct DirectoryRecovery {
     package func plan(
         _ read: () throws(BootError) -> DirectorySurvey
     ) throws(BootError) -> (survey: DirectorySurvey, plan: StartPlan) {
-        let remedy: StartPlan.Remedy = forcedPeerURL != nil ? .force : mayHeal ? .heal : .refuse
+        let remedy: StartPlan.Remedy = isForced ? .force : mayHeal ? .heal : .refuse
         while true {
             let survey = try read()
             guard isHealable || survey.mark == nil else { throw .healing(directory) }
@@ -220,9 +222,9 @@ package struct DirectoryRecovery {
         if isPristine, isFounder, mark == nil {
             return try foundAgain(log, metadata, database)
         }
-        if let forcedPeerURL {
+        if let forcedPeerURLs {
             let forced = try ForcedCluster(
-                localID: metadata.memberID, peerURL: forcedPeerURL, base: compacted, entries: entries,
+                localID: metadata.memberID, peerURLs: forcedPeerURLs, base: compacted, entries: entries,
                 hardState: hardState,
                 configuration: applied.configuration, applied: state.consistentIndex)
             try force(forced, &entries, &hardState, &log)
@@ -230,7 +232,7 @@ package struct DirectoryRecovery {
         }
         var start = Node.Restart(
             hardState: hardState, compacted: compacted, entries: entries, applied: applied)
-        if let mark, forcedPeerURL == nil { (start.amnesia, start.remains) = (mark.amnesia, mark.remains) }
+        if let mark, !isForced { (start.amnesia, start.remains) = (mark.amnesia, mark.remains) }
         start.remains.voters = knownPeers.filter { !$0.isLearner }.map(\.id)
         announce(metadata, hardState, state)
         return Boot(

@@ -96,6 +96,19 @@ package struct DirectorySurvey {
             .flatMap { $0.isSettled || $0 == History(lineage: .unknown, origin: 0) ? $0 : nil }
     }
 
+    /// Whether the database is that of a restore, and has no request yet. Only its keys tell its history, so
+    /// no peer can be told from one that has data from before the restore.
+    package var isFreshRestore: Bool {
+        if isOfEtcd { return outline.map { $0.last.term == Term(1) && $0.foundation > LogIndex(0) } ?? false }
+        return history == nil && newestState.map { $0.history.lineage != .founded } == true
+    }
+
+    /// The committed changes of the members that only the WAL has.
+    var unappliedChanges: [Entry] {
+        guard let outline else { return [] }
+        return outline.changes.filter { $0.index > databaseIndex && $0.index <= outline.state.commit }
+    }
+
     /// The members as the newest sound state knows them.
     package var members: [ClusterMember] { membersOfEtcd?.members ?? newestState?.members ?? [] }
 }

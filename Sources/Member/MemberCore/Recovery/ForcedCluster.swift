@@ -14,12 +14,15 @@ struct ForcedCluster {
     let removedCount: Int
     let hardState: HardState
 
+    /// A member that is about to be removed may have the same URLs, so they are set last.
+    private static let provisionalURL = "http://localhost:0"
+
     /// - Parameters:
-    ///   - peerURL: with which the member is added if it is no voter.
+    ///   - peerURLs: with which the member is added if it is none.
     ///   - entries: of the log, without holes, behind `base`.
     ///   - configuration: at `applied`, an index at or after `base` and at most the commit index.
     init(
-        localID: MemberID, peerURL: String, base: EntryID, entries: [Entry], hardState: HardState,
+        localID: MemberID, peerURLs: [String], base: EntryID, entries: [Entry], hardState: HardState,
         configuration: ConfigurationState, applied: LogIndex
     ) throws(BootError) {
         var (entries, members) = (entries, configuration)
@@ -35,9 +38,11 @@ struct ForcedCluster {
         }
         let others = members.members.filter { $0 != localID }
         var changes = others.map(MembershipChange.remove)
-        if !members.isVoter(localID) {
-            let newcomer = ClusterMember(id: localID, peerURLs: [peerURL])
-            changes.insert(members.members.contains(localID) ? .promote(localID) : .add(newcomer), at: 0)
+        if !members.members.contains(localID) {
+            let newcomer = ClusterMember(id: localID, peerURLs: [Self.provisionalURL])
+            changes = [.add(newcomer)] + changes + [.update(localID, peerURLs: peerURLs)]
+        } else if !members.isVoter(localID) {
+            changes.insert(.promote(localID), at: 0)
         }
         let last = entries.last?.id ?? base
         // A crash may have come between entries and the hard state of their term.

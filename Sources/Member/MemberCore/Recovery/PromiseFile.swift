@@ -80,9 +80,9 @@ package struct PromiseFile {
 
     /// The same for a member whose state is not that of its cluster: the next start begins with nothing.
     package static func markState(
-        in directory: DataDirectory, of identity: LogMetadata, on disk: any Disk
+        in directory: DataDirectory, of identity: LogMetadata, promises: Promises? = nil, on disk: any Disk
     ) throws(BootError) {
-        let mark = Content(identity: identity, discardsState: true)
+        let mark = Content(identity: identity, promises: promises, discardsState: true)
         try PromiseFile(.healing, in: directory, on: disk).write(mark)
     }
 

@@ -111,7 +111,7 @@ package struct StartPlan {
         _ survey: DirectorySurvey, of identity: LogMetadata, _ found: PromiseFile.Content
     ) {
         guard !found.discardsState, let salvage = survey.salvage else {
-            mark = PromiseFile.Content()
+            mark = PromiseFile.Content(promises: found.discardsState ? found.promises : nil)
             mark?.hasDiscarded = true
             (log, database) = (.replace(identity, base: nil, HardState(term: Term(1)), []), .discard)
             return

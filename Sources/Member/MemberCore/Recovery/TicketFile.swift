@@ -1,10 +1,11 @@
 import Glibc
 import Journal
 
-/// The file `member/ticket`, by which a bootstrap survives the crash of any member (`EmptyStart`). It is one
-/// line:
+/// The file `member/ticket`, by which a bootstrap or a replacement survives the crash of any member
+/// (`EmptyStart`). Earlier releases read only its first line.
 ///
 ///     <ticket in hexadecimal, or "spent">[ <proof>]
+///     [<claim>]
 ///
 /// It needs no checksum: a damaged ticket is in no proof, so the member heals.
 struct TicketFile {
@@ -12,6 +13,8 @@ struct TicketFile {
     var ticket: UInt64?
     /// Set from the moment at which the member has decided to bootstrap a cluster.
     var proof: BootstrapProof?
+    /// Set while the member waits to take the place of another.
+    var claim: PeerReport.Claim?
     private let path: String
     private let disk: any Disk
 
@@ -26,12 +29,15 @@ struct TicketFile {
             .split(separator: " ", maxSplits: 1)
         ticket = words.first.flatMap { UInt64($0, radix: 16) }
         proof = words.dropFirst().first.flatMap { BootstrapProof($0) }
+        let secondLine = bytes.split(separator: UInt8(ascii: "\n")).dropFirst().first
+        claim = secondLine.flatMap { PeerReport.Claim(String(decoding: $0, as: UTF8.self)) }
     }
 
     func write() throws(BootError) {
         let words = [ticket.map { String($0, radix: 16) } ?? "spent", proof?.text].compactMap(\.self)
+        let lines = [words.joined(separator: " "), claim?.text].compactMap(\.self)
         do throws(DiskError) {
-            try disk.replace(path, by: Array((words.joined(separator: " ") + "\n").utf8))
+            try disk.replace(path, by: Array((lines.joined(separator: "\n") + "\n").utf8))
         } catch {
             throw .disk(error)
         }

@@ -20,9 +20,6 @@ package struct DeparturePlan {
         others = voters.filter { $0.id != localID }
     }
 
-    /// The URLs whose reports are needed.
-    package var urls: [String] { others.flatMap(\.peerURLs) }
-
     private var quorum: Int { (others.count + 1) / 2 + 1 }
 
     /// A voter that works and is not stopping.
@@ -48,11 +45,17 @@ package struct DeparturePlan {
             if others.count < quorum {
                 "its removal, as one of two voters"
             } else if remaining.count < quorum {
-                absent.map { $0.isStarted ? $0.name : $0.id.hex }.sorted().joined(separator: ", ")
+                absent.map { state(of: NamedPeer($0), reports) }.sorted().joined(separator: "; ")
             } else {
                 "the others to reach each other"
             }
         return .needed(awaited: awaited, isHopeful: isHopeful)
+    }
+
+    private func state(of peer: NamedPeer, _ reports: PeerReports) -> String {
+        guard let report = reports[peer.urls].running else { return reports.state(of: peer) }
+        if report.departure != .staying { return peer.described("is stopping") }
+        return report.reached == [] ? peer.described("heals, or reaches nobody") : reports.state(of: peer)
     }
 
     private func working(_ reports: PeerReports) -> [(member: ClusterMember, report: PeerReport.Running)] {

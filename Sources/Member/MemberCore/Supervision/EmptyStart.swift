@@ -1,3 +1,4 @@
+import Invariants
 import Journal
 import Raft
 import Store
@@ -11,39 +12,38 @@ import Store
 /// 1. The member bootstraps only if all members were empty at one point in time, at which it had this very
 ///    volume. A `BootstrapProof` lists the tickets of that time.
 /// 2. Otherwise the leader removes the member that held its place, and adds one whose id is the ticket.
+/// 3. A member that was removed gives its data up only to a cluster that has all of it.
 package struct EmptyStart {
-    /// The data in the directory of a member that was removed.
-    package struct Former: Equatable {
-        package let identity: LogMetadata
-        /// Nil if the files do not tell how far they go.
-        let last: EntryID?
-        let history: History?
-    }
-
     package enum Decision: Equatable {
         case bootstrap(BootstrapProof)
         /// The member takes these ids, and gets everything from the others before it votes.
         case join(LogMetadata, among: [ClusterMember])
+        /// Its cluster has not removed the member after all, so it starts with its data.
+        case restart
         /// The text says for whom.
         case wait(String)
     }
 
     package let ticket: UInt64
-    package let former: Former?
-    /// The driver enters the responses of each round, and every call of a running member.
+    /// The data in the directory of a member that was removed.
+    package let former: Provenance?
+    /// The driver notes every call of a running member.
     package var reports = PeerReports()
     /// What the member tells its peers. Nil before the first round has ended.
     package private(set) var report: PeerReport.Waiting?
     /// Set if all members were empty in the last round.
     private var draft: BootstrapProof?
-    private var claim: PeerReport.Claim?
+    /// It has to be durable before `report` is told, because only this member knows whom it succeeds.
+    private(set) var claim: PeerReport.Claim?
     /// Whether the cluster was seen to have all of `former`.
     private var isFormerCovered = false
 
     /// A cluster that has this member in its --members-file calls it within this time.
     private static let callTime = Supervisor.probeInterval * 3
 
-    package init(ticket: UInt64, former: Former? = nil) { (self.ticket, self.former) = (ticket, former) }
+    package init(ticket: UInt64, former: Provenance? = nil, claim: PeerReport.Claim? = nil) {
+        (self.ticket, self.former, self.claim) = (ticket, former, claim)
+    }
 
     /// The URLs that the next round has to probe.
     package func urls(as own: ClusterMember, in list: MemberList) -> [String] {
@@ -53,8 +53,10 @@ package struct EmptyStart {
     /// Judges one round. A round must begin after the one before has ended. `own` is this member as the list
     /// has it, `origin` describes what it would bootstrap, and `time` is how long it has been listening.
     package mutating func decide(
-        as own: ClusterMember, in list: MemberList, origin: String?, after time: Duration
+        _ responses: [String: PeerReport], as own: ClusterMember, in list: MemberList, origin: String?,
+        after time: Duration
     ) -> Decision {
+        reports.enter(responses, for: former)
         let callers = unlistedCallers(list).filter { reports[$0.urls].waiting == nil }
         // A member that a cluster has called is part of that cluster's plans.
         let origin = former == nil && callers.isEmpty ? origin : nil
@@ -62,6 +64,7 @@ package struct EmptyStart {
         if case .bootstrap(let proof) = decision, proof == draft, list.checksum != nil, time < Self.callTime {
             decision = .wait("a cluster that may have it in its --members-file")
         }
+        if case .bootstrap = decision { invariant(former == nil, "A member with data would bootstrap.") }
         let isOffered = former == nil || isFormerCovered
         report = PeerReport.Waiting(name: own.name, ticket: isOffered ? ticket : nil, origin: origin)
         report?.claim = claim
@@ -82,9 +85,12 @@ package struct EmptyStart {
             // The list may name none of the present members. The same file shows that they mean this one.
             running = callers.compactMap { reports[$0.urls].running }.filter { $0.listChecksum == checksum }
         }
+        if let choice = choiceOfOperator(among: others, running) {
+            isFormerCovered = false
+            return .wait("an operator: " + choice)
+        }
         for each in running {
-            let strangers = reports.strangers(among: others, to: each.clusterID, each.history)
-            if !strangers.isEmpty { return .wait(PeerReports.oneCluster(unlike: strangers)) }
+            if let discord = reports.discord(among: others, with: Provenance(each)) { return .wait(discord) }
         }
         if let proof = proof(in: running, of: own), proof.origin == origin { return .bootstrap(proof) }
         if let confirmed = running.first(where: \.isConfirmed) { return join(confirmed, running, as: own) }
@@ -113,6 +119,14 @@ package struct EmptyStart {
         return proof == before ? .bootstrap(proof) : .wait("a second answer of all members")
     }
 
+    /// Nil unless the member has data that the cluster around it lacks.
+    private func choiceOfOperator(among peers: [NamedPeer], _ running: [PeerReport.Running]) -> String? {
+        guard let former else { return nil }
+        if case .lastCopy(let choice) = Removal(of: former, reports) { return choice }
+        guard running.isEmpty, let stranger = reports.strangers(among: peers).first else { return nil }
+        return Removal.choice(about: former, after: "finds only peers such as \(stranger)")
+    }
+
     private static func described(caller: NamedPeer) -> String {
         caller.described("has called it, to have a leader and the same --members-file")
     }
@@ -131,12 +145,11 @@ package struct EmptyStart {
         _ cluster: PeerReport.Running, _ running: [PeerReport.Running], as own: ClusterMember
     ) -> Decision {
         let (name, members) = (cluster.clusterName, cluster.members)
-        isFormerCovered = false
-        if let obstacle = former?.obstacle(toLeavingFor: cluster, running) { return .wait(obstacle) }
+        invariant(former?.difference(to: cluster) == nil, "Data would be given up to another history.")
+        if former?.owner.map(cluster.lists) == true { return .restart }
         isFormerCovered = true
         let atOwnURL = members.first { NamedPeer(own).isAt($0.peerURLs) }
-        guard let record = atOwnURL ?? members.first(where: { $0.name == own.name }),
-            record.id != former?.identity.memberID
+        guard let record = atOwnURL ?? members.first(where: { $0.name == own.name })
         else { return .wait("\(name) to add it, by --members-file or `etcdctl member add`") }
         // `member add` gives out an id before there is a volume, and no process has published it yet.
         let isUnused = record.id.isOf(ticket: ticket) || !(record.isStarted || record.becomesVoter)
@@ -160,28 +173,6 @@ package struct EmptyStart {
     }
 }
 
-extension EmptyStart.Former {
-    /// What the member waits for before it gives this data up. Nil if the cluster has all of it.
-    fileprivate func obstacle(
-        toLeavingFor cluster: PeerReport.Running, _ running: [PeerReport.Running]
-    ) -> String? {
-        let name = cluster.clusterName
-        if identity.clusterID != cluster.clusterID { return "the cluster of its data, which is not \(name)" }
-        let held = last.map { "up to term \($0.term.rawValue), index \($0.index.rawValue)" } ?? "damaged data"
-        let choice =
-            "To keep this data, stop the others and start this member once with --force-new-cluster. To give "
-            + "it up, move its --data-dir away"
-        if cluster.isForeign(to: identity.clusterID, history) {
-            return "an operator: it holds \(held), and \(name) was restored or bootstrapped since. \(choice)"
-        }
-        guard let kept = running.compactMap({ $0.forcedRemovals[identity.memberID] }).first?.kept,
-            last.map({ $0 > kept }) ?? true
-        else { return nil }
-        return "an operator: it holds \(held), and --force-new-cluster has removed it from \(name) behind "
-            + "term \(kept.term.rawValue), index \(kept.index.rawValue). \(choice)"
-    }
-}
-
 extension MemberID {
     private static let ticketBits: UInt64 = 56
 
@@ -193,7 +184,7 @@ extension MemberID {
         self = id
     }
 
-    fileprivate func isOf(ticket: UInt64) -> Bool { (rawValue ^ ticket) << (64 - Self.ticketBits) == 0 }
+    func isOf(ticket: UInt64) -> Bool { (rawValue ^ ticket) << (64 - Self.ticketBits) == 0 }
 }
 
 extension [ClusterMember] {

@@ -37,18 +37,20 @@ package struct HealingStart {
             .filter { !$0.isAt(own.urls) }
     }
 
-    package mutating func decide(_ survey: DirectorySurvey, _ reports: PeerReports) -> Decision {
+    package mutating func decide(_ survey: DirectorySurvey, _ responses: [String: PeerReport]) -> Decision {
         let (logged, peers) = (survey.identity, peers(survey))
+        // What is left of the state proves no history. It is compared when the healing ends.
+        let reports = PeerReports(responses, for: logged.map { Provenance(clusterID: $0.clusterID) })
         let known = logged?.memberID ?? own.id(among: survey.members)
         let running = peers.compactMap { reports[$0.urls].running }.filter { !$0.members.isEmpty }
         if logged == nil, let first = running.first {
-            let strangers = reports.strangers(among: peers, to: first.clusterID, nil)
-            if !strangers.isEmpty { return .wait(PeerReports.oneCluster(unlike: strangers)) }
+            let candidate = Provenance(clusterID: first.clusterID)
+            if let discord = reports.discord(among: peers, with: candidate) { return .wait(discord) }
         }
-        for cluster in running where cluster.clusterID == logged?.clusterID ?? cluster.clusterID {
+        for cluster in running {
             // A name proves nothing here, because a neighbouring cluster may have the same.
             guard let id = known ?? cluster.members.first(where: { own.isAt($0.peerURLs) })?.id,
-                cluster.members.contains(where: { $0.id == id }), cluster.members.canSpare(id)
+                cluster.lists(id), cluster.members.canSpare(id)
             else { continue }
             return .heal(LogMetadata(memberID: id, clusterID: cluster.clusterID))
         }

@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 import Store
 
@@ -56,6 +57,7 @@ struct Housekeeping {
     }
 
     mutating func ended(succeeded: Bool, at now: Instant) {
+        invariant(underWay != nil, "A request of the member has ended that was not made.")
         switch underWay.take() {
         case .announcement(.attributes) where succeeded: isPublished = true
         case .authentication where !succeeded && authenticationDue != nil:
@@ -102,9 +104,7 @@ struct Housekeeping {
 extension VersionSteering.Poll {
     init(_ reports: PeerReports, _ state: MemberState) {
         let own = state.membership.servedVersion
-        let told = state.others.compactMap { member in
-            reports[member.peerURLs].running.flatMap { $0.clusterID == state.clusterID ? $0.version : nil }
-        }
+        let told = state.others.compactMap { reports[$0.peerURLs].running?.version }
         self =
             told.count < state.others.count
             ? .incomplete : .told(told.reduce(own, min)...told.reduce(own, max))

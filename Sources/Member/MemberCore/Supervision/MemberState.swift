@@ -16,7 +16,9 @@ package struct MemberState {
     var progress: [MemberID: LogIndex] = [:]
     /// What Raft waits for while it heals.
     var healing: HealingStage?
-    var departure = PeerReport.Departure.staying
+    var isStopRequested = false
+    /// How often a leader has asked this member to take over.
+    var handoverCount = 0
 
     var revisions = Revisions(keys: 1, compaction: -1, auth: 1)
     /// See `DoubtfulEntries`.
@@ -45,7 +47,8 @@ package struct MemberState {
         let (standing, keyspace) = (status.standing, store.keyspace)
         self.init(store.membership, leader: standing.leader)
         history = status.toldHistory(of: store.membership)
-        (progress, healing, departure) = (status.progress, standing.healing, status.departure)
+        (progress, healing) = (status.progress, standing.healing)
+        (isStopRequested, handoverCount) = (status.stop != .running, standing.handoverCount)
         revisions = Revisions(
             keys: keyspace.currentRevision, compaction: keyspace.compactedRevision, auth: store.auth.revision)
         (doubtCount, isAuthEnabled) = (store.doubtfulEntries.count, store.auth.isEnabled)
@@ -59,10 +62,23 @@ package struct MemberState {
     var leadingPeer: ClusterMember? { local?.isLearner == false ? others.first { $0.id == leader } : nil }
     var others: [ClusterMember] { members.filter { $0.id != localID } }
     var unconnected: [ClusterMember] { others.filter { !connected.contains($0.id) } }
+    var isWhole: Bool { leader != nil && unconnected.isEmpty }
     var voterCount: Int { members.count { !$0.isLearner } }
     /// Whether members may run etcd, which refuses a second learner.
     var hasEtcd: Bool { membership.hasEtcd }
     var compatibility: Compatibility { Compatibility(membership, programs: programs) }
+
+    /// What has to happen before a leader can add a learner that becomes a voter. Nil if it can.
+    var obstacleToSuccessors: String? {
+        let peers = compatibility
+        if peers.meetsEtcd { return "the last member of etcd to be migrated" }
+        if peers.obstacle(to: .init(.learner)) != nil { return "a cluster version that has learners" }
+        guard hasEtcd, let learner = members.first(where: { $0.isLearner && !$0.becomesVoter }) else {
+            return nil
+        }
+        return "the promotion or removal of "
+            + NamedPeer(learner).described("is the one learner that etcd allows")
+    }
 
     /// Nil unless the member is connected.
     func program(of id: MemberID) -> PeerProgram? { programs[id] ?? nil }

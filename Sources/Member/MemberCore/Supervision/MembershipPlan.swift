@@ -5,7 +5,7 @@ import Store
 /// closer to --members-file.
 ///
 /// No request starts a change. The leader follows only what it is told at the URL of a member, or at a URL
-/// that its own configuration lists.
+/// that its own configuration lists. It removes no member for a successor that it could not add.
 struct MembershipPlan {
     enum Step: Equatable {
         case add(ClusterMember)
@@ -43,14 +43,13 @@ struct MembershipPlan {
 
     /// Nil if there is nothing to do.
     func step(_ reports: PeerReports) -> Step? {
-        let running = state.others.filter {
-            reports[$0.peerURLs].running?.isForeign(to: state.clusterID, state.history) == false
-        }
-        // Removals go first, because a new member needs a response of every voter.
-        if let lost = state.others.first(where: { reports[$0.peerURLs].waiting?.claim?.member == $0.id }) {
+        let running = state.others.filter { reports[$0.peerURLs].running != nil }
+        // Removals go first, because the quorum is easier to reach without a voter that is lost.
+        if let lost = state.others.first(where: { reports[$0.peerURLs].succeeds($0) }) {
             let rest = state.members.count { !$0.isLearner && $0.id != lost.id }
             guard running.count(where: { !$0.isLearner }) + 1 > rest / 2 else { return majority(reports) }
-            return surplus.contains(lost) ? .remove(lost.id) : .vacate(lost)
+            if surplus.contains(lost) { return .remove(lost.id) }
+            return state.obstacleToSuccessors.map(Step.wait) ?? .vacate(lost)
         }
         for member in vacated {
             let staysLearner = member.isLearner && !member.becomesVoter
@@ -69,7 +68,7 @@ struct MembershipPlan {
     private func listStep(_ reports: PeerReports, _ running: [ClusterMember]) -> Step? {
         guard let checksum = state.list?.checksum else { return nil }
         let moved = state.others.first { member in
-            vacant.contains { $0.name == member.name && reports[$0.urls].waiting?.claim?.member == member.id }
+            vacant.contains { $0.name == member.name && reports[$0.urls].succeeds(member) }
         }
         guard differsFromList || moved != nil else { return nil }
         // The file reaches the members at different times, and the next leader must not undo a change.
@@ -82,7 +81,8 @@ struct MembershipPlan {
         }
         let voters = running.filter { !$0.isLearner }
         guard voters.count + 1 > state.voterCount / 2 else { return majority(reports) }
-        if let gone = moved ?? surplus.first(where: { $0.id != state.localID && !running.contains($0) }) {
+        if let moved { return state.obstacleToSuccessors.map(Step.wait) ?? .remove(moved.id) }
+        if let gone = surplus.first(where: { $0.id != state.localID && !running.contains($0) }) {
             return .remove(gone.id)
         }
         for line in missing where reports[line.urls].waiting?.name == line.name {
@@ -112,5 +112,12 @@ struct MembershipPlan {
         let absent = state.others.filter { !$0.isLearner && reports[$0.peerURLs].running == nil }
         let names = absent.map { reports.state(of: NamedPeer($0)) }
         return .wait("a majority to answer: " + names.joined(separator: "; "))
+    }
+}
+
+extension PeerReport {
+    /// Whether the peer claims the place of this member, and is ready to be added.
+    func succeeds(_ member: ClusterMember) -> Bool {
+        waiting?.claim?.member == member.id && waiting?.ticket != nil
     }
 }

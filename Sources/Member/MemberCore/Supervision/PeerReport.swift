@@ -6,6 +6,8 @@ package enum PeerReport: Equatable, Sendable {
     case silent(reason: String)
     case waiting(Waiting)
     case running(Running)
+    /// All that `PeerReports` keeps of a running member of another history.
+    case foreign(Provenance.Difference)
 
     /// The request of a member without data that the leader remove the member whose place it takes.
     package struct Claim: Equatable, Sendable {
@@ -15,6 +17,15 @@ package enum PeerReport: Equatable, Sendable {
 
         package init(member: MemberID, staysLearner: Bool) {
             (self.member, self.staysLearner) = (member, staysLearner)
+        }
+
+        package var text: String { member.hex + (staysLearner ? " learner" : "") }
+
+        /// Reads `text`.
+        package init?(_ text: String) {
+            let words = text.split(separator: " ")
+            guard let member = words.first.flatMap({ MemberID(hex: $0) }) else { return nil }
+            self.init(member: member, staysLearner: words.contains("learner"))
         }
     }
 
@@ -57,6 +68,10 @@ package enum PeerReport: Equatable, Sendable {
         package var departure = Departure.staying
         /// The members that it has called with success; none while it heals. Nil if it does not tell.
         package var reached: Set<MemberID>?
+        /// Its --leader-priority while it leads or could, and otherwise 0.
+        package var leaderPriority: UInt = 0
+        /// Whether the leadership has moved to it or from it of late, and has to stay where it is.
+        package var pinsLeader = false
         /// That of /version, without the patch number. Nil unless the probe has asked for it.
         package var version: ClusterVersion?
 
@@ -66,13 +81,15 @@ package enum PeerReport: Equatable, Sendable {
 
         package var clusterName: String { "cluster " + String(clusterID, radix: 16) }
 
-        /// Whether this is another cluster, or one with the same id from another bootstrap or restore.
-        package func isForeign(to clusterID: UInt64, _ history: History?) -> Bool {
-            self.clusterID != clusterID || history.map { self.history?.contradicts($0) == true } == true
-        }
+        func lists(_ id: MemberID) -> Bool { members.contains { $0.id == id } }
     }
 
     package var waiting: Waiting? { if case .waiting(let waiting) = self { waiting } else { nil } }
     package var running: Running? { if case .running(let running) = self { running } else { nil } }
-    package var isSilent: Bool { waiting == nil && running == nil }
+    package var isSilent: Bool { if case .silent = self { true } else { false } }
+
+    /// What a member with data of this provenance may know of the report.
+    func admitted(by provenance: Provenance?) -> PeerReport {
+        running.flatMap { provenance?.difference(to: $0) }.map(PeerReport.foreign) ?? self
+    }
 }

@@ -35,6 +35,8 @@ package struct MemberList: Equatable, Sendable {
 }
 
 /// The table of what each peer has last said. A start, `etcd --check` and a running member judge by it.
+///
+/// Invariant: it has nothing that a member of another history has said. No rule has to ask for that.
 package struct PeerReports: Sendable {
     /// A running member that has sent a request to this one.
     package struct Caller: Sendable {
@@ -44,14 +46,28 @@ package struct PeerReports: Sendable {
     }
 
     /// The responses of the last round of probes.
-    package var byURL: [String: PeerReport]
+    private var byURL: [String: PeerReport] = [:]
     /// The latest ones, the newest last.
     package private(set) var callers: [Caller] = []
 
     /// Beyond this the caller that was heard first is forgotten.
     private static let callersMax = 16
 
-    package init(_ byURL: [String: PeerReport] = [:]) { self.byURL = byURL }
+    package init() {}
+
+    package init(_ responses: [String: PeerReport], for provenance: Provenance?) {
+        enter(responses, for: provenance)
+    }
+
+    /// Replaces the last round. `provenance` is that of the member's data, and nil if it has none.
+    mutating func enter(_ responses: [String: PeerReport], for provenance: Provenance?) {
+        byURL = responses.mapValues { $0.admitted(by: provenance) }
+    }
+
+    /// In the order of their URLs.
+    package var all: [PeerReport] { byURL.sorted { $0.key < $1.key }.map(\.value) }
+
+    func hasAsked(_ urls: [String]) -> Bool { urls.contains { byURL[$0] != nil } }
 
     /// The most telling response at any of the URLs.
     package subscript(_ urls: [String]) -> PeerReport {
@@ -72,24 +88,21 @@ package struct PeerReports: Sendable {
         case .silent(let reason): peer.described("does not answer", reason)
         case .waiting(let waiting): peer.described("waits", waiting.awaited.map { "for " + $0 })
         case .running: peer.described("has data but no leader")
+        case .foreign(let difference): peer.described(difference.text)
         }
-    }
-
-    /// What a member waits for that does not know which of several clusters is its own.
-    static func oneCluster(unlike strangers: [String]) -> String {
-        "its peers to be of one cluster, unlike " + strangers.joined(separator: "; ")
     }
 
     /// Describes those of `peers` that serve another cluster, or another history of this one.
-    package func strangers(among peers: [NamedPeer], to clusterID: UInt64, _ history: History?) -> [String] {
-        peers.compactMap { peer in
-            guard let other = self[peer.urls].running, other.isForeign(to: clusterID, history) else {
-                return nil
-            }
-            return peer.described(
-                other.clusterID == clusterID
-                    ? "has data of another bootstrap or restore"
-                    : "is in \(other.clusterName) and not in \(String(clusterID, radix: 16))")
-        }
+    package func strangers(among peers: [NamedPeer]) -> [String] {
+        peers.filter { if case .foreign = self[$0.urls] { true } else { false } }.map(state)
+    }
+
+    /// What a member waits for that does not know which of several clusters is its own. Nil if all of `peers`
+    /// fit `candidate`.
+    func discord(among peers: [NamedPeer], with candidate: Provenance) -> String? {
+        let running = peers.filter { self[$0.urls].running != nil }
+        let strangers = PeerReports(byURL, for: candidate).strangers(among: running)
+        if strangers.isEmpty { return nil }
+        return "its peers to be of one cluster, unlike " + strangers.joined(separator: "; ")
     }
 }

@@ -19,6 +19,9 @@ extension Supervisor {
         package var comparesAtStart = false
         /// --corrupt-check-time and --compact-hash-check-time. Zero means never.
         package var (comparisonInterval, compactionComparisonInterval) = (Duration.zero, Duration.zero)
+        /// --shutdown-quorum-timeout.
+        package var stopTimeout = Duration.zero
+        package var leaderPriority: UInt = 0
         package var isHealing = false
         /// Whether the member heals with a state from before, which could be the wrong one.
         package var hasKeptState = false
@@ -49,7 +52,8 @@ extension Supervisor {
     }
 
     package enum Action: Equatable {
-        case probe([String], asksVersions: Bool)
+        /// With `confirmsLeader` each peer waits for a ReadIndex before it responds.
+        case probe([String], asksVersions: Bool, confirmsLeader: Bool)
         /// The driver makes the checks of `member add`, `member remove` or `member promote` first.
         case change(MembershipChange)
         case request(OwnRequest)
@@ -65,6 +69,8 @@ extension Supervisor {
         case trustState
         /// The member sets its state aside, and gets all from the others. The text is the reason.
         case discardState(String)
+        /// The stop that was requested may begin.
+        case stop
         /// The process ends with this message.
         case refuseStart(String)
     }
@@ -77,5 +83,7 @@ extension Supervisor {
         case oneCluster
         /// The leader cannot make the next change of the members.
         case members
+        /// The member is to stop, and the others have no quorum without it.
+        case quorum
     }
 }

@@ -227,6 +227,7 @@ package struct ReplicaWorker: ~Copyable {
 
     private mutating func take(_ message: Message) {
         leadership.received(message)
+        if case .timeoutNow = message.payload { status.countHandover() }
         let (committed, place) = (replica.status.committed, effects.node.messages.count)
         replica.handle(.message(message), into: &effects)
         if case .proposal = message.payload {

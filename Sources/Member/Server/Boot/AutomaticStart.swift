@@ -30,13 +30,18 @@ struct AutomaticStart {
     mutating func run() throws(BootError) -> DirectoryRecovery {
         let ticket = UInt64.random(in: .min ... .max)
         var found = try booter.recovery.beginEmptyStart(newTicket: ticket)
-        if found == nil, isRemoved { found = try booter.recovery.beginStartAfterRemoval(newTicket: ticket) }
+        if found == nil {
+            found = try booter.recovery.beginStartAfterRemoval(newTicket: ticket) {
+                booter.probe(booter.advice.namedPeers, .removal(of: $0), within: .milliseconds(500))
+            }
+        }
         guard var start = found else { return booter.recovery }
         defer { WaitReporter.tellSystemd("") }
         while true {
             try booter.recovery.requireUnchanged(since: start)
             if let bootstrap = try listedBootstrap(start) {
-                let decision = round(&start, bootstrap)
+                let decision = try round(&start, bootstrap)
+                if decision == .restart { return booter.recovery }
                 guard case .wait(let awaited) = decision else {
                     return try carryOut(decision, of: start, bootstrap)
                 }
@@ -44,16 +49,6 @@ struct AutomaticStart {
             }
             Thread.pause(for: Self.roundPause)
         }
-    }
-
-    /// A member that was removed while it was down does not find that in its own data.
-    private var isRemoved: Bool {
-        guard !configuration.cluster.forceNewCluster, let identity = booter.recovery.loggedIdentity else {
-            return false
-        }
-        let reports = booter.probe(
-            booter.advice.namedPeers, .removal(of: identity), within: .milliseconds(500))
-        return reports.values.contains { $0.running?.hasRemovedAsker == true }
     }
 
     /// Returns nil while --members-file cannot be used, or does not have this member yet.
@@ -70,19 +65,22 @@ struct AutomaticStart {
         }
     }
 
-    private mutating func round(_ start: inout EmptyStart, _ bootstrap: Bootstrap) -> EmptyStart.Decision {
+    private mutating func round(_ start: inout EmptyStart, _ bootstrap: Bootstrap) throws(BootError)
+        -> EmptyStart.Decision
+    {
         let list = MemberList(configuration)
-        start.reports.byURL = booter.probe(start.urls(as: bootstrap.local, in: list), .confirmation)
+        let responses = booter.probe(start.urls(as: bootstrap.local, in: list), .confirmation)
         // Those that have called during the round are probed in the next one, and hold a bootstrap up now.
         for caller in listener.calls.withLock({ $0.callers }) {
             start.reports.noteCall(ofCluster: caller.clusterID, from: caller.peer.urls, at: .now())
         }
         let decision = start.decide(
-            as: bootstrap.local, in: list, origin: origin(of: bootstrap), after: .now() - began)
+            responses, as: bootstrap.local, in: list, origin: origin(of: bootstrap), after: .now() - began)
+        try booter.recovery.storeClaim(of: start)
         listener.report.withLock { [report = start.report] in $0 = report }
         // The archive is not read by a member that finds a cluster.
         if case .wait = decision, start.former == nil,
-            !start.reports.byURL.values.contains(where: { $0.running?.isConfirmed == true })
+            !start.reports.all.contains(where: { $0.running?.isConfirmed == true })
         {
             restore?.search()
         }

@@ -24,9 +24,9 @@ extension Booter {
         var reminder = Reminder(every: .seconds(10))
         defer { if reminder.hasTold { WaitReporter.tellSystemd("") } }
         while true {
-            let reports = PeerReports(probe(start.peers(survey).flatMap(\.urls), .plain))
+            let responses = probe(start.peers(survey).flatMap(\.urls), .plain)
             if !survey.hasLog, (try? DurableLog.exists(in: directory.wal)) == true { return .surveyAgain }
-            switch start.decide(survey, reports) {
+            switch start.decide(survey, responses) {
             case .heal(let identity): return .granted(identity)
             case .wait(let awaited) where namePatience > .zero:
                 if reminder.isDue(awaited) { report(awaited, survey) }

@@ -69,7 +69,7 @@ struct Booter {
         recovery.consent = consentToHealing
         if configuration.cluster.forceNewCluster {
             recovery.consent = consentToForce
-            recovery.forcedPeerURL = ListenURL.defaultPeer.description
+            recovery.forcedPeerURLs = NamedPeer(configuration).urls
         }
         recovery.meanwhile = { read in
             let reading = BackgroundValue("outline", read)

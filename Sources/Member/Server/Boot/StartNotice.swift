@@ -3,7 +3,8 @@ import Net
 import Telemetry
 
 /// Tells systemd that the start is still under way while the files of the member are read. Converting or
-/// rebuilding a large database takes longer than the 90 s that a service usually gets.
+/// rebuilding a large database takes longer than the 90 s that a service usually gets. So may a stop that
+/// waits for the quorum, whose limit the same notice extends.
 final class StartNotice {
     /// The seconds between two notices, and the seconds by which each extends the time limit.
     private static let (interval, notice): (Int32, Int) = (10, 60)

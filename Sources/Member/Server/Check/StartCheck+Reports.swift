@@ -15,13 +15,15 @@ extension StartCheck {
             line.name != name && !members.contains { $0.urls == line.urls }
         }
         let urls = (members + listed).flatMap(\.urls)
-        let reports = PeerReports(PeerReport.ask(urls, .plain, security: identity, within: patience))
+        let responses = PeerReport.ask(urls, .plain, security: identity, within: patience)
         let own = configuration.cluster.advertisePeerURLs.map(\.description)
         // --initial-cluster may be out of date, so a machine in it counts only if it expects this member.
         let expecting = listed.filter { line in
-            reports[line.urls].running?.members.contains { $0.peerURLs.contains(where: own.contains) } == true
+            line.urls.flatMap { responses[$0]?.running?.members ?? [] }.flatMap(\.peerURLs).contains(
+                where: own.contains)
         }
-        for stranger in reports.strangers(among: members + expecting, to: stored.clusterID, survey.history) {
+        let reports = PeerReports(responses, for: Provenance(survey, of: stored))
+        for stranger in reports.strangers(among: members + expecting) {
             peers.add(
                 .problem,
                 "the data directory is not of the cluster of \(stranger). See \"Two clusters\" in "
@@ -36,10 +38,9 @@ extension StartCheck {
         var start = EmptyStart(ticket: .random(in: .min ... .max))
         let reports = PeerReport.ask(
             start.urls(as: own, in: list), .confirmation, security: identity, within: patience)
-        start.reports.byURL = reports
         // Members that do not answer are named with the other findings about the peers.
         guard reports.values.contains(where: { $0.running != nil }),
-            case .wait(let awaited) = start.decide(as: own, in: list, origin: nil, after: .zero)
+            case .wait(let awaited) = start.decide(reports, as: own, in: list, origin: nil, after: .zero)
         else { return }
         peers.add(.warning, "a start waits for \(awaited)")
     }

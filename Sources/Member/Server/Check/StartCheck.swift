@@ -113,6 +113,8 @@ struct StartCheck {
         try check.refuseMisplaced(survey, security.calling?.identity)
         var cluster = check.storedCluster(survey)
         if configuration.cluster.forceNewCluster { cluster.others = [] }
+        // A machine with data from before a restore need not know this member.
+        if survey.isFreshRestore { cluster.localID = nil }
         if !cluster.others.isEmpty { check.checkNames(cluster) }
         let obstacle = check.checkCertificates(security, cluster, areAccepted: false)
         // A member that nobody can call still takes part if it can call the others.

@@ -28,11 +28,11 @@ final class Member: Sendable {
     let directoryWatch: DirectoryWatch
     let progress: HealingProgress
     let diskFacts: DiskFacts
-    private let configuration: ServerConfiguration
-    private let directory: DataDirectory
+    let configuration: ServerConfiguration
+    let directory: DataDirectory
     private let loopCount: Int
     private let sockets: Sockets
-    private let security: MemberSecurity
+    let security: MemberSecurity
     private let tokenKeys: TokenKeys?
     private let endOfRenewal: Renewal.StopSignal
     private let scrubber: ScrubThread
@@ -113,7 +113,8 @@ final class Member: Sendable {
         published: @escaping @Sendable () -> Void
     ) throws {
         let founders = booted.founders.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
-        try startPeers(supervision(healing, published), founders: founders, budget: budget)
+        try startPeers(
+            supervision(healing, published), founders: founders, forcedOut: booted.forcedOut, budget: budget)
         let settings = settings(lastSnapshot: booted.lastSnapshot)
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
@@ -229,14 +230,16 @@ final class Member: Sendable {
 
     /// Starts the thread that serves the peer port, and drives the supervisor.
     private func startPeers(
-        _ supervision: SupervisorDriver.Start, founders: [PeerAddress], budget: ConnectionBudget
+        _ supervision: SupervisorDriver.Start, founders: [PeerAddress], forcedOut: Set<MemberID>,
+        budget: ConnectionBudget
     ) throws {
         try threads.start("peers") { [self] in
             do {
                 try PeersThread(
                     configuration: configuration, telemetry: telemetry, security: security,
                     supervision: supervision, snapshots: directory.snapshots, store: store, links: links,
-                    ending: ending, sockets: sockets.peer, founders: founders, budget: budget
+                    ending: ending, sockets: sockets.peer, founders: founders, forcedOut: forcedOut,
+                    budget: budget
                 ).run()
             } catch {
                 telemetry.fatal("the peer port cannot be served: \(error)")
@@ -327,12 +330,6 @@ final class Member: Sendable {
         while links.status.engineStatus.leader == localID, MonotonicTime.now() < deadline {
             bell.wait(timeout: .milliseconds(5))
         }
-    }
-
-    var departure: Departure {
-        Departure(
-            configuration: configuration, membership: store.membership, links: links,
-            ending: ending, security: security.calling?.identity, logger: telemetry.logger)
     }
 
     /// Lets requests in flight finish, writes everything to the disk, and joins all threads.

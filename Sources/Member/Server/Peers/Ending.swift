@@ -48,7 +48,6 @@ final class Ending: Sendable {
         logger.warning(
             "server error",
             metadata: ["error": "the member has been permanently removed from the cluster"])
-        logger.warning("data-dir used by this member must be removed")
     }
 
     private static func wakeMain() { kill(getpid(), SIGTERM) }

@@ -29,6 +29,8 @@ final class PeersThread {
     /// The other members as they are known before the log names them: those of a new cluster, or of one that
     /// this member joins.
     private let founders: [PeerAddress]
+    /// See `Boot.forcedOut`.
+    private let forcedOut: Set<MemberID>
     private var batch: [PeersInput] = []
     private var answers: [LoopInput] = []
 
@@ -40,12 +42,12 @@ final class PeersThread {
         configuration: ServerConfiguration, telemetry: MemberTelemetry, security: MemberSecurity,
         supervision: SupervisorDriver.Start, snapshots: String, store: MemberStore, links: MemberLinks,
         ending: Ending,
-        sockets: [Sockets.Port], founders: [PeerAddress], budget: ConnectionBudget
+        sockets: [Sockets.Port], founders: [PeerAddress], forcedOut: Set<MemberID>, budget: ConnectionBudget
     ) throws {
         self.store = store
         self.links = links
         self.ending = ending
-        self.founders = founders
+        (self.founders, self.forcedOut) = (founders, forcedOut)
         loop = try EventLoop(doorbell: links.switchboard.peersBell)
         queries = LeaderQueryHandler(
             configuration: configuration, store: store, links: links, metrics: telemetry.metrics, loop: loop)
@@ -163,12 +165,12 @@ final class PeersThread {
     /// that joins learns of the others entry by entry, over connections that would otherwise be closed.
     private func connectMembers() {
         let membership = store.membership
-        let removed = Set(membership.removedIDs)
+        let removed = forcedOut.union(membership.removedIDs)
         var peers = membership.members.map { PeerAddress(id: $0.id, urls: $0.peerURLs) }
         for founder in founders where !removed.contains(founder.id) {
             if !peers.contains(where: { $0.id == founder.id }) { peers.append(founder) }
         }
-        peers.removeAll { $0.id == membership.localID }
+        peers.removeAll { $0.id == membership.localID || removed.contains($0.id) }
         transport.setPeers(peers, removed: removed)
         if removed.contains(membership.localID) { ending.removed(after: loop) }
     }

@@ -15,7 +15,7 @@ extension PeerReport {
         private let text: String
 
         static let plain = Question(text: "plain")
-        /// The response waits for a ReadIndex. Only a member without data asks this.
+        /// The response waits for a ReadIndex. A member without data asks this, and one that is to stop.
         static let confirmation = Question(text: "confirm")
 
         static func removal(of asker: LogMetadata) -> Question {
@@ -34,7 +34,7 @@ extension PeerReport {
         static let report = "X-Report", proof = "X-Charter", list = "X-Members-File", forced = "X-Forced-Out"
         static let ticket = "X-Ticket", member = "X-Name", origin = "X-Origin"
         static let claim = "X-Replaces", awaited = "X-Waiting-For", reached = "X-Reached"
-        static let cluster = "X-Etcd-Cluster-Id", urls = "X-Peerurls"
+        static let cluster = "X-Etcd-Cluster-Id", urls = "X-Peerurls", priority = "X-Leader-Priority"
     }
 
     static let path = "/members"
@@ -73,7 +73,7 @@ extension PeerReport {
     var headers: [WebHeader] {
         let fields: [(name: String, value: String?)] =
             switch self {
-            case .silent: []
+            case .silent, .foreign: []
             case .waiting(let waiting): Self.fields(of: waiting)
             case .running(let running): Self.fields(of: running)
             }
@@ -84,11 +84,10 @@ extension PeerReport {
         let base64 = { (text: String) in
             String(decoding: Array(text.utf8.prefix(textBytesMax)).base64, as: UTF8.self)
         }
-        let claim: String? = waiting.claim.map { $0.member.hex + ($0.staysLearner ? " learner" : "") }
         return [
             (Name.ticket, waiting.ticket.map { String($0, radix: 16) }), (Name.origin, waiting.origin),
             (Name.member, base64(waiting.name)), (Name.awaited, waiting.awaited.map(base64)),
-            (Name.claim, claim),
+            (Name.claim, waiting.claim?.text),
         ]
     }
 
@@ -97,7 +96,7 @@ extension PeerReport {
             ("running", true), ("confirmed", running.isConfirmed), ("removed", running.hasRemovedAsker),
             ("room", running.hasRoom), ("reclaiming", running.isReclaiming),
             ("replacing", running.replacesMembers), ("stopping", running.departure == .waiting),
-            ("going", running.departure == .going),
+            ("going", running.departure == .going), ("pinning", running.pinsLeader),
         ]
         let reached = running.reached?.map(\.hex).sorted().joined(separator: " ")
         let forced = running.forcedRemovals.sorted { $0.value.kept > $1.value.kept }.prefix(listCountMax)
@@ -107,6 +106,7 @@ extension PeerReport {
             (Name.proof, running.proof?.text), (Name.list, running.listChecksum),
             (Name.forced, forced.isEmpty ? nil : forced.joined(separator: ",")),
             (Name.reached, reached == "" ? "none" : reached),
+            (Name.priority, running.leaderPriority == 0 ? nil : String(running.leaderPriority)),
         ]
         for (name, value) in running.history?.headers ?? [] { fields.append((name, value)) }
         return fields
@@ -126,10 +126,7 @@ extension PeerReport {
             var waiting = Waiting(
                 name: String(decoding: name, as: UTF8.self), ticket: Self.number(field(Name.ticket)),
                 origin: field(Name.origin))
-            let claim = field(Name.claim)?.split(separator: " ") ?? []
-            waiting.claim = Self.number(claim.first).map {
-                Claim(member: MemberID($0), staysLearner: claim.contains("learner"))
-            }
+            waiting.claim = field(Name.claim).flatMap { Claim($0) }
             waiting.awaited = decoded(Name.awaited).map { Self.printable($0) }
             self = .waiting(waiting)
         } else {
@@ -145,6 +142,8 @@ extension PeerReport {
         running.hasRemovedAsker = facts.contains("removed")
         running.isReclaiming = facts.contains("reclaiming")
         running.replacesMembers = facts.contains("replacing")
+        running.pinsLeader = facts.contains("pinning")
+        running.leaderPriority = field(Name.priority).flatMap { UInt($0) } ?? 0
         running.departure =
             facts.contains("going") ? .going : facts.contains("stopping") ? .waiting : .staying
         let reached = field(Name.reached)?.split(separator: " ").compactMap { MemberID(hex: $0) }
@@ -173,10 +172,10 @@ extension PeerReport {
 extension PeerClient {
     /// Probes all URLs at once, and calls `done` when each has responded or failed to.
     func reports(
-        of urls: [String], caller: [WebHeader], withVersions: Bool,
+        of urls: [String], _ question: PeerReport.Question, caller: [WebHeader], withVersions: Bool,
         _ done: @escaping ([String: PeerReport]) -> Void
     ) {
-        let (asked, headers) = (Set(urls), PeerReport.Question.plain.headers + caller)
+        let (asked, headers) = (Set(urls), question.headers + caller)
         if asked.isEmpty { return done([:]) }
         var reports: [String: PeerReport] = [:]
         func enter(_ report: PeerReport, at url: String) {

@@ -16,7 +16,7 @@ import Wire
 ///
 ///     readIndex      /downgrade/enabled, to which etcd responds after a ReadIndex from 3.5 on
 ///     hash           /members/hashkv
-///     members        /members
+///     report         /members
 ///     authRevision   /metrics of the client port
 ///     status         /health, then Status, both of the client port
 ///
@@ -51,11 +51,10 @@ final class QuestionClient {
         switch question.subject {
         case .readIndex:
             get("/downgrade/enabled", at: peer.peerURLs, by: port.client, done) { _ in .caughtUp }
-        case .members:
-            get("/members", at: peer.peerURLs, by: port.client, done) { [store] response in
-                let view = ClusterInquiry.View(url: "", response)
-                return view.flatMap {
-                    $0.clusterID == store.membership.clusterID ? .members($0.members) : nil
+        case .report:
+            inTurn(peer.peerURLs, done) { [port] url, responded in
+                port.client.reports(of: [url], .plain, caller: [], withVersions: false) { reports in
+                    responded(reports[url].flatMap { $0.isSilent ? nil : .report($0) })
                 }
             }
         case .hash(let revision):

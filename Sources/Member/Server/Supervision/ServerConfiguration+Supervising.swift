@@ -16,6 +16,8 @@ extension Supervisor.Settings {
             case .periodic(let period): .periodic(period)
             case .revision(let count): .revision(count)
             }
+        stopTimeout = configuration.cluster.shutdownQuorumTimeout
+        leaderPriority = configuration.cluster.leaderPriority
         reclaimsSpace = configuration.storage.reclaimsSpace
         enablesAuthentication = !configuration.security.rootPasswordFile.isEmpty
         comparesAtStart = features.isEnabled(.initialCorruptCheck)

@@ -79,6 +79,7 @@ final class SupervisorDriver {
         handle(.tick)
         if supervisor.waits[.healing] != nil { start.progress.openPorts() }
         waits.report(supervisor.waits)
+        waits.report(absent: supervisor.absentPeers)
         store.keyspace.needed.setSpaceShort(!start.disk.space.hasRoom)
         links.status.hasDiverged = supervisor.hasDiverged
         if supervisor.toReplace != replaced {
@@ -105,7 +106,7 @@ final class SupervisorDriver {
     /// What this member responds to a probe.
     func report(for question: PeerReport.Question) -> PeerReport.Running {
         if question == .confirmation { handle(.asked) }
-        var report = supervisor.report(state)
+        var report = supervisor.report(state, at: .now())
         report.proof = start.proof
         report.hasRemovedAsker = store.membership.removedIDs.contains {
             question == .removal(of: LogMetadata(memberID: $0, clusterID: report.clusterID))
@@ -115,8 +116,10 @@ final class SupervisorDriver {
 
     private func perform(_ action: Supervisor.Action) {
         switch action {
-        case .probe(let urls, let asksVersions):
-            port.client.reports(of: urls, caller: caller, withVersions: asksVersions) { [weak self] in
+        case .probe(let urls, let asksVersions, let confirmsLeader):
+            let question: PeerReport.Question = confirmsLeader ? .confirmation : .plain
+            port.client.reports(of: urls, question, caller: caller, withVersions: asksVersions) {
+                [weak self] in
                 self?.handle(.reports($0))
             }
         case .change(.promote(let id)): promote(id)
@@ -135,6 +138,7 @@ final class SupervisorDriver {
         case .serve: start.serve()
         case .trustState: links.status.isStateUnproved = false
         case .discardState(let reason): start.keptState?.found(.state(reason: reason))
+        case .stop: links.status.stop = .granted
         case .refuseStart(let text): telemetry.fatal(text)
         }
     }

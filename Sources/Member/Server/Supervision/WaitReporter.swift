@@ -1,6 +1,8 @@
 import Logging
 import MemberCore
 import Net
+import Raft
+import Store
 import Telemetry
 
 /// Says when a text that describes a wait is told: when it has changed, at most once a second, and again
@@ -26,10 +28,13 @@ struct Reminder {
 struct WaitReporter {
     private let logger: Logger
     private let gauges: [Supervisor.Need: Labelled<Gauge>]
+    private let silentPeers: Labelled<Gauge>
+    private let waitingPeers: Labelled<Gauge>
     private let healing: HealingProgress
     private let followsFile: Bool
     private var reminders: [Supervisor.Need: Reminder] = [:]
     private var told: [Supervisor.Need: String] = [:]
+    private var toldAbsent: [MemberID: PeerReport] = [:]
 
     init(_ telemetry: MemberTelemetry, _ healing: HealingProgress, followsFile: Bool) {
         (logger, self.healing, self.followsFile) = (telemetry.logger, healing, followsFile)
@@ -39,6 +44,11 @@ struct WaitReporter {
             .members: telemetry.registry.gauges(
                 "etcd_server_member_change_waiting", "1 while this leader cannot change the members.", "for"),
         ]
+        silentPeers = telemetry.registry.gauges(
+            "etcd_server_silent_peers", "1 for a member whose peer URL does not respond.", "member", "reason")
+        waitingPeers = telemetry.registry.gauges(
+            "etcd_server_waiting_peers", "1 for a member whose process waits without its data.", "member",
+            "reason")
     }
 
     /// Sets the line that `systemctl status` shows.
@@ -70,12 +80,27 @@ struct WaitReporter {
         Self.tellSystemd(lines.joined(separator: ". "))
     }
 
+    mutating func report(absent: [MemberID: PeerReport]) {
+        if absent == toldAbsent { return }
+        toldAbsent = absent
+        silentPeers.removeAll()
+        waitingPeers.removeAll()
+        for (id, report) in absent {
+            switch report {
+            case .silent(let reason): silentPeers.with(id.hex, reason).set(1)
+            case .waiting(let waiting): waitingPeers.with(id.hex, waiting.awaited ?? "its peers").set(1)
+            case .running, .foreign: break
+            }
+        }
+    }
+
     private func headline(_ need: Supervisor.Need) -> String {
         switch need {
         case .leader: "the member has no leader, and waits"
         case .healing: "the member is healing"
         case .oneCluster: "peers of this member serve another cluster"
         case .members: followsFile ? "the members differ from --members-file" : "a member is not replaced yet"
+        case .quorum: "not stopping yet, because the quorum needs this member"
         }
     }
 }

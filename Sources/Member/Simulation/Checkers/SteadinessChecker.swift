@@ -8,7 +8,7 @@ struct SteadinessChecker {
 
     /// Cuts one follower off, if the others are a quorum.
     mutating func begin(_ cluster: Cluster) {
-        guard cluster.scenario.isPreVoting,
+        guard cluster.scenario.isPreVoting, !cluster.scenario.isCourteous,
             !cluster.members.contains(where: { $0.running != nil && $0.isHealing }),
             let leader = cluster.members.first(where: { $0.running?.leads == true }),
             let status = leader.running?.replica.status,

@@ -60,7 +60,7 @@ extension Member {
                 members: [])
         }
         recovery.isFounder = isFounder
-        if isForced { recovery.forcedPeerURL = record().peerURLs.first }
+        if isForced { recovery.forcedPeerURLs = [url] }
         recovery.appliedMax = cluster.scenario.replica.catchUpEntries
         recovery.logOptions = LogOptions(segmentSize: cluster.scenario.segmentSize, preparation: .onTheSpot)
         recovery.logOptions.marksSyncs = true

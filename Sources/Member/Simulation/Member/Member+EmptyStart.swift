@@ -21,7 +21,9 @@ extension Member {
     func startOrWait() throws(BootError) -> DirectoryRecovery? {
         var recovery = recovery
         guard isAutomatic, let list = cluster.list else { return recovery }
-        if waiting == nil { waiting = try beginEmptyStart(recovery).map { Waiting(start: $0, since: now) } }
+        if waiting == nil {
+            waiting = try beginEmptyStart(recovery, list).map { Waiting(start: $0, since: now) }
+        }
         guard var current = waiting.take() else { return recovery }
         var own = record()
         own.id = bootstrapID ?? id
@@ -32,9 +34,11 @@ extension Member {
                 peer.supervise(.asked, running)
             }
         } else {
-            (current.start.reports.byURL, current.responses) = (current.responses, [:])
             let decision = current.start.decide(
-                as: own, in: list, origin: Self.origin, after: now - current.since)
+                exchange(&current.responses, with: [:]), as: own, in: list, origin: Self.origin,
+                after: now - current.since)
+            try recovery.storeClaim(of: current.start)
+            if decision == .restart { return recovery }
             guard case .wait = decision else {
                 follow(decision)
                 try recovery.endEmptyStart(current.start, by: decision)
@@ -46,16 +50,15 @@ extension Member {
         return nil
     }
 
-    private func beginEmptyStart(_ recovery: DirectoryRecovery) throws(BootError) -> EmptyStart? {
+    private func beginEmptyStart(_ recovery: DirectoryRecovery, _ list: MemberList) throws(BootError)
+        -> EmptyStart?
+    {
         // The id that comes of the ticket has to lead to this member (`place(of:)`).
         let ticket = (chance.next() | 1) << 32 | Member.id(of: place).rawValue
         if let start = try recovery.beginEmptyStart(newTicket: ticket) { return start }
-        guard !isForced, let logged = recovery.loggedIdentity?.memberID,
-            cluster.members.contains(where: {
-                !$0.isLeftOut && $0.running?.membership.isRemoved(logged) == true
-            })
-        else { return nil }
-        return try recovery.beginStartAfterRemoval(newTicket: ticket)
+        return try recovery.beginStartAfterRemoval(newTicket: ticket) { asker in
+            askAboutRemoval(of: asker.memberID, at: list.peers.filter { $0 != line }.flatMap(\.urls))
+        }
     }
 
     private func follow(_ decision: EmptyStart.Decision) {

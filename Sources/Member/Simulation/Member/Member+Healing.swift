@@ -37,7 +37,7 @@ extension Member {
         let listed = cluster.members.filter { !$0.isRetired && !$0.isReplaced }.map(\.line)
         var start = begun ?? HealingStart(as: line, in: MemberList(peers: listed, checksum: nil))
         let urls = start.peers(survey).flatMap(\.urls)
-        let decision = start.decide(survey, PeerReports(Dictionary(urls.map { ($0, probe($0)) }) { $1 }))
+        let decision = start.decide(survey, Dictionary(urls.map { ($0, probe($0)) }) { $1 })
         cluster.note("member \(place) decides: \(decision), because \(survey.loss?.text ?? "")")
         if case .wait = decision { healingStart = start }
         guard case .heal(let granted) = decision else { return .denied }

@@ -29,6 +29,16 @@ extension Member {
         return peer.waiting?.start.report.map(PeerReport.waiting) ?? peer.report
     }
 
+    /// None of these probes is lost. A daemon that misses the response exits, and asks at its next start.
+    func askAboutRemoval(of asker: MemberID, at urls: [String]) -> [String: PeerReport] {
+        urls.reduce(into: [:]) { responses, url in
+            let peer = cluster.process(at: url)
+            var report = cluster.strangers[url] ?? peer?.report.running
+            report?.hasRemovedAsker = peer?.running?.membership.isRemoved(asker) == true
+            responses[url] = report.map(PeerReport.running)
+        }
+    }
+
     private func reach(_ url: String) -> Member? {
         guard let peer = cluster.process(at: url), cluster.network.reaches(from: place, to: peer.place),
             cluster.now >= peer.pausedUntil, !chance.happens(30)
@@ -38,7 +48,7 @@ extension Member {
 
     private var report: PeerReport {
         guard let running else { return .silent(reason: "connection refused") }
-        var report = running.supervision.supervisor.report(state(running))
+        var report = running.supervision.supervisor.report(state(running), at: now)
         let (voters, leader) = (
             report.members.filter { !$0.isLearner }.map(\.id), running.replica.status.leader
         )
@@ -90,7 +100,7 @@ extension Member {
             hash.isKeyless = running.keyspace.memory.liveKeys == 0
             return .hash(hash)
         case .authRevision: return .authRevision(running.store.auth.revision)
-        case .members: return .members(running.membership.members)
+        case .report: return .report(report)
         case .readIndex, .status: return nil
         }
     }

@@ -28,6 +28,7 @@ extension Member {
             name: name, electionTimeout: .microseconds(cluster.scenario.electionTimeout), seed: chance.next())
         (settings.isHealing, settings.hasKeptState) = (isHealing, hasKeptState)
         settings.waitsForPromotion = isHealing && isAutomatic
+        (settings.leaderPriority, settings.stopTimeout) = (cluster.scenario.priority(of: place), .seconds(3))
         // The model has no alarms. So these checks run where they must find nothing.
         if cluster.administrator == nil, chance.happens(300) {
             settings.comparesAtStart = true
@@ -81,11 +82,14 @@ extension Member {
 
     private func perform(_ action: Supervisor.Action, _ running: Running) {
         switch action {
-        case .probe(let urls, _): running.supervision.underWay.append(round(of: urls))
+        case .probe(let urls, _, _): running.supervision.underWay.append(round(of: urls))
         case .ask(let question): running.supervision.underWay.append(response(to: question))
         case .change(let change): propose(supervised: change, running)
         case .request(.announcement(let announcement)): propose(announcement, running)
-        case .handOver(let heir): tell(.transferLeadership(to: heir), in: running)
+        case .handOver(let heir):
+            if heir == id { cluster.transfers.noteRequest(by: self, running) }
+            tell(.transferLeadership(to: heir), in: running)
+        case .stop: plan(.stop(running.boot, rest: chance.skewed(1_000, 2_000_000)), in: 0)
         case .trustState: running.status.isStateUnproved = false
         case .serve:
             running.isReady = true

@@ -64,8 +64,8 @@ final class RaftPages: WebApplication {
             if request.body.isEmpty { return text(400, "error unmarshalling raft message") }
             return WebResponse(status: 204, headers: clusterHeader)
         }
-        if context.removed.contains(message.from) { return removedMember() }
         guard message.to == context.identity.member else { return text(412, "to field mismatch") }
+        if context.removed.contains(message.from) { return removedMember() }
         if let sender { context.host?.met(sender, etcd: PeerHeaders.etcdVersion(request.headers)) }
         context.deliver(message)
         return WebResponse(status: 204, headers: clusterHeader)
@@ -92,7 +92,13 @@ final class RaftPages: WebApplication {
         guard let from = MemberID(hex: request.path[slash...].dropFirst()) else {
             return respond(responder, text(404, "invalid from"))
         }
-        if context.removed.contains(from) { return respond(responder, text(410, "removed member")) }
+        if context.removed.contains(from) {
+            // An old disk that was forced must not end the members which dial its successor at this URL.
+            let meant =
+                request.header(PeerHeaders.to).flatMap { MemberID(hex: $0) } ?? context.identity.member
+            let isMeant = meant == context.identity.member
+            return respond(responder, isMeant ? text(410, "removed member") : text(412, "to field mismatch"))
+        }
         guard let peer = peers[from], peer.isMember else {
             peers.learn(from, PeerHeaders.senderURLs(request))
             return respond(responder, text(404, "error sender not found"))

@@ -25,8 +25,7 @@ extension StateMachine {
         let before = membership.member(wanted.member)
         do {
             changes += try membership.apply(wanted)
-            // Only --force-new-cluster removes a member without a request.
-            if case .remove(let id) = wanted, decoded.request == 0 { noteForcedRemoval(of: id, by: entry) }
+            noteForcedRemoval(by: entry)
             events.append(.membership(wanted, before: before))
             // etcd may have refused it for the sake of a learner that this member lacks.
             if membership.hasRefusedLearners { doubtfulEntries.add() }
@@ -45,9 +44,8 @@ extension StateMachine {
         return nil
     }
 
-    private func noteForcedRemoval(of id: MemberID, by entry: Entry) {
-        let context = (try? Fields(decoding: entry.data))?.bytes(MembershipChange.contextNumber) ?? []
-        let removal = ForcedRemoval(context) ?? ForcedRemoval(kept: .zero)
+    private func noteForcedRemoval(by entry: Entry) {
+        guard let (id, removal) = ForcedRemoval.all(in: [entry]).first else { return }
         membership.forcedRemovals[id] = removal
         changes.append(BucketChange(.membersRemoved, key: Array(id.hex.utf8), value: removal.bytes))
     }

@@ -231,7 +231,10 @@ package final class StateMachine {
     }
 
     private func enqueueFlush(after entries: [Entry]) {
-        if let last = entries.last(where: { !$0.data.isEmpty }) {
+        // A restore by etcd's etcdutl has no stamp, and is recognised only by its position. So its history
+        // has to be stored with the first entry, even if that is the empty one of a new leader.
+        let isUnstampedRestore = stamp == nil && membership.lineage == .restored
+        if let last = entries.last(where: { !$0.data.isEmpty || isUnstampedRestore }) {
             stamp = HistoryStamp(
                 index: last.index.rawValue, term: last.term.rawValue, data: last.data,
                 lineage: membership.lineage, origin: membership.origin)

@@ -19,7 +19,7 @@ package struct StoredState: Sendable, Equatable {
     package var alarms: [AlarmRecord] = []
     package var members: [ClusterMember] = []
     package var removed: [MemberID] = []
-    var forcedRemovals: [MemberID: ForcedRemoval] = [:]
+    package var forcedRemovals: [MemberID: ForcedRemoval] = [:]
     package var clusterVersion: ClusterVersion?
     package var downgrade = DowngradeTarget(enabled: false, version: "")
     package var hasEtcd = false

@@ -1,4 +1,5 @@
 import Raft
+import Wire
 
 /// How much of the log a cluster kept when --force-new-cluster removed a member.
 ///
@@ -20,5 +21,19 @@ package struct ForcedRemoval: Equatable, Sendable {
             let index = UInt64(words[2])
         else { return nil }
         kept = EntryID(term: Term(term), index: LogIndex(index))
+    }
+
+    /// The forced removals among these entries. Only --force-new-cluster removes a member without a request.
+    package static func all(in entries: [Entry]) -> [MemberID: ForcedRemoval] {
+        var removals: [MemberID: ForcedRemoval] = [:]
+        for entry in entries where entry.kind == .configurationChange {
+            // The span does not outlive the entry's data.
+            guard let decoded = try? unsafe MembershipChange.decode(entry.data.span.bytes),
+                case .remove(let id) = decoded.change, decoded.request == 0
+            else { continue }
+            let context = (try? Fields(decoding: entry.data))?.bytes(MembershipChange.contextNumber) ?? []
+            removals[id] = ForcedRemoval(context) ?? ForcedRemoval(kept: .zero)
+        }
+        return removals
     }
 }

@@ -1,3 +1,4 @@
+import Invariants
 import Raft
 import Store
 
@@ -7,15 +8,15 @@ import Store
 ///     2. have the peer catch up
 ///     3. ask for its newest hash
 ///     4. ask for its auth revision, if there have ever been users or roles
-///     5. ask for its members
+///     5. ask for its report, which has its members, and shows that all this came from the same history
 ///     6. catch up
 ///     7. hash the own keys at the revision of 3
 ///
 /// An equal peer cannot be ahead of this member after 6, nor behind 1 if 2 has worked. So neither lag nor
 /// load looks like a difference. For an etcd before 3.4 its status stands for 2 to 4, and there is no 7.
 ///
-/// The checks that etcd has too begin with an own hash, and take only step 3, at its revision. They need no
-/// leader, and one own hash serves for all peers.
+/// The checks that etcd has too begin with an own hash, and take only step 3, at its revision, and 5 if
+/// the hashes differ. They need no leader, and one own hash serves for all peers.
 struct Comparison {
     enum Result: Equatable {
         /// The keys are equal through `revision`. `isCurrent` says that the peer had caught up.
@@ -24,7 +25,7 @@ struct Comparison {
         case different(what: String, revision: Int64)
         /// The responses prove nothing, for example because a compaction came between the two hashes.
         case unknown
-        /// The peer or the leader has not responded.
+        /// The peer or the leader has not responded, or the peer is of another history.
         case silent
     }
 
@@ -57,7 +58,7 @@ struct Comparison {
                 (catchesUp ? [.readIndex] : []) + [.hash(revision: 0)] + (hasAccounts ? [.authRevision] : [])
         }
         self.peer = peer
-        steps = (asked + [.members]).map { ($0, false) } + [(.readIndex, true)]
+        steps = (asked + [.report]).map { ($0, false) } + [(.readIndex, true)]
         before = (state.revisions, state.stages)
     }
 
@@ -65,13 +66,14 @@ struct Comparison {
 
     /// Takes the response to `next`.
     mutating func take(_ response: Question.Response?, _ state: MemberState) {
+        invariant(next != nil, "A comparison has got a response, and has asked nothing.")
         let (subject, isOwn) = steps.removeFirst()
         switch (subject, response) {
         case (.readIndex, .caughtUp) where isOwn: compareNumbers(state)
         case (.readIndex, _) where !isOwn: isCurrent = response != nil
         case (.hash, .hash(let found)):
             if isOwn { own = found } else { hash = found }
-            if let own, let hash { return result = compare(own, hash) }
+            if let own, let hash { return conclude(compare(own, hash)) }
             theirs = Revisions(keys: found.hashRevision, compaction: found.compactRevision)
         case (.hash, .refusal): result = .unknown
         case (.status, .status(let revision, let hasCaughtUp)):
@@ -85,10 +87,16 @@ struct Comparison {
         case (.authRevision, _):
             warnings.append(
                 "users and roles are not compared with a member: /metrics of its client URLs cannot be read")
-        case (.members, .members(let list)): members = list
-        case (.members, _): break
+        case (.report, .report(.running(let report))):
+            members = report.members
+            if let own, let hash { conclude(compare(own, hash)) }
         default: result = .silent
         }
+    }
+
+    /// A difference counts only once the peer has shown that it is of this history.
+    private mutating func conclude(_ found: Result) {
+        if found.difference != nil, members == nil { steps = [(.report, false)] } else { result = found }
     }
 
     private mutating func compareNumbers(_ state: MemberState) {

@@ -69,7 +69,9 @@ struct CorruptionChecks {
         _ response: Question.Response?, to question: Question, _ state: MemberState, at now: Instant,
         into actions: inout [Supervisor.Action]
     ) {
-        let trigger = question.trigger
+        guard let trigger = question.trigger else {
+            fatalError("A check has got the response of another rule.")
+        }
         guard let place = question.place else {
             guard case .hash(let own) = response else {
                 if trigger == .start { awaitsStartCheck = false }

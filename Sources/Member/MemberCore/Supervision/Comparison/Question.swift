@@ -11,7 +11,8 @@ package struct Question: Equatable {
         /// For an etcd before 3.4, which tells other members no hash.
         case status
         case authRevision
-        case members
+        /// The peer's report, which has its members and its history.
+        case report
     }
 
     package enum Response {
@@ -21,13 +22,14 @@ package struct Question: Equatable {
         case refusal
         case status(revision: Int64, isCurrent: Bool)
         case authRevision(UInt64)
-        case members([ClusterMember])
+        case report(PeerReport)
     }
 
     package let subject: Subject
     /// Nil for this member.
     package let peer: ClusterMember?
-    let trigger: CorruptionChecks.Trigger
+    /// Nil for a question of `LeaderPreference`.
+    let trigger: CorruptionChecks.Trigger?
     /// The place of its comparison among those of the trigger. Nil for the own hash that they share.
     let place: Int?
 }

@@ -1,0 +1,87 @@
+import Logging
+import Raft
+import Store
+
+/// Moves the leadership to the healthy voter with the highest --leader-priority.
+///
+/// That voter asks the leader for a transfer. So a cluster without priorities sends nothing, and the leader
+/// may run etcd. A voter is healthy and caught up when it has reached a ReadIndex within each of ten election
+/// timeouts in a row.
+///
+/// A member that has lost the leadership, was handed it or has asked for it *pins* the leader for some
+/// minutes, in which nobody asks. So a stall, a stop and `move-leader` hold, and nothing flaps.
+struct LeaderPreference {
+    private let settings: Supervisor.Settings
+    private let logger: Logger
+    private var pinnedUntil: Instant
+    private var lastSeen: (leader: MemberID?, handoverCount: Int) = (nil, 0)
+    private var reads: Recurrence
+    private var isReading = false
+    /// The ReadIndexes in a row that were reached in time under the present leader.
+    private var streak = 0
+    private(set) var needsReports = false
+
+    private static let streakMin = 10
+    private static let pinTime = Duration.seconds(180)
+
+    init(_ settings: Supervisor.Settings, logger: Logger, at now: Instant) {
+        (self.settings, self.logger, pinnedUntil) = (settings, logger, now)
+        reads = Recurrence(every: settings.electionTimeout)
+    }
+
+    /// A handover counts at once, because a peer may ask before the next tick.
+    func pinsLeader(_ state: MemberState, at now: Instant) -> Bool {
+        now < pinnedUntil || state.handoverCount != lastSeen.handoverCount
+    }
+
+    /// A voter that lags tells no priority, so that it does not keep the next best from leading.
+    func toldPriority(_ state: MemberState) -> UInt {
+        state.leads || lastSeen.leader == state.localID || streak > 0 ? settings.leaderPriority : 0
+    }
+
+    /// `isServing` is false while the member starts, heals or stops.
+    mutating func tick(
+        _ state: MemberState, isServing: Bool, at now: Instant, into actions: inout [Supervisor.Action]
+    ) {
+        let hasLostLeadership = lastSeen.leader == state.localID && !state.leads
+        if hasLostLeadership || state.handoverCount != lastSeen.handoverCount {
+            pinnedUntil = now + Self.pinTime
+        }
+        let isCandidate = settings.leaderPriority > 0 && isServing && state.leadingPeer != nil
+        if !isCandidate || state.leader != lastSeen.leader { endStreak() }
+        lastSeen = (state.leader, state.handoverCount)
+        guard reads.isDue(at: now, while: isCandidate) else { return }
+        if isReading { return endStreak() }
+        isReading = true
+        actions.append(.ask(Question(subject: .readIndex, peer: nil, trigger: nil, place: nil)))
+    }
+
+    mutating func take(_ response: Question.Response?) {
+        isReading = false
+        guard case .caughtUp = response else { return endStreak() }
+        streak += 1
+        if streak.isMultiple(of: Self.streakMin) { needsReports = true }
+    }
+
+    mutating func endRound(
+        _ reports: PeerReports, _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
+    ) {
+        guard exchange(&needsReports, with: false), !pinsLeader(state, at: now),
+            let leader = state.leadingPeer,
+            leader.id == lastSeen.leader, let leading = reports[leader.peerURLs].running,
+            leading.leaderPriority < settings.leaderPriority
+        else { return }
+        for peer in state.others {
+            guard let report = reports[peer.peerURLs].running else { continue }
+            let isPreferred = (report.leaderPriority, peer.id) > (settings.leaderPriority, state.localID)
+            if report.pinsLeader || isPreferred { return }
+        }
+        logger.info(
+            "asking for the leadership, because this member has a higher --leader-priority",
+            metadata: ["leader": "\(leader.id.hex)"])
+        pinnedUntil = now + Self.pinTime
+        actions.append(.handOver(to: state.localID))
+    }
+
+    private mutating func endStreak() { (streak, needsReports) = (0, false) }
+}
