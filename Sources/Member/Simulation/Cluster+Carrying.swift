@@ -51,6 +51,7 @@ extension Cluster {
         guard let receiver = member(message.to), receiver.id == message.to,
             strangers.isEmpty || strangers[receiver.url] == nil
         else { return false }
+        if scenario.isDrill, receiver.running?.membership.isRemoved(message.from) == true { return false }
         return member(message.from).map(receiver.refuses) != true
     }
 

@@ -35,6 +35,8 @@ final class Cluster {
     var operating: Operator
     /// Where the scenario has incidents.
     var administrator: Administrator?
+    /// The list that a `Drill` has given to all machines.
+    var drillList: MemberList?
     /// The URLs at which a member of another cluster responds, and what it says.
     var strangers: [String: PeerReport.Running] = [:]
     var damage: DiskDamage
@@ -75,6 +77,8 @@ final class Cluster {
         damage = DiskDamage(chance: chance.fork())
         if !scenario.incidents.isEmpty { administrator = Administrator(self, chance: chance.fork()) }
         try found(memberChance)
+        referee.keepsLog = !scenario.isDrill
+        if scenario.isDrill { return }
         invite(clientChance)
         plan()
     }

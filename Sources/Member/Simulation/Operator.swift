@@ -173,7 +173,8 @@ extension Member {
     /// The attributes of a member for the cluster.
     func record(isLearner: Bool = false) -> ClusterMember {
         ClusterMember(
-            id: id, peerURLs: [url], isLearner: isLearner, name: cluster.administrator == nil ? "" : name)
+            id: id, peerURLs: [url], isLearner: isLearner,
+            name: cluster.administrator == nil && !cluster.scenario.isDrill ? "" : name)
     }
 
     /// Proposes a change for an operator, and returns the id of the request.

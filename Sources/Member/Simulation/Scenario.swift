@@ -84,6 +84,7 @@ struct Scenario {
     /// Towards the end of the faults, any number of members may be damaged at once.
     var damagesMajority = false
     var incidents: [Incident] = []
+    var isDrill = false
 
     // Limits of the members.
     /// Each start of a member takes one of these, because flags may differ between members and between

@@ -28,6 +28,12 @@ struct Sim: ParsableCommand {
         help: "A run that takes longer than so many seconds of processor time counts as endless, and fails.")
     var patience: UInt32 = 600
 
+    @Option(help: "Runs every sequence of up to so many steps of an operator, in place of seeds.")
+    var drills: Int?
+
+    @Option(help: "Runs only the drills that begin so, such as 'auto wipe(0)', and those that lead to them.")
+    var only = ""
+
     @Flag(help: "Prints everything that happens.")
     var trace = false
 
@@ -36,6 +42,7 @@ struct Sim: ParsableCommand {
     }
 
     func run() throws {
+        if let drills { return try Exploration(prefix: only, traces: trace).run(stepsMax: drills) }
         CrashReport.install()
         let seeds = SeedRange(
             first: seed ?? self.seeds?.first ?? from, last: seed ?? self.seeds?.last ?? .max)

@@ -21,6 +21,8 @@ final class Referee {
     }
 
     private(set) var violation: String?
+    /// False in a `Drill`, where several histories exist side by side.
+    var keepsLog = true
     var model: Model
     var leases: LeaseChecker
     var calls = CallChecker()
@@ -80,7 +82,7 @@ final class Referee {
 
     /// A member hands an entry to its state machine.
     func committed(_ entry: Entry, by member: MemberID) {
-        guard admits(entry, by: member) else { return }
+        guard keepsLog, admits(entry, by: member) else { return }
         let place = Int(entry.index.rawValue) - 1
         if place < log.count {
             let known = log[place]
@@ -136,6 +138,7 @@ final class Referee {
     // Members.
 
     func leads(_ member: MemberID, in term: Term) {
+        guard keepsLog else { return }
         if let other = leaders[term] {
             return expect(
                 other == member, "members \(other.hex) and \(member.hex) lead term \(term.rawValue)")
@@ -147,6 +150,7 @@ final class Referee {
 
     /// Compares the whole state of a member after `index` with the model.
     func compare(_ state: ObservedState, of member: MemberID, at index: LogIndex) {
+        guard keepsLog else { return }
         statesCompared += 1
         if suspects.contains(member), past.had(state.digest, at: index) { return }
         let place = Int(index.rawValue)

@@ -21,6 +21,8 @@ extension Member {
             if !wasDamaged { try verifySnapshotFiles() }
             let booted = try recoverOrHeal(recovery)
             isHealing = booted.isHealing
+            // A member that was removed is forced under a new id.
+            if isForced, cluster.scenario.isDrill { id = booted.metadata.memberID }
             let settings = settings(lastSnapshot: booted.lastSnapshot)
             let running = try Running(self, booted, settings)
             self.running = running

@@ -50,11 +50,13 @@ extension Member {
         return nil
     }
 
+    /// The id that comes of the ticket has to lead to this member (`place(of:)`).
+    func drawTicket() -> UInt64 { (chance.next() | 1) << 32 | Member.id(of: place).rawValue }
+
     private func beginEmptyStart(_ recovery: DirectoryRecovery, _ list: MemberList) throws(BootError)
         -> EmptyStart?
     {
-        // The id that comes of the ticket has to lead to this member (`place(of:)`).
-        let ticket = (chance.next() | 1) << 32 | Member.id(of: place).rawValue
+        let ticket = drawTicket()
         if let start = try recovery.beginEmptyStart(newTicket: ticket) { return start }
         return try recovery.beginStartAfterRemoval(newTicket: ticket) { asker in
             askAboutRemoval(of: asker.memberID, at: list.peers.filter { $0 != line }.flatMap(\.urls))

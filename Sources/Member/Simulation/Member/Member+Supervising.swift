@@ -30,7 +30,7 @@ extension Member {
         settings.waitsForPromotion = isHealing && isAutomatic
         (settings.leaderPriority, settings.stopTimeout) = (cluster.scenario.priority(of: place), .seconds(3))
         // The model has no alarms. So these checks run where they must find nothing.
-        if cluster.administrator == nil, chance.happens(300) {
+        if cluster.scenario.isDrill || cluster.administrator == nil && chance.happens(300) {
             settings.comparesAtStart = true
             (settings.comparisonInterval, settings.compactionComparisonInterval) = (.seconds(3), .seconds(2))
         }
@@ -84,6 +84,8 @@ extension Member {
         switch action {
         case .probe(let urls, _, _): running.supervision.underWay.append(round(of: urls))
         case .ask(let question): running.supervision.underWay.append(response(to: question))
+        case .change(let change) where cluster.scenario.isDrill && !allows(change, running):
+            supervise(.changed(refusal: "unhealthy cluster"), running)
         case .change(let change): propose(supervised: change, running)
         case .request(.announcement(let announcement)): propose(announcement, running)
         case .handOver(let heir):
@@ -150,7 +152,8 @@ extension Member {
     /// Whether the transport refuses what `sender` sends, because it is of another history. In other runs the
     /// later guards against foreign files are tried, which etcd and earlier releases depend on.
     func refuses(_ sender: Member) -> Bool {
-        guard isLeftOut || sender.isLeftOut, let own = running?.membership.history,
+        guard cluster.scenario.isDrill || isLeftOut || sender.isLeftOut,
+            let own = running?.membership.history,
             let told = sender.running?.membership.history ?? sender.lastHistory
         else { return false }
         return own.contradicts(told)
@@ -160,7 +163,9 @@ extension Member {
 extension Cluster {
     /// The --members-file of all machines, once the members are started with --initial-cluster-state=auto.
     var list: MemberList? {
-        guard let listed = administrator?.members, members.contains(where: \.isAutomatic) else { return nil }
+        guard let listed = administrator?.members, members.contains(where: \.isAutomatic) else {
+            return drillList
+        }
         return MemberList(peers: listed.map(\.line), checksum: listed.map(\.name).joined())
     }
 

@@ -58,7 +58,7 @@ final class Member {
     /// Why it has refused to start. It stays down until the administrator acts.
     var refusal: String?
     var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost && refusal == nil }
-    var isSuspect: Bool { cluster.referee.suspects.contains(id) }
+    var isSuspect: Bool { cluster.scenario.isDrill || cluster.referee.suspects.contains(id) }
     /// Whether it is whole, and has applied a request that it has made since its start.
     var isServing: Bool {
         running?.isReady == true && !isHealing && running?.membership.localRole != .comingVoter
