@@ -55,6 +55,7 @@ final class Drill {
             } else if hasData || mode != .new {
                 steps.append(.start(number))
             }
+            if member.running?.leads == true { steps.append(.crash(number)) }
             if shelf[member.place] != nil { steps.append(.bringOldDiskBack(number)) }
             guard let leader = leaders.first?.running else { continue }
             if record(at: member) == nil {
@@ -70,6 +71,7 @@ final class Drill {
         cluster.note("operator: \(step)")
         switch step {
         case .stop(let number): stop(machines[number])
+        case .crash(let number): kill(machines[number])
         case .start(let number): start(machines[number])
         case .wipe(let number) where mode != .new:
             try wipe(machines[number])

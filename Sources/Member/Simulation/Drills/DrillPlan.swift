@@ -8,6 +8,8 @@ package struct DrillPlan: Sendable {
 
     enum Step: Equatable {
         case stop(Int)
+        /// A leader ends without a transfer, so the others go on in a term that it does not know.
+        case crash(Int)
         case start(Int)
         /// The machine gets an empty disk, and returns as the manual says.
         case wipe(Int)
@@ -24,7 +26,7 @@ package struct DrillPlan: Sendable {
         var machine: Int? {
             switch self {
             case .stop(let machine), .start(let machine), .wipe(let machine), .bringOldDiskBack(let machine),
-                .force(let machine), .remove(let machine), .add(let machine):
+                .crash(let machine), .force(let machine), .remove(let machine), .add(let machine):
                 machine
             case .restore(let machine): machine
             }
