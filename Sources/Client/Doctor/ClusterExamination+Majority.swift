@@ -6,15 +6,13 @@ extension ClusterExamination {
     private var needed: Int { voters.count / 2 + 1 }
     /// The voters that are not known to be out of service.
     private var available: Int { voters.count { !$0.isSilent && !$0.isHealing && $0.hasStarted } }
-    private var silent: [Examination] { members.filter(\.isSilent) }
+    var silent: [Examination] { members.filter(\.isSilent) }
 
     /// Without a majority every member has something to complain of. That is one finding, with its cause.
     func availability() -> [Finding] {
         let absent = members.compactMap { each in each.absence(etcdctl).map { explained($0, about: each) } }
-        let silences = silent.map { explained($0.silence, about: $0) }
-        if let outage = stalemate() { return [outage] + silences + absent }
-        if let outage = lostMajority() { return [outage] + absent }
-        let missing = silences + absent + disconnected()
+        if let outage = stalemate() ?? lostMajority() { return [outage] + absent }
+        let missing = silent.map { explained($0.silence, about: $0) } + absent + disconnected()
         if let outage = standstill() { return [outage] + missing }
         return margin(missing) + members.compactMap(ailment)
     }

@@ -16,10 +16,11 @@ extension ClusterExamination {
         let sorted = ends.sorted { $0.value == $1.value ? $0.key < $1.key : $0.value > $1.value }
         guard leader == nil, let furthest = sorted.first?.key else { return nil }
         let list = sorted.map { "\($0.key) at term \($0.value.term), index \($0.value.index)" }
+        let down = silent.map { ". \($0.name) does not answer" }.joined()
         return .problem(
             nil,
             "has no leader, and members that have lost data wait for one. Of those that were heard, "
-                + "\(furthest) is furthest: \(list.joined(separator: "; "))",
+                + "\(furthest) is furthest: \(list.joined(separator: "; "))\(down)",
             next: Supervisor.local.start("each member that is down")
                 + ", with all disks mounted. If that does not help, "
                 + "stop all and start \(furthest) once with --force-new-cluster, which drops the other "

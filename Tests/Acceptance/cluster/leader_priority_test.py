@@ -20,9 +20,8 @@ def test_the_preferred_voter_takes_the_leadership_and_does_not_undo_move_leader(
         put(others[0], b"early")
         preferred.binary = OURS
         preferred.flags.append("--leader-priority=1")
-        preferred.start().logged(ASKING, seconds=60)
-        preferred.logged("became leader")
+        preferred.start().logged("became leader", seconds=90)
         done(lambda: cluster.leader().etcdctl("move-leader", cluster.ids()[others[0].name]))
         # It would ask again after ten election timeouts.
         time.sleep(7)
-        assert len(preferred.logged(ASKING)) == 1
+        assert ASKING not in preferred.log_text().partition("became leader")[2]

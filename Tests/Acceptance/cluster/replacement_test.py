@@ -76,4 +76,4 @@ def test_doctor_names_the_member_that_is_down_while_another_heals():
         (healing.data / "d/member/stopped").unlink()
         healing.start(wait=False)
         text = eventually(lambda: "is furthest" in (found := diagnosis(whole)) and found)
-        assert f"does not answer at {down.client_url}" in text
+        assert f"{down.name} does not answer" in text

@@ -1,12 +1,13 @@
 """Where an operator's force or restore meets what members do by themselves, no write and no quorum is lost."""
 
+import re
 import shutil
 import socket
 import urllib.request
 
 import pytest
 
-from framework.automatic import QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values
+from framework.automatic import QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
 from framework.clusters import Cluster
 from framework.damage import put_many
 from framework.doctor import findings
@@ -30,6 +31,16 @@ def kill(members):
         each.kill()
 
 
+def waits_after_start(member):
+    """If the others respond too late, a member that was forced serves alone. It is killed then."""
+    member.log_path.unlink()
+    member.start(wait=False)
+    if eventually(lambda: re.search("and waits|ready to serve", member.log_text()))[0] == "and waits":
+        return True
+    member.kill()
+    return False
+
+
 def test_a_member_that_was_forced_keeps_its_writes_when_another_is_forced():
     with unstarted(ListedCluster(*QUICK)) as cluster:
         cluster.resize(cluster.members)
@@ -42,7 +53,7 @@ def test_a_member_that_was_forced_keeps_its_writes_when_another_is_forced():
         put(force(laggard), b"last copy")
         laggard.kill()
         force(holder)
-        laggard.start_after_removal()
+        eventually(lambda: waits_after_start(laggard))
         laggard.logged("an operator: it holds up to term")
         eventually(lambda: "last copy of acknowledged writes" in str(findings(holder.endpoint)))
         kill([holder, laggard])
@@ -111,6 +122,7 @@ def test_a_member_that_was_removed_can_be_forced_and_joined(knows):
             removed.stop()
         done(lambda: others[0].etcdctl("member", "remove", identity))
         removed.process.wait(30)
+        eventually(lambda: all(removed.name not in voters(each) for each in others))
         assert values(force(removed)) == [b"kept"]
         assert [values(each) for each in others] == [[b"kept"]] * 2
         kill(others)

@@ -88,10 +88,11 @@ struct MembershipPlan {
         for line in missing where reports[line.urls].waiting?.name == line.name {
             if let step = addition(at: line.urls, false, reports) { return step }
         }
-        if let line = missing.first {
+        let awaited = missing.map { line in
             let present = reports[line.urls].running.map { line.described("is in \($0.clusterName)") }
-            return .wait("\(line.name) to start without data: \(present ?? reports.state(of: line))")
+            return "\(line.name) to start without data: \(present ?? reports.state(of: line))"
         }
+        if !awaited.isEmpty { return .wait(awaited.joined(separator: "; ")) }
         let learners = state.members.filter { $0.becomesVoter && !surplus.contains($0) }
         if !learners.isEmpty {
             let names = learners.map { NamedPeer($0).described("is a learner") }
