@@ -95,6 +95,10 @@ struct Operator {
                 cluster.queue.add(.start(member: member.place), at: cluster.now + rest)
                 continue
             }
+            if cluster.scenario.isCourteous {
+                running.status.stop = .requested
+                continue
+            }
             // A leader hands its leadership over before it stops.
             if running.leads, members.count == 1, let heir = up.first(where: { $0 !== member }) {
                 member.tell(.transferLeadership(to: heir.id), in: running)
@@ -169,7 +173,8 @@ extension Member {
     /// The attributes of a member for the cluster.
     func record(isLearner: Bool = false) -> ClusterMember {
         ClusterMember(
-            id: id, peerURLs: [url], isLearner: isLearner, name: cluster.administrator == nil ? "" : name)
+            id: id, peerURLs: [url], isLearner: isLearner,
+            name: cluster.administrator == nil && !cluster.scenario.isDrill ? "" : name)
     }
 
     /// Proposes a change for an operator, and returns the id of the request.

@@ -245,6 +245,7 @@ package struct ReplicaWorker: ~Copyable {
         if case .append(let append) = message.payload, append.commit > append.previous.index {
             status.replayEnd = max(status.replayEnd, append.commit)
         }
+        if case .timeoutNow = message.payload { status.countHandover() }
         let (committed, place) = (replica.status.committed, effects.node.messages.count)
         replica.handle(.message(message), into: &effects)
         if case .proposal = message.payload {

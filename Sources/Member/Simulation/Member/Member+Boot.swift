@@ -21,6 +21,8 @@ extension Member {
             if !wasDamaged { try verifySnapshotFiles() }
             let booted = try recoverOrHeal(recovery)
             isHealing = booted.isHealing
+            // A member that was removed is forced under a new id.
+            if isForced, cluster.scenario.isDrill { id = booted.metadata.memberID }
             let settings = settings(lastSnapshot: booted.lastSnapshot)
             let running = try Running(self, booted, settings)
             self.running = running
@@ -60,7 +62,7 @@ extension Member {
                 members: [])
         }
         recovery.isFounder = isFounder
-        if isForced { recovery.forcedPeerURL = record().peerURLs.first }
+        if isForced { recovery.forcedPeerURLs = [url] }
         recovery.appliedMax = cluster.scenario.replica.catchUpEntries
         recovery.logOptions = LogOptions(segmentSize: cluster.scenario.segmentSize, preparation: .onTheSpot)
         recovery.logOptions.marksSyncs = true

@@ -28,8 +28,9 @@ extension Member {
             name: name, electionTimeout: .microseconds(cluster.scenario.electionTimeout), seed: chance.next())
         (settings.isHealing, settings.hasKeptState) = (isHealing, hasKeptState)
         settings.waitsForPromotion = isHealing && isAutomatic
+        (settings.leaderPriority, settings.stopTimeout) = (cluster.scenario.priority(of: place), .seconds(3))
         // The model has no alarms. So these checks run where they must find nothing.
-        if cluster.administrator == nil, chance.happens(300) {
+        if cluster.scenario.isDrill || cluster.administrator == nil && chance.happens(300) {
             settings.comparesAtStart = true
             (settings.comparisonInterval, settings.compactionComparisonInterval) = (.seconds(3), .seconds(2))
         }
@@ -81,11 +82,16 @@ extension Member {
 
     private func perform(_ action: Supervisor.Action, _ running: Running) {
         switch action {
-        case .probe(let urls, _): running.supervision.underWay.append(round(of: urls))
+        case .probe(let urls, _, _): running.supervision.underWay.append(round(of: urls))
         case .ask(let question): running.supervision.underWay.append(response(to: question))
+        case .change(let change) where cluster.scenario.isDrill && !allows(change, running):
+            supervise(.changed(refusal: "unhealthy cluster"), running)
         case .change(let change): propose(supervised: change, running)
         case .request(.announcement(let announcement)): propose(announcement, running)
-        case .handOver(let heir): tell(.transferLeadership(to: heir), in: running)
+        case .handOver(let heir):
+            if heir == id { cluster.transfers.noteRequest(by: self, running) }
+            tell(.transferLeadership(to: heir), in: running)
+        case .stop: plan(.stop(running.boot, rest: chance.skewed(1_000, 2_000_000)), in: 0)
         case .trustState: running.status.isStateUnproved = false
         case .serve:
             running.isReady = true
@@ -146,7 +152,8 @@ extension Member {
     /// Whether the transport refuses what `sender` sends, because it is of another history. In other runs the
     /// later guards against foreign files are tried, which etcd and earlier releases depend on.
     func refuses(_ sender: Member) -> Bool {
-        guard isLeftOut || sender.isLeftOut, let own = running?.membership.history,
+        guard cluster.scenario.isDrill || isLeftOut || sender.isLeftOut,
+            let own = running?.membership.history,
             let told = sender.running?.membership.history ?? sender.lastHistory
         else { return false }
         return own.contradicts(told)
@@ -156,7 +163,9 @@ extension Member {
 extension Cluster {
     /// The --members-file of all machines, once the members are started with --initial-cluster-state=auto.
     var list: MemberList? {
-        guard let listed = administrator?.members, members.contains(where: \.isAutomatic) else { return nil }
+        guard let listed = administrator?.members, members.contains(where: \.isAutomatic) else {
+            return drillList
+        }
         return MemberList(peers: listed.map(\.line), checksum: listed.map(\.name).joined())
     }
 
