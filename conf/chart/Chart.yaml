@@ -1,6 +1,6 @@
 apiVersion: v2
 name: swift-etcd
-description: A cluster of swift-etcd that founds, heals, resizes and restores itself
+description: A cluster of swift-etcd that bootstraps, heals, resizes and restores itself
 type: application
 version: 1.2.0
 appVersion: 1.2.0

@@ -88,7 +88,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} syncs its log in {{ $value }} s"
+          summary: "{{ $labels.instance }} syncs its WAL in {{ $value }} s"
       - alert: EtcdSlowDatabase
         expr: >
           histogram_quantile(0.99,

@@ -74,11 +74,11 @@ extension TransferError: CustomStringConvertible {
         case .directoryNotEmpty(let path): "data-dir \"\(path)\" not empty or could not be read"
         case .logDirectoryExists(let path): "wal-dir \"\(path)\" exists"
         case .logDoesNotReach(let directory, let index):
-            "the log in \(directory) does not continue the database, which is at index \(index)"
+            "the WAL in \(directory) does not continue the database, which is at index \(index)"
         case .aheadOfLog(let path, let index, let end):
-            "database \(path) is at index \(index), ahead of the log, which ends at \(end)"
+            "database \(path) is at index \(index), ahead of the WAL, which ends at \(end)"
         case .membersUnknown(let path, let index):
-            "neither the log nor a .snap file beside \(path) says who was in the cluster at index \(index)"
+            "neither the WAL nor a .snap file beside \(path) says who was in the cluster at index \(index)"
         case .version2Keys(let holder, let keys):
             "\(holder) holds keys of etcd's v2 API, which this server does not have: "
                 + keys.prefix(10).joined(separator: ", ") + (keys.count > 10 ? " and more" : "")
@@ -90,7 +90,7 @@ extension TransferError: CustomStringConvertible {
             "\(path): the record \(key) of bucket \(bucket) is damaged"
         case .cancelled: "cancelled"
         case .newerEntry(let index, let target):
-            "cannot downgrade storage to \(target): the log holds a newer request at index \(index)"
+            "cannot downgrade storage to \(target): the WAL holds a newer request at index \(index)"
         case .laterCluster(let path, let version):
             "\(path) is of a cluster of version \(version), and this program is "
                 + "\(ClusterVersion.newest.shortText): start etcd again, and lower the version of the "

@@ -13,7 +13,7 @@ extension FlagTable {
         Flag(
             "max-snapshots", .unsigned(\.configuration.consensus.snapshotsMax),
             "Snapshot files kept (0: all)."),
-        Flag("max-wals", .unsigned(\.configuration.consensus.walsMax), "Log segments kept (0: all)."),
+        Flag("max-wals", .unsigned(\.configuration.consensus.walsMax), "WAL segments kept (0: all)."),
         Flag(
             "heartbeat-interval", .milliseconds(\.configuration.consensus.heartbeatInterval),
             "Milliseconds between heartbeats."),

@@ -15,7 +15,7 @@ struct DumpLogs: ParsableCommand {
     var startIndex: UInt64?
     @Option(name: .customLong("end-index"), help: "The index to stop dumping at, exclusive.")
     var endIndex: UInt64 = .max
-    @Option(name: .customLong("wal-dir"), help: "Directory of the log; <data-dir>/member/wal if not given.")
+    @Option(name: .customLong("wal-dir"), help: "Directory of the WAL; <data-dir>/member/wal if not given.")
     var walDirectory: String?
     @Option(
         name: .customLong("entry-type"),

@@ -98,7 +98,7 @@ package struct DurableLog: ~Copyable, Sendable {
             // Recovery would refuse a log with such entries (`Replay`).
             invariant(
                 entry.index <= lastIndex + 1 && entry.index > self.hardState.commit,
-                "Entry \(entry.index.rawValue) leaves a gap in the log or replaces a committed entry.")
+                "Entry \(entry.index.rawValue) leaves a gap in the WAL or replaces a committed entry.")
             buffer.append(entry)
             lastIndex = entry.index
         }
@@ -107,7 +107,7 @@ package struct DurableLog: ~Copyable, Sendable {
             hardState.commit = max(hardState.commit, self.hardState.commit)
             invariant(
                 hardState.mayFollow(self.hardState),
-                "The new term, vote or commit index would go back behind what the log already has.")
+                "The new term, vote or commit index would go back behind what the WAL already has.")
             buffer.append(hardState)
             self.hardState = hardState
         }
@@ -126,7 +126,7 @@ package struct DurableLog: ~Copyable, Sendable {
         if let failure { throw .stopped(first: failure) }
         invariant(
             snapshot.id.index >= snapshotted,
-            "A snapshot was recorded that is older than the one the log has.")
+            "A snapshot was recorded that is older than the one the WAL has.")
         var data: [UInt8] = []
         data.append(SnapshotRecord(id: snapshot.id, configuration: snapshot.configuration))
         unsafe buffer.append(.snapshot, data: data.span.bytes)

@@ -6,12 +6,12 @@ extension JournalError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .disk(let failure): failure.description
-        case .stopped(let first): "the log stopped after: \(first.description)"
-        case .alreadyExists(let directory): "there is a log in \(directory) already"
+        case .stopped(let first): "the WAL stopped after: \(first.description)"
+        case .alreadyExists(let directory): "there is a WAL in \(directory) already"
         case .noSegment(let directory, let index):
-            "the log in \(directory) does not reach back to index \(index.rawValue), which the database needs"
+            "the WAL in \(directory) does not reach back to index \(index.rawValue), which the database needs"
         case .sequenceGap(let directory, let expected, let found):
-            "the log in \(directory) misses segment \(expected); the next one is \(found)"
+            "the WAL in \(directory) misses segment \(expected); the next one is \(found)"
         case .locked(let path): "\(path) is locked: another process uses this data directory"
         case .corrupt(let path, let offset, let stored, let computed):
             "walpb: crc mismatch in \(path) at offset \(offset): "
@@ -27,9 +27,9 @@ extension JournalError: CustomStringConvertible {
         case .snapshotMismatch(let path, let offset, let expected, let found):
             "wal: snapshot mismatch in \(path) at offset \(offset): expected \(expected), found \(found)"
         case .snapshotNotFound(let directory, let id):
-            "wal: snapshot not found: the log in \(directory) has no record of index \(id.index.rawValue)"
+            "wal: snapshot not found: the WAL in \(directory) has no record of index \(id.index.rawValue)"
         case .broken(let directory, let start, let snapshot):
-            "the log in \(directory) goes on after the snapshot of index \(snapshot.index.rawValue), which "
+            "the WAL in \(directory) goes on after the snapshot of index \(snapshot.index.rawValue), which "
                 + "the member received: it cannot be read from index \(start.index.rawValue) on"
         case .snapshotCorrupt(let path, let offset, let fault):
             "snapshot \(path) is damaged at offset \(offset): \(fault)"

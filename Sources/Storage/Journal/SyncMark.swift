@@ -75,7 +75,7 @@ package struct LogShortfall: Equatable, Sendable, CustomStringConvertible {
             case .size(let size): "the file is cut: it had \(size) bytes"
             case .segment(let sequence): "it went on in segment \(hex16(sequence)), which is missing"
             }
-        return "the log ends in \(path) at offset \(offset), but \(more)"
+        return "the WAL ends in \(path) at offset \(offset), but \(more)"
     }
 }
 

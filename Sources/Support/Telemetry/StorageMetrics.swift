@@ -20,10 +20,10 @@ package struct DiskMetrics: Sendable {
     init(_ r: MetricsRegistry) {
         let usual = Histogram.Buckets.exponential(0.001, 2, 14)
         walFsyncDuration = r.histogram(
-            "etcd_disk_wal_fsync_duration_seconds", "Time of a sync of the log.", usual)
+            "etcd_disk_wal_fsync_duration_seconds", "Time of a sync of the WAL.", usual)
         walWriteDuration = r.histogram(
-            "etcd_disk_wal_write_duration_seconds", "Time of a write to the log.", usual)
-        walWriteBytes = r.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.")
+            "etcd_disk_wal_write_duration_seconds", "Time of a write to the WAL.", usual)
+        walWriteBytes = r.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the WAL.")
         commitDuration = r.histogram(
             "etcd_disk_backend_commit_duration_seconds", "Time of a commit of the database.", usual)
         defragDuration = r.histogram(

@@ -66,7 +66,7 @@ struct ArchiveCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Fetches the copy of an archive into a folder, for a restore.")
 
-        @Option(help: ArgumentHelp("Do nothing if this data directory has a log.", valueName: "data-dir"))
+        @Option(help: ArgumentHelp("Do nothing if this data directory has a WAL.", valueName: "data-dir"))
         var unlessDataIn: String?
         @Argument(help: "Where the copy is, as rclone names it: REMOTE:PATH.")
         var remote: String

@@ -74,7 +74,7 @@ struct Migrate: ParsableCommand {
     var dataDirectory: String
     @Option(name: .customLong("target-version"), help: "3.5, 3.6 or 3.7.")
     var targetVersion: String
-    @Flag(help: "Also where the log has entries that the target does not know.")
+    @Flag(help: "Also where the WAL has entries that the target does not know.")
     var force = false
 
     func validate() throws {

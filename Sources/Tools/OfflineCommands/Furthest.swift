@@ -14,7 +14,7 @@ struct Furthest: ParsableCommand {
         abstract: "Says how far data directories go, and which is the one for --force-new-cluster.")
 
     @OptionGroup(visibility: .hidden) var common: CommonOptions
-    @Option(name: .customLong("wal-dir"), help: "The directory of the log: once for each data directory.")
+    @Option(name: .customLong("wal-dir"), help: "The directory of the WAL: once for each data directory.")
     var walDirectories: [String] = []
     @Argument(help: "Data directories of one cluster. Their members may be running.")
     var directories: [String]

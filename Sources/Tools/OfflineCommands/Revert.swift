@@ -20,7 +20,7 @@ struct Revert: ParsableCommand {
         help: "The quota that etcd will have (0: 2 GiB). A database that would not fit is refused.",
         transform: goNumber)
     var quota: Int64?
-    @Option(name: .customLong("wal-dir"), help: "The directory of the log, if the member has that flag.")
+    @Option(name: .customLong("wal-dir"), help: "The directory of the WAL, if the member has that flag.")
     var walDirectory = ""
     @Option(name: .customLong("target-version"), help: "The etcd that is to run there: 3.1 to 3.7.")
     var targetVersion: String

@@ -69,7 +69,7 @@ struct RestoreCommand: ParsableCommand {
     @OptionGroup var common: CommonOptions
     @Option(name: .customLong("data-dir"), help: "The directory to make; <name>.etcd if not given.")
     var dataDirectory: String?
-    @Option(name: .customLong("wal-dir"), help: "Where the log goes; <data-dir>/member/wal if not given.")
+    @Option(name: .customLong("wal-dir"), help: "Where the WAL goes; <data-dir>/member/wal if not given.")
     var walDirectory: String?
     @Option(help: "Name of this member.")
     var name: String = "default"
@@ -126,7 +126,7 @@ struct RestoreCommand: ParsableCommand {
             Terminal.report(
                 "restored \(plan.dataDirectory): revision \(report.revision), "
                     + "compacted \(report.compactedRevision), member \(local.hex), cluster \(cluster)"
-                    + (report.caughtUp > 0 ? ", \(report.caughtUp) entries from the log" : "") + origin)
+                    + (report.caughtUp > 0 ? ", \(report.caughtUp) entries from the WAL" : "") + origin)
         }
     }
 
@@ -143,12 +143,12 @@ struct RestoreCommand: ParsableCommand {
 struct SaveFromDataDirectory: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "save-from-data-dir",
-        abstract: "Makes a snapshot of a data directory, with everything its log has committed.")
+        abstract: "Makes a snapshot of a data directory, with everything its WAL has committed.")
 
     @OptionGroup var common: CommonOptions
     @Option(name: .customLong("data-dir"), help: "Data directory of this server or of a real etcd.")
     var dataDirectory: String
-    @Option(name: .customLong("wal-dir"), help: "Where its log is; <data-dir>/member/wal if not given.")
+    @Option(name: .customLong("wal-dir"), help: "Where its WAL is; <data-dir>/member/wal if not given.")
     var walDirectory: String?
     @Argument(help: "The file to make.")
     var file: String
@@ -186,7 +186,7 @@ private func export(_ source: String, wal: String?, to file: String, _ common: C
         let bar = ProgressBar("writing", total: 2 * size, isQuiet: common.quiet)
         _ = try SnapshotExport.run(state.source, to: file, progress: bar.update)
         bar.finish()
-        if state.caughtUp > 0, !common.quiet { report("applied \(state.caughtUp) entries of the log") }
+        if state.caughtUp > 0, !common.quiet { report("applied \(state.caughtUp) entries of the WAL") }
     }
     Output.standard().line("Snapshot saved at \(file)")
 }

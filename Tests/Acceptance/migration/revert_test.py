@@ -92,7 +92,7 @@ def test_what_cannot_work_is_refused_and_changes_nothing(tmp_path):
         code, _, err = revert(server, "3.0")
         assert code == 2 and "--target-version 3.0: expected 3.1" in err
         code, _, err = revert(server, "3.7", "--wal-dir", tmp_path)
-        assert code == 1 and f"there is no log in {tmp_path}" in err
+        assert code == 1 and f"there is no WAL in {tmp_path}" in err
         assert files(server) == before
         assert count_keys(server.start()) == 1
 

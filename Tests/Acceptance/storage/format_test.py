@@ -83,7 +83,7 @@ def test_a_start_that_is_refused_converts_nothing():
     with Server(OURS) as server:
         unpack(server.data)
         shutil.rmtree(server.data / "d/member/wal")
-        refused(server, "there is no log")
+        refused(server, "there is no WAL")
         assert formats(server) == (1, 1)
 
 

@@ -90,18 +90,18 @@ import Testing
         #expect(throws: BootError.lost(loss)) { _ = try home.boot() }
     }
 
-    @Test func `a database that is ahead of the log is named`() throws {
+    @Test func `a database that is ahead of the WAL is named`() throws {
         let home = try MemberHome()
         try home.writeDatabase(home.id(2, 9), version: "3.5.0")
         try home.writeLog()
         let text = refusal(home)
-        #expect(text?.contains("is at index 9, ahead of the log") == true)
+        #expect(text?.contains("is at index 9, ahead of the WAL") == true)
     }
 
     @Test func `without a log nothing is founded where a member has been`() throws {
         let home = try MemberHome()
         try home.writeSnapshot(home.id(2, 9), version: "3.5.0")
-        #expect(refusal(home)?.contains("there is no log in \(home.directory.wal)") == true)
+        #expect(refusal(home)?.contains("there is no WAL in \(home.directory.wal)") == true)
         let other = try MemberHome()
         try other.writeLog()
         let moved = DataDirectory(root: other.directory.root, wal: other.directory.root + "/elsewhere")

@@ -91,27 +91,27 @@ extension BootError: CustomStringConvertible {
                 + "with its etcdutl snapshot export"
         case .unknownDatabase(let path):
             "\(path) is neither a database of this server nor one of etcd, and is left as it is. If the "
-                + "database is to be made anew from snapshots and log: "
+                + "database is to be made anew from snapshots and WAL: "
                 + "`mv \(path.shellWord) \((path + ".unknown").shellWord)`"
         case .logElsewhere(let named, let found):
-            "there is no log in \(named), but one in \(found): move its files there, or start without "
+            "there is no WAL in \(named), but one in \(found): move its files there, or start without "
                 + "--wal-dir"
         case .restoredElsewhere(let directory, let found):
-            "the data directory was restored with its log in \(found), but --wal-dir names the log from "
+            "the data directory was restored with its WAL in \(found), but --wal-dir names the WAL from "
                 + "before the restore. Put the new one there: `\(directory.movingLogAway) && "
                 + "mv \(found.shellWord)/* \(directory.wal.shellWord)`"
         case .otherHistory(let path, let directory):
-            "\(path) does not belong to the log in \(directory.wal): one of them is of another member or "
-                + "cluster, or from before a restore. Both are left as they are. If the log is the right "
+            "\(path) does not belong to the WAL in \(directory.wal): one of them is of another member or "
+                + "cluster, or from before a restore. Both are left as they are. If the WAL is the right "
                 + "one: `mv \(path.shellWord) \((path + ".foreign").shellWord)`. Otherwise put the right "
-                + "log there, or go on without one: `\(directory.movingLogAway)`"
+                + "WAL there, or go on without one: `\(directory.movingLogAway)`"
         case .logOfPeer(let found, let intended, let directory):
-            "the log in \(directory.wal) is of member \(found.hex), but --name and "
+            "the WAL in \(directory.wal) is of member \(found.hex), but --name and "
                 + "--initial-advertise-peer-urls are those of member \(intended.hex). Correct them, put the "
-                + "right log there, or go on without one: `\(directory.movingLogAway) && "
+                + "right WAL there, or go on without one: `\(directory.movingLogAway) && "
                 + "rm -f \(PromiseFile.path(of: .stopped, in: directory).shellWord)`"
         case .logOfAnother(let member, let directory):
-            "the empty log in \(directory.wal) is of member \(member.hex), "
+            "the empty WAL in \(directory.wal) is of member \(member.hex), "
                 + "which --initial-cluster does not name; remove \(directory.member) to found another"
         case .removed(let directory):
             "the member has been permanently removed from the cluster, which had all of its writes then. "
@@ -139,23 +139,23 @@ extension BootError.Loss {
         switch self {
         case .logDamaged(let error): return error.description
         case .logMissing(let directory, let trace):
-            return "there is no log in \(directory.wal), but \(trace) is of a member that had one. "
-                + "If the log is somewhere else, name it with --wal-dir"
+            return "there is no WAL in \(directory.wal), but \(trace) is of a member that had one. "
+                + "If the WAL is somewhere else, name it with --wal-dir"
         case .logBehindSnapshot(let directory, let last, let snapshot):
             let path = SnapshotDirectory(directory.snapshots).path(of: snapshot)
-            return "the log in \(directory.wal) ends at index \(last.rawValue), but there was more: "
+            return "the WAL in \(directory.wal) ends at index \(last.rawValue), but there was more: "
                 + "\(path) is of index \(snapshot.index.rawValue)"
         case .logBehindDatabase(let directory, let last, let index):
-            return "database \(directory.database) is at index \(index.rawValue), ahead of the log in "
+            return "database \(directory.database) is at index \(index.rawValue), ahead of the WAL in "
                 + "\(directory.wal), which ends at \(last.rawValue)"
         case .logCut(let directory, let last):
-            return "the log in \(directory.wal) ends at index \(last.rawValue), and has lost records that it "
+            return "the WAL in \(directory.wal) ends at index \(last.rawValue), and has lost records that it "
                 + "had when the member stopped"
         case .logShort(let shortfall): return shortfall.description
         case .database(let directory, let reason, let recorded):
             let path = recorded.map(SnapshotDirectory(directory.snapshots).path(of:))
             let newest = path.map { " (the newest one recorded is \($0))" } ?? ""
-            return "database \(directory.database) cannot be used: \(reason). The log in \(directory.wal) "
+            return "database \(directory.database) cannot be used: \(reason). The WAL in \(directory.wal) "
                 + "does not hold everything that is missing, nor does a sound snapshot\(newest)"
         case .etcdDatabase(let reason): return reason
         }

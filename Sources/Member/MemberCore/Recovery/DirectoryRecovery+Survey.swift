@@ -108,7 +108,7 @@ extension DirectoryRecovery {
                 LogSalvage(of: folder, after: id, noting: $0.id.index, disk: disk).noted
             }
             if snapshot.state.contradicts(logged) {
-                survey.spares.rejected.append((id, "it is of another history than the log"))
+                survey.spares.rejected.append((id, "it is of another history than the WAL"))
                 continue
             }
             survey.spares.snapshots.append(snapshot)

@@ -185,8 +185,8 @@ extension Reversion.Failure: CustomStringConvertible {
                 + "\(Reversion.quota(for: size)), or start the member again, delete keys and compact"
         case .noMember(let directory):
             return
-                "there is no log in \(directory.wal). Name the member's data directory with --data-dir, and "
-                + "its log with --wal-dir if that is somewhere else"
+                "there is no WAL in \(directory.wal). Name the member's data directory with --data-dir, and "
+                + "its WAL with --wal-dir if that is somewhere else"
         case .unfinished: return "the database is not up to date. \(again)"
         case .version(let cluster, let target) where target < cluster:
             return "--target-version \(name(target)): the cluster has version \(name(cluster)), so etcd "
@@ -200,9 +200,9 @@ extension Reversion.Failure: CustomStringConvertible {
                 "etcd \(name(target)) has no learners. Start the member, promote or remove member \(id.hex), "
                 + "and try again"
         case .unknownEntry(let index, let target):
-            return "etcd \(name(target)) cannot apply entry \(index.rawValue) of the log. \(again)"
+            return "etcd \(name(target)) cannot apply entry \(index.rawValue) of the WAL. \(again)"
         case .replacedEntries(let until, let last):
-            return "the log still has entries that a new leader has replaced, and etcd would take them for "
+            return "the WAL still has entries that a new leader has replaced, and etcd would take them for "
                 + "valid. Start the member, let the cluster take \(until - last) more writes, stop it, and "
                 + "try again"
         }

@@ -51,10 +51,10 @@ extension StartCheck {
         case .nothing where configuration.cluster.initialState == .auto:
             let source = configuration.archive.restoreSource
             return "holds no member. A start returns to a cluster that knows it. If no member has data, it "
-                + (source.isEmpty ? "founds a new, empty cluster" : "restores \(source)")
+                + (source.isEmpty ? "bootstraps an empty cluster" : "restores \(source)")
         case .nothing:
             let isFounder = configuration.cluster.initialState == .new
-            return "holds no member. A start \(isFounder ? "founds a new, empty" : "joins a running") cluster"
+            return "holds no member. A start \(isFounder ? "bootstraps an empty" : "joins a running") cluster"
         case .own: return "holds \(member) of this server. \(Self.describe(plan))"
         case .etcd(_, let version):
             let cluster = version.map { ", in a cluster of version \($0.shortText)" } ?? ""

@@ -40,7 +40,7 @@ final class HealingProgress: Sendable {
         // Only a start makes them, so a member that has none never touches its disk for this.
         let copies = [directory.database + ".broken", DurableLog.brokenPath(of: directory.wal)]
             .filter(Self.exists)
-        registry.computed("etcd_disk_broken_copies", "Damaged databases and logs that are kept aside.")
+        registry.computed("etcd_disk_broken_copies", "Damaged databases and WALs that are kept aside.")
             .compute { Double(copies.count(where: Self.exists)) }
     }
 

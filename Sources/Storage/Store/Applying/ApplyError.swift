@@ -28,7 +28,7 @@ package struct InapplicableEntry: Sendable, Equatable, CustomStringConvertible {
     package var reason: Reason
 
     package var description: String {
-        "entry \(index.rawValue) of the log cannot be applied: \(reason.rawValue). Other members may have "
+        "entry \(index.rawValue) of the WAL cannot be applied: \(reason.rawValue). Other members may have "
             + "applied it. If a later release wrote it, use that release on this data directory; otherwise "
             + "replace the member, or restore the cluster from a backup if all members stop here"
     }
