@@ -23,6 +23,7 @@ mount -t tmpfs tmpfs "$folder/upper"
 mkdir "$folder"/upper/{upper,work}
 mount -t overlay -o "lowerdir=/etc,upperdir=$folder/upper/upper,workdir=$folder/upper/work" overlay /etc
 mkdir -p /etc/etcd
+mount -t tmpfs tmpfs /var/backups
 # What the package has of the settings. All machines share one loopback device, so none may listen at 127.0.0.1.
 mount -t tmpfs tmpfs /usr/share/doc
 mkdir -p /usr/share/doc/swift-etcd/three-nodes
@@ -90,6 +91,21 @@ on() {
   for each in "${running[@]}"; do wait "$each"; done
 }
 """
+HELPERS = r"""
+crash() {
+  pid=$(cat "$1/pid")
+  rm "$1/pid"
+  kill -9 "$pid"
+  while kill -0 "$pid" 2>/dev/null; do sleep 0.05; done
+}
+lose() { for each; do crash "$each"; rm -r "/var/lib/etcd/$each.etcd"; done; }
+is_whole() {
+  until etcdctl doctor >report && grep '^3 members' report && ! etcdctl member list | grep 'true$'; do sleep 0.1; done
+  for number in 11 12 13; do
+    [ "$(ETCDCTL_ENDPOINTS=10.0.0.$number:2379 etcdctl get '' --prefix --keys-only | xargs)" = "$1" ]
+  done
+}
+"""
 PLACES = {
     "on every machine": ["etcd1 etcd2 etcd3"],
     "on every machine, one after the other": ["etcd1", "etcd2", "etcd3"],
@@ -122,3 +138,26 @@ def run_on_machines(parts):
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200,
             cwd=folder, check=False)
     assert done.returncode == 0 and done.stdout.endswith("== the end\n"), done.stdout[-4000:]
+
+
+def disaster_step(containing):
+    """A command in the text of the page on disasters."""
+    return re.search(rf"`([^`\n]*{containing}[^`\n]*)`", (PAGES / "disaster.md").read_text())[1] + "\n"
+
+
+def on(place, commands):
+    return "".join(f"on {machines} <<'BLOCK'\n{commands}BLOCK\n"
+                   for machines in PLACES.get(place, [place.removeprefix("on ")]))
+
+
+def section(page, heading):
+    found = [on(place, commands) for each, place, commands in blocks(page) if each == heading]
+    assert found
+    return found
+
+
+def walk(mode, *parts):
+    """Runs the commands `mode`, installs three members, writes the key `early`, and runs the parts."""
+    script = [MACHINES, HELPERS, mode, *section("install", "Three members"), disaster_step("export ETCDCTL_ENDPOINTS"),
+              "etcdctl put early value\n", *parts, "echo '== the end'\n"]
+    run_on_machines(script)

@@ -1,7 +1,7 @@
 """The pages of docs/operating, every command as it is written there, on machines that are folders of their own."""
 
 
-from framework.pages import MACHINES, PLACES, blocks, run_on_machines
+from framework.pages import MACHINES, PLACES, blocks, on, run_on_machines, section, walk
 from framework.rights import needs_namespaces
 
 
@@ -25,3 +25,27 @@ def script(pages):
 def test_every_command_of_the_pages_on_operations_works_in_its_order():
     pages = ["install", "monitoring", "backup", "upgrade", "space", "members"]
     run_on_machines(script(pages))
+
+
+@needs_namespaces
+def test_the_leadership_moves_and_a_learner_votes_once_it_is_promoted():
+    (move,) = section("members", "Move the leadership")
+    add, start, promote, _ = section("members", "Grow and shrink")
+    leads = "curl --silent http://10.0.0.{}:2379/metrics | grep -x 'etcd_server_is_leader 1'\n".format
+    is_learner = "etcdctl member list | grep 'etcd4, .*, {}$'\n".format
+    walk("", move.replace("etcd2", "etcd3"), leads(13), move, leads(12), move, leads(12),
+         add, start, is_learner("true"), promote, is_learner("false"))
+
+
+@needs_namespaces
+def test_the_timer_saves_a_backup_and_deletes_old_ones_only_then():
+    fire = on("etcd1", """PATH=$OURS:$PATH
+        $(sed -n 's/^ExecStart=//p' /etc/systemd/system/etcd-backup.service) || touch failed\n""")
+    verify = """mount -t tmpfs tmpfs /run
+        systemd-analyze verify /etc/systemd/system/etcd-backup.{service,timer} &>complaints
+        if grep etcd-backup complaints; then exit 1; fi
+        """
+    age = "touch --date='8 days ago' /var/backups/etcd/old.db\n"
+    walk("", *section("backup", "Back up every hour"), on("etcd1", verify + "\n"),
+         age, fire, "[ ! -e failed -a ! -e /var/backups/etcd/old.db ]\netcdutl snapshot status /var/backups/etcd/*\n",
+         "crash etcd1\nexport ETCDCTL_COMMAND_TIMEOUT=100ms\n", age, fire, "ls failed /var/backups/etcd/old.db\n")

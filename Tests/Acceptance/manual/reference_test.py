@@ -48,7 +48,9 @@ def test_the_commands_of_the_page_on_authentication_work():
     with Server(OURS, "--bcrypt-cost=4") as server:
         server.start()
         run("".join(examples("authentication", "Make the users") + examples("authentication", "Turn it on")))
-        assert "user name is empty" in server.etcdctl("get", "/shop/a")[2]
+        for command in ("get /shop/a", "endpoint status", "member list"):
+            assert "user name is empty" in server.etcdctl(*command.split())[2]
+            assert server.etcdctl("--user=shop:secret", *command.split())[0] == 0
         assert "permission denied" in server.etcdctl("--user=shop:secret", "put", "/other", "b")[2]
         run("".join(examples("authentication", "Change it later")))
         assert server.etcdctl("put", "/other", "b")[0] == 0

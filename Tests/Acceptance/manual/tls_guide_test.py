@@ -6,7 +6,14 @@ import subprocess
 
 from framework.certificates import Secure, flags
 from framework.clusters import Cluster, Member
+from framework.pages import on, section, walk
+from framework.rights import needs_namespaces
 from framework.servers import REPOSITORY
+
+
+def certificate_commands():
+    text = (REPOSITORY / "docs/operating/tls.md").read_text().split("## Make the certificates")[1].split("\n## ")[0]
+    return "".join(re.findall(r"^```sh\n(.*?)^```", text, re.M | re.S))
 
 
 class GuidedMember(Secure, Member):
@@ -42,7 +49,7 @@ class GuidedCluster(Cluster):
 
 def test_the_page_makes_the_certificates_of_a_cluster_that_serves(tmp_path):
     page = (REPOSITORY / "docs/operating/tls.md").read_text()
-    script = "\n".join(re.findall(r"^```sh\n(.*?)^```", page, re.M | re.S))
+    script = certificate_commands()
     subprocess.run(["bash", "-euc", script], cwd=tmp_path, check=True, capture_output=True)
     with GuidedCluster(tmp_path) as cluster:
         question = re.search(r"ETCDCTL_API=3 etcdctl (.*?)\n\n", page, re.S).group(1).replace("\\\n", " ")
@@ -51,3 +58,25 @@ def test_the_page_makes_the_certificates_of_a_cluster_that_serves(tmp_path):
                               env={"ETCDCTL_API": "3"})
         assert done.returncode == 0 and "is healthy" in done.stdout + done.stderr
         assert len(cluster.ids()) == 3
+
+
+@needs_namespaces
+def test_a_running_cluster_gets_tls_and_takes_writes_after_every_step():
+    copy = on("on every machine", "install -D -o etcd -t /etc/etcd/pki $(hostname)/{ca.crt,member.crt,member.key}\n")
+    # The stand-in for systemctl asks the member with curl.
+    trust = "export CURL_HOME=$PWD\nprintf '%s\\n' cacert=ca.crt cert=client.crt key=client.key >.curlrc\n"
+    # On one loopback device a call comes from the address that it goes to, which the caller's certificate lacks.
+    route = "for n in 11 12 13; do ip route replace local 10.0.0.$n dev lo src 127.0.0.1 table local; done\n"
+    both, check, peers, only = section("tls", "Turn it on in a running cluster")
+    walk("", certificate_commands(), copy, trust, both, "etcdctl put first value\n",
+         f"if {check}then exit 1; fi\n", route, check, peers, """
+        etcdctl put second value
+        export ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=client.crt ETCDCTL_KEY=client.key
+        etcdctl put third value
+        """, only, """
+        is_whole 'early first second third'
+        if etcdctl member list | cat - etcd?/etcd.conf | grep http:; then exit 1; fi
+        for url in http{,s}://10.0.0.1{1,2,3}:23{79,80}; do
+          if curl --disable --silent --fail --cacert ca.crt "$url/version"; then exit 1; fi
+        done
+        """)
