@@ -38,8 +38,9 @@ import Testing
     /// Every fourth seed is crowded. Small events pass a full budget mostly in the others.
     @Test func `the runs take every long path of the services`() throws {
         var missing = Set(LongPath.allCases)
-        // Seed 86 has a lasting load.
-        for seed in [86] + (4...400 as ClosedRange<UInt64>).filter({ $0 % 4 < 2 }) where !missing.isEmpty {
+        // Seeds 86 and 134 have a lasting load, and a slow disk on the leader or on all members.
+        for seed in [86, 134] + (4...400 as ClosedRange<UInt64>).filter({ $0 % 4 < 2 }) where !missing.isEmpty
+        {
             missing.subtract(try Runs.run(seed: seed).longPaths)
         }
         #expect(missing == [])
