@@ -142,7 +142,8 @@ def run_on_machines(parts):
 
 def disaster_step(containing):
     """A command in the text of the page on disasters."""
-    return re.search(rf"`([^`\n]*{containing}[^`\n]*)`", (PAGES / "disaster.md").read_text())[1] + "\n"
+    page = (REPOSITORY / "docs/operating/disaster.md").read_text()
+    return re.search(rf"`([^`\n]*{containing}[^`\n]*)`", page)[1] + "\n"
 
 
 def on(place, commands):
