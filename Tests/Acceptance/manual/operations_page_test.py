@@ -38,7 +38,7 @@ def test_the_leadership_moves_and_a_learner_votes_once_it_is_promoted():
 
 
 @needs_namespaces
-def test_the_timer_saves_a_backup_and_deletes_old_ones_only_then():
+def test_the_timer_saves_a_backup_and_deletes_none():
     fire = on("etcd1", """PATH=$OURS:$PATH
         $(sed -n 's/^ExecStart=//p' /etc/systemd/system/etcd-backup.service) || touch failed\n""")
     verify = """mount -t tmpfs tmpfs /run
@@ -47,5 +47,5 @@ def test_the_timer_saves_a_backup_and_deletes_old_ones_only_then():
         """
     age = "touch --date='8 days ago' /var/backups/etcd/old.db\n"
     walk("", *section("backup", "Back up every hour"), on("etcd1", verify + "\n"),
-         age, fire, "[ ! -e failed -a ! -e /var/backups/etcd/old.db ]\netcdutl snapshot status /var/backups/etcd/*\n",
-         "crash etcd1\nexport ETCDCTL_COMMAND_TIMEOUT=100ms\n", age, fire, "ls failed /var/backups/etcd/old.db\n")
+         age, fire, "[ ! -e failed -a -e /var/backups/etcd/old.db ]\netcdutl snapshot status /var/backups/etcd/2*\n",
+         "crash etcd1\nexport ETCDCTL_COMMAND_TIMEOUT=100ms\n", fire, "ls failed /var/backups/etcd/old.db\n")
