@@ -1,13 +1,18 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+/// Swift 6.2 builds the sources too (Wire/Swift62.swift), but has other ideas of what is unsafe.
+#if compiler(>=6.3)
+    let warnings: [SwiftSetting] = [
+        .treatAllWarnings(as: .error), .treatWarning("DeprecatedDeclaration", as: .warning),
+    ]
+#else
+    let warnings: [SwiftSetting] = []
+#endif
+
 /// Settings every Swift target of ours shares: Swift 6 mode, no warnings.
-let common: [SwiftSetting] = [
-    .treatAllWarnings(as: .error),
-    .treatWarning("DeprecatedDeclaration", as: .warning),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-]
+let common =
+    warnings + [.enableUpcomingFeature("ExistentialAny"), .enableUpcomingFeature("MemberImportVisibility")]
 
 /// Modules mark what is unsafe besides. Tests do not: the `#expect` macro expands into code that
 /// cannot be marked. Nor does generated code.
@@ -117,7 +122,10 @@ subject(
     "Support",
     [
         .target(name: "Invariants", exclude: ["README.md"], swiftSettings: strict),
-        module("Wire", []),
+        // Swift 6.2 has to be told the lifetimes of WireEncoding.swift.
+        .target(
+            name: "Wire", dependencies: ["Invariants"], exclude: ["README.md"],
+            swiftSettings: strict + [.enableExperimentalFeature("Lifetimes")]),
         // Generated code reads its `nonisolated(unsafe)` default instances without the word `unsafe`.
         .target(
             name: "EtcdAPI", dependencies: ["Wire", protobuf], exclude: ["Protos", "README.md"],
@@ -162,9 +170,9 @@ subject(
 subject(
     "Storage",
     [
-        module("Pacing", []),
-        module("Backend", ["FileOwner", "CLMDB", "CPlatform"]),
-        module("Bolt", ["CPlatform"]),
+        module("Pacing", ["CPlatform"]),
+        module("Backend", ["Pacing", "FileOwner", "CLMDB", "CPlatform"]),
+        module("Bolt", ["Wire", "CPlatform"]),
         module("MVCC", ["Pacing", "Backend", "Wire", "CPlatform", "Scheduling", deque]),
         module(
             "Journal",
@@ -174,7 +182,7 @@ subject(
         tests("PacingTests", ["Pacing"]),
         tests("BackendTests", ["Backend", "CLMDB"]),
         tests("BoltTests", ["Bolt"], resources: [.copy("Fixtures")]),
-        tests("MVCCTests", ["MVCC", "Backend", "Wire"]),
+        tests("MVCCTests", ["MVCC", "Backend", "Pacing", "Wire"]),
         tests(
             "JournalTests", ["Journal", "Simulation", "Net", "Raft", "Wire", "CPlatform"],
             resources: [.copy("Fixtures")]),

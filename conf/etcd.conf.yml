@@ -6,7 +6,7 @@
 name: default
 data-dir: /var/lib/etcd/default.etcd
 wal-dir:
-snapshot-count: 100000
+snapshot-count: 10000
 max-snapshots: 5
 max-wals: 5
 heartbeat-interval: 100

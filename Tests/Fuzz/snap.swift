@@ -58,7 +58,7 @@ private func read(_ bytes: [UInt8]) {
     do { while try reader.next() { reader.withRecord { _, _ in } } } catch {}
 }
 
-/// The first section of a file of version 2, whose list is taken to reach to the end.
+/// The first section of a file with parts, whose list is taken to reach to the end.
 private func sealSection(_ bytes: inout [UInt8]) {
     let parts = Int(SnapshotSection.firstOffset) + SnapshotSection.labelSize
     guard bytes.count > parts else { return }

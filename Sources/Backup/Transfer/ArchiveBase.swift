@@ -2,6 +2,7 @@ import Archive
 import Backend
 import Journal
 import MVCC
+import Pacing
 import Raft
 import Store
 
@@ -39,6 +40,7 @@ import Store
             try FileWriter.unnamed(at: scratch, on: disk)
         }
         var moment = Moment(index: index, revision: 1, compacted: -1, time: time)
+        let work = disk.pacer.map { PacedWork($0) }
         var failure: TransferError?
         try StateSource.forEach(in: image, path: path) { bucket, key, value in
             Self.count(bucket, key, value, into: &moment)
@@ -49,7 +51,9 @@ import Store
                 } catch {
                     throw TransferError.journal(.disk(error))
                 }
-                if isBlock { try afterBlock(writer.size) }
+                guard isBlock else { return true }
+                try afterBlock(writer.size)
+                writer.threads = work?.threads ?? disk.spareThreads
             } catch {
                 failure = error
             }

@@ -64,6 +64,6 @@ int64_t platform_thread_disk_reads(void) {
 }
 
 void platform_thread_stand_back(int steps) {
-    // On Linux 0 is the calling thread.
-    setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + steps);
+    // On Linux 0 is the calling thread, and the id of the process is its main thread.
+    setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, (id_t)getpid()) + steps);
 }

@@ -131,7 +131,7 @@ extension ServerConfiguration {
         /// `--pre-vote`.
         package var preVote = true
         /// `--snapshot-count`: a snapshot when more entries than this were applied since the last one.
-        package var snapshotCount: UInt = 100_000
+        package var snapshotCount: UInt = 10_000
         /// `--snapshot-catchup-entries`: entries kept in memory behind a snapshot.
         package var snapshotCatchUpEntries: UInt = 5000
         /// `--max-snapshots`: files kept, 0 = all.

@@ -6,7 +6,7 @@ enum Processors {
     private static let loopsMax = 4
 
     /// The processors that this process may run on, or fewer if its CPU quota keeps only so many busy.
-    private static let count = min(Int(platform_processor_count()), ControlGroup.own.processors ?? .max)
+    static let count = min(Int(platform_processor_count()), ControlGroup.own.processors ?? .max)
 
     /// One event loop for each processor that this process may use, and at most four.
     static let loopCount = max(1, min(loopsMax, count))

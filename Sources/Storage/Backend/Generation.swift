@@ -48,6 +48,7 @@ import Synchronization
         self.lock = lock
         self.watch = watch
         isReserving = true
+        try BlankFile.create(at: path)
         unsafe environment = try Generation.open(
             path: path, flags: isSynced ? 0 : MDB_NOSYNC, mapSize: mapSize, mapSizeMin: mapSizeMin)
         do throws(BackendError) {

@@ -6,7 +6,7 @@
 ///
 /// Records are given by their shares (`Block.share`).
 enum Packing {
-    private static let (pageSize, pageHeader) = (4096, 16)
+    private static let (pageSize, pageHeader) = (BlankFile.pageSize, 16)
     /// The header of a block with a revision as its floor.
     private static let emptySize = Block.headerSize + 12
     /// A block of many records has at most this size, and one of up to four the larger one. etcd, too, keeps
@@ -55,7 +55,7 @@ enum Packing {
 
 /// The bytes that a new database with some records takes at most.
 package struct SizeEstimate {
-    private static let pageSize = 4096
+    private static let pageSize = BlankFile.pageSize
     /// What a block takes of a leaf page.
     private static let nodeSize = 32
 

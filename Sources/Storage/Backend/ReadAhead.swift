@@ -10,6 +10,7 @@ import Glibc
 /// time, as long as it goes on page by page.
 @safe struct ReadAhead {
     private static let pageShift: UInt = 12
+    private static let kernelPageSize = UInt(sysconf(Int32(_SC_PAGESIZE)))
     /// Steps within as many pages count as going on: others may lie between, such as those of large values.
     private static let stepMax: UInt = 16
     private static let (least, most): (UInt, UInt) = (16, 512)
@@ -87,12 +88,13 @@ import Glibc
 
     /// Judges by the first pages. Those beyond the end of the file count as missing.
     private static func isInMemory(_ pages: Range<UInt>) -> Bool {
-        let count = min(pages.count, Int(requestPages))
-        let start = unsafe UnsafeMutableRawPointer(bitPattern: pages.lowerBound << pageShift)
+        let addresses = addresses(of: pages.prefix(Int(requestPages)))
+        let start = unsafe UnsafeMutableRawPointer(bitPattern: addresses.lowerBound)
+        let count = addresses.count / Int(kernelPageSize)
         // The kernel writes one byte for each page.
         return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: count) { flags in
             unsafe flags.initialize(repeating: 0)
-            return unsafe mincore(start, count << pageShift, flags.baseAddress) == 0
+            return unsafe mincore(start, addresses.count, flags.baseAddress) == 0
                 && flags.allSatisfy { $0 & 1 == 1 }
         }
     }
@@ -100,10 +102,16 @@ import Glibc
     /// A hint: beyond the end of the file or of the map nothing is read.
     private static func ask(for pages: Range<UInt>) {
         for first in stride(from: pages.lowerBound, to: pages.upperBound, by: Int(requestPages)) {
-            let count = min(requestPages, pages.upperBound - first)
-            let start = unsafe UnsafeMutableRawPointer(bitPattern: first << pageShift)
-            _ = unsafe madvise(start, Int(count << pageShift), MADV_WILLNEED)
+            let addresses = addresses(of: first..<min(first + requestPages, pages.upperBound))
+            let start = unsafe UnsafeMutableRawPointer(bitPattern: addresses.lowerBound)
+            _ = unsafe madvise(start, addresses.count, MADV_WILLNEED)
         }
+    }
+
+    /// The addresses of the whole pages of the kernel in which these pages of the database lie.
+    static func addresses(of pages: Range<UInt>, kernelPageSize: UInt = kernelPageSize) -> Range<UInt> {
+        let mask = kernelPageSize - 1
+        return (pages.lowerBound << pageShift) & ~mask..<((pages.upperBound << pageShift) + mask) & ~mask
     }
 }
 

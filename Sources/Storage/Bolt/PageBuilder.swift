@@ -1,3 +1,5 @@
+import Wire
+
 /// One page being filled: its elements, and their keys and values one behind the other.
 ///
 /// Layout as in `BoltFormat`. A page takes elements while it stays within one page, and at least two: the

@@ -28,17 +28,17 @@ final class ArrivingBlocks {
             // The footer looks like the header of a block that reaches beyond the end of the file.
             while let blocks, let stored = try length(at: offset + 4),
                 offset + UInt64(SnapshotFormat.blockHeaderSize + stored) <= size,
-                let raw = try blocks.nextExpanded()
+                let raw = try blocks.next()
             {
                 var items = ItemReader(raw)
                 while try items.next() {
                     seen.recordCount += 1
                     items.withRecord { [bucket = items.bucket] key, value in visit(bucket, key, value) }
                 }
-                unsafe digest.update(raw.span.bytes)
+                digest.update(raw)
                 seen.blockCount += 1
                 seen.rawSize += UInt64(raw.count)
-                offset += UInt64(blocks.encoded.count)
+                offset += UInt64(blocks.encoded.bytes.count)
             }
         } catch {
             hasFailed = true
@@ -60,9 +60,9 @@ final class ArrivingBlocks {
         let count = SnapshotFormat.fixedHeaderSize + metadataSize + 4
         guard count <= size else { return }
         let header = try disk.bytes(of: file, at: 0, count: count)
-        unsafe digest.update(header.span.bytes)
+        digest.update(header)
         offset = UInt64(count)
-        blocks = BlockReader(file, range: offset..<UInt64.max, disk: disk)
+        blocks = BlockReader(file, range: offset..<UInt64.max, disk: disk, .hurried)
     }
 
     /// Nil while these four bytes have not come.

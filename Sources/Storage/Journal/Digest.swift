@@ -28,6 +28,8 @@ import Invariants
         invariant(result == 1, "OpenSSL could not add bytes to a SHA-256 digest.")
     }
 
+    func update(_ bytes: [UInt8]) { unsafe update(bytes.span.bytes) }
+
     /// The 32 bytes; the digest starts anew.
     package func finish() -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: SnapshotFormat.digestSize)

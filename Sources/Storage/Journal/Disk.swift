@@ -1,3 +1,4 @@
+import CPlatform
 import Glibc
 import Pacing
 
@@ -65,6 +66,12 @@ package protocol Disk: AnyObject, Sendable {
 
 extension Disk {
     package var pacer: Pacer? { nil }
+
+    /// The threads for reading a file that somebody waits for: all of them, unless clients would notice.
+    package var spareThreads: Int {
+        guard let pacer else { return PacingLimits(processors: Int(platform_processor_count())).threadsMax }
+        return pacer.isBusy ? 1 : pacer.limits.threadsMax
+    }
 
     package func writeUnit(of file: OpenFile) -> Int { Limits.blockSize }
 

@@ -40,8 +40,12 @@ enum Limits {
     /// the log may have to wait until the disk has written as many.
     static let snapshotWritebackSize: UInt64 = 512 << 10
 
-    /// After a block that did not shrink by 1/16, so many are stored without trying.
-    static let snapshotBlocksStoredUntried = 7
+    /// The raw bytes from which blocks are given to so many threads. A single thread takes one block at a
+    /// time, so that it can pause after each.
+    static func batchSize(forThreads threads: Int) -> Int { threads == 1 ? 1 : 4 << 20 }
+
+    /// A part of which this share is live is copied into a new file as it is, with its dead records.
+    static let copiedShareMin = 0.875
 
     /// Bytes of the keys and values of a new part. Fewer records at the end of a bucket stay in the list and
     /// are compressed again by the next snapshot. A part is in memory while it is written, and exceeds the
@@ -55,7 +59,4 @@ enum Limits {
     /// as snapshots are kept, within these bounds. So it takes about the room of whole files, and with n
     /// times, at most 1 / (n - 1) of what is written is written again, however large the store is.
     static let snapshotGrowth = 2...5
-
-    /// Deflate cannot shrink more than this (1032:1), so a block that promises more is damaged.
-    static let inflateRatioMax = 1032
 }

@@ -41,25 +41,29 @@ struct PartDraft {
         return true
     }
 
-    /// Appends the part to `file`.
+    /// Appends the part to `file`, and calls `pace` after each block.
     func write(
-        to file: UnfinishedFile, by encoder: BlockEncoder, pace: () throws -> Void
+        to file: UnfinishedFile, by encoder: BlockEncoder, onThreads threads: Int, pace: () throws -> Void
     ) throws -> SnapshotPart {
-        var output: [UInt8] = []
-        func put(_ raw: [UInt8]) throws -> Int {
-            output.removeAll(keepingCapacity: true)
-            encoder.encode(raw, into: &output)
-            try file.append(output)
-            try pace()
-            return output.count
-        }
+        let outlines = (fullOfOutline + [outline.bytes]).filter { !$0.isEmpty }
+        let all = outlines + blocks.map(\.raw)
+        let count = max(Limits.batchSize(forThreads: threads) / Limits.snapshotBlockSize, 1)
         var written = part
         (written.offset, written.liveSize) = (Int(file.size), part.size)
-        for raw in fullOfOutline + [outline.bytes] where !raw.isEmpty { written.outlineSize += try put(raw) }
         let digest = Digest()
-        for raw in blocks.map(\.raw) {
-            unsafe digest.update(raw.span.bytes)
-            written.storedSize += try put(raw)
+        for first in stride(from: 0, to: all.count, by: count) {
+            for (place, block) in zip(
+                first..., encoder.encode(all[first...].prefix(count), onThreads: threads))
+            {
+                if place < outlines.count {
+                    written.outlineSize += block.bytes.count
+                } else {
+                    written.storedSize += block.bytes.count
+                    digest.update(block.header)
+                }
+                try file.append(block.bytes)
+                try pace()
+            }
         }
         written.digest = Array(digest.finish().prefix(SnapshotPart.digestSize))
         return written

@@ -6,21 +6,22 @@ final class PartReader {
     /// Whether the block that `nextLive` has returned had no dead record.
     private(set) var isBlockIntact = true
     private let part: SnapshotPart
+    private let version: SnapshotFormat.Version
     private var recordCount = 0
     private let digest = Digest()
 
-    init(_ part: SnapshotPart, in file: OpenFile, on disk: any Disk) {
-        self.part = part
-        blocks = BlockReader(file, range: part.records, disk: disk)
+    /// `blocks` reads the records of the part, in a file of this `version`.
+    init(_ part: SnapshotPart, by blocks: BlockReader, version: SnapshotFormat.Version) {
+        (self.part, self.blocks, self.version) = (part, blocks, version)
     }
 
     /// The raw bytes of the next block. Nil comes once, at the end, if the digest is right.
     func next() throws(JournalError) -> [UInt8]? {
-        guard let raw = try blocks.nextExpanded() else {
+        guard let raw = try blocks.next() else {
             guard digest.finish().starts(with: part.digest) else { throw blocks.corrupt(.digest) }
             return nil
         }
-        unsafe digest.update(raw.span.bytes)
+        digest.update(version == .partsHashedWhole ? raw : blocks.encoded.header)
         return raw
     }
 

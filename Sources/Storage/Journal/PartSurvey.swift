@@ -96,7 +96,7 @@ package final class PartSurvey {
         passed += 1
         while true {
             do throws(SnapshotFault) { if try block.next() { return } } catch { throw blocks.corrupt(error) }
-            guard let raw = try blocks.nextExpanded() else { throw blocks.corrupt(.counts) }
+            guard let raw = try blocks.next() else { throw blocks.corrupt(.counts) }
             block = ItemReader(raw)
         }
     }

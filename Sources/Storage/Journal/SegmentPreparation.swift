@@ -13,14 +13,13 @@ import Synchronization
 ///
 /// The object belongs to the thread of the log. The other thread uses only `chunks`, `isNeeded`,
 /// `isCancelled` and `outcome`.
-@safe final class SegmentPreparation: @unchecked Sendable {
-    // Sendable: a semaphore is made to be shared, and its address never changes.
+final class SegmentPreparation: Sendable {
     private let disk: any Disk
     private let path: String
     private let options: LogOptions
     private let spare: SpareSegment?
     /// Counts the chunks that the thread may write.
-    private let chunks = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
+    private let chunks = Semaphore()
     /// The bytes of zeros that saves have earned, and that make no whole chunk yet.
     private let earned = Atomic<Int>(0)
     private let isNeeded = Atomic<Bool>(false)
@@ -36,7 +35,6 @@ import Synchronization
         self.disk = disk
         self.path = path
         self.options = options
-        unsafe sem_init(chunks, 0, 0)
         var id = pthread_t()
         let context = unsafe Unmanaged.passRetained(self).toOpaque()
         let failure = unsafe pthread_create(
@@ -58,19 +56,14 @@ import Synchronization
         }
     }
 
-    deinit {
-        unsafe sem_destroy(chunks)
-        unsafe chunks.deallocate()
-    }
-
     /// Lets the thread write the zeros that belong to a save of so many bytes: enough to be done shortly
-    /// before the cut. Large saves get none, because the zeros would cost more than the commits of the file
-    /// system that they avoid.
+    /// before the cut. Large saves and a stream of saves get none, because the zeros would cost more than the
+    /// commits of the file system that they avoid.
     func follow(saveOf size: Int) {
-        guard size <= 256 << 10 else { return }
+        guard size <= 256 << 10, disk.pacer?.isStreaming != true else { return }
         let sum = earned.load(ordering: .relaxed) + size * 3 / 2
         earned.store(sum % Limits.fillChunkSize, ordering: .relaxed)
-        for _ in 0..<sum / Limits.fillChunkSize { unsafe sem_post(chunks) }
+        for _ in 0..<sum / Limits.fillChunkSize { chunks.signal() }
     }
 
     /// Stops the filler and returns its segment, which the caller now owns. A preparation that failed
@@ -91,7 +84,7 @@ import Synchronization
     private func join() -> Result<OpenFile, DiskError>? {
         guard let id = thread.withLock({ $0.take() }) else { return nil }
         isNeeded.store(true, ordering: .relaxed)
-        unsafe sem_post(chunks)
+        chunks.signal()
         _ = pthread_join(id, nil)
         return outcome.withLock { $0.take() }
     }
@@ -106,7 +99,7 @@ import Synchronization
             result = .success(
                 try Self.prepare(disk: disk, path: path, options: options) { file throws(DiskError) in
                     if disk.pacer?.wrote(Limits.fillChunkSize) == true { try disk.sync(file) }
-                    while unsafe sem_wait(chunks) != 0, errno == EINTR {}
+                    chunks.wait()
                     if isCancelled.load(ordering: .relaxed) {
                         throw DiskError(.thread, path: path, errno: ECANCELED)
                     }

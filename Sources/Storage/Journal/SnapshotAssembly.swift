@@ -1,4 +1,5 @@
 import Invariants
+import Pacing
 import Raft
 
 /// Puts a snapshot together from parts of the one before, new parts, and records in the list itself. One that
@@ -7,6 +8,16 @@ import Raft
 /// The caller brings buckets and records in the order they shall be read. Every `pace` is called after about
 /// one block of work; it may pause, or throw to give the snapshot up.
 package final class SnapshotAssembly {
+    /// Where the shared parts are.
+    package enum Base {
+        /// The snapshot is appended to that file.
+        case continued(SnapshotBase)
+        /// A new file is begun, into which they are copied.
+        case copied(SnapshotBase)
+    }
+
+    private let base: Base?
+    private let work: PacedWork?
     private let directory: SnapshotDirectory
     private let metadata: SnapshotMetadata
     /// The file that the section is added to, and where the section begins. Nil before the first part.
@@ -21,11 +32,13 @@ package final class SnapshotAssembly {
 
     /// Without a `base` a new file is begun.
     package init(
-        in directory: SnapshotDirectory, metadata: SnapshotMetadata, base: SnapshotBase?
+        in directory: SnapshotDirectory, metadata: SnapshotMetadata, base: Base?
     ) throws(JournalError) {
         self.directory = directory
         self.metadata = metadata
-        if let base { try beginSection(in: base.file) }
+        self.base = base
+        work = directory.disk.pacer.map { PacedWork($0, reducing: .snapshot) }
+        if case .continued(let base) = base { try beginSection(in: base.file) }
     }
 
     /// `parts` are those of the base, and say what is dead in them now.
@@ -83,19 +96,31 @@ package final class SnapshotAssembly {
     private func share(_ part: SnapshotPart, pace: () throws -> Void) throws {
         guard !part.isStale, part.liveCount > 0 else { return }
         try writeDraft(pace: pace)
-        add(part)
+        var placed = part
+        if case .copied(let base) = base {
+            let file = try fileForPart()
+            placed.offset = Int(file.size)
+            try base.contents.copy(part) {
+                try file.append($0.bytes)
+                try pace()
+            }
+        }
+        add(placed)
+    }
+
+    private func fileForPart() throws(JournalError) -> UnfinishedFile {
+        if let section { return section.file }
+        let file = try newFile()
+        try file.append(SnapshotSection.beginning)
+        try beginSection(in: file)
+        return file
     }
 
     private func writeDraft(pace: () throws -> Void) throws {
         guard draft.part.recordCount > 0 else { return }
-        let file = try section?.file ?? newFile()
-        if section == nil {
-            try file.append(SnapshotSection.beginning)
-            try beginSection(in: file)
-        }
         let full = draft
         draft = PartDraft(bucket: full.part.bucket)
-        add(try full.write(to: file, by: encoder, pace: pace))
+        add(try full.write(to: fileForPart(), by: encoder, onThreads: work?.threads ?? 1, pace: pace))
     }
 
     private func add(_ part: SnapshotPart) {

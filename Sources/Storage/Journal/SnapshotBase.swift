@@ -6,10 +6,10 @@ import Raft
 package final class SnapshotBase {
     let file: UnfinishedFile
     private let directory: SnapshotDirectory
-    private let contents: SnapshotContents
+    let contents: SnapshotContents
 
-    /// Nil if a new file has to be begun: this one has no parts, is not private, or cannot be linked or
-    /// written. Throws if it is damaged or cannot be read.
+    /// Nil if a new file has to be begun: this one has an earlier version, is not private, or cannot be
+    /// linked or written. Throws if it is damaged or cannot be read.
     package init?(_ id: EntryID, in directory: SnapshotDirectory) throws(JournalError) {
         let (path, disk) = (directory.path(of: id), directory.disk)
         guard directory.isPrivate(path), (try? disk.hasParts(at: path)) == true,
@@ -17,7 +17,7 @@ package final class SnapshotBase {
         else { return nil }
         let contents = try SnapshotContents(path: path, disk: disk)
         // A snapshot that was received meanwhile may have taken the name.
-        guard contents.summary.metadata.id == id, let newest = contents.newest,
+        guard contents.version == .parts, contents.summary.metadata.id == id, let newest = contents.newest,
             let own = try? disk.identity(file.path), own == (try? disk.identity(path)),
             (try? file.resume(at: newest.list.upperBound)) == true
         else { return nil }

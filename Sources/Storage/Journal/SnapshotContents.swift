@@ -6,6 +6,7 @@ package final class SnapshotContents {
     package private(set) var summary: SnapshotSummary
     private let disk: any Disk
     private let ends: SnapshotEnds
+    private let manner: BlockReader.Manner
     private let blocks: BlockReader
     private let digest = Digest()
     /// The blocks between header and footer so far. It has a digest once the end was reached.
@@ -14,12 +15,14 @@ package final class SnapshotContents {
     /// The parts that the present block of the list names behind `part`.
     private var waiting: ArraySlice<SnapshotPart> = []
 
-    /// Checks header and footer. A list is small, and is read whole; no part is read.
-    package init(path: String, disk: any Disk) throws(JournalError) {
+    /// Checks header and footer. A list is small, and is read whole; no part is read. If it `isAwaited`,
+    /// blocks are inflated on the `Disk.spareThreads`.
+    package init(path: String, disk: any Disk, isAwaited: Bool = false) throws(JournalError) {
         let (ends, metadata) = try SnapshotEnds.open(path, on: disk)
         self.disk = disk
         self.ends = ends
-        blocks = BlockReader(ends.file, range: ends.blocks, disk: disk)
+        manner = isAwaited ? .hurried : .gentle
+        blocks = BlockReader(ends.file, range: ends.blocks, disk: disk, manner)
         summary = SnapshotSummary(path: path, metadata: metadata, footer: ends.footer, parts: [])
         rewind()
         guard newest != nil else { return }
@@ -33,6 +36,7 @@ package final class SnapshotContents {
 
     /// The newest section of the file; nil in version 1.
     var newest: SnapshotSection? { ends.newest }
+    var version: SnapshotFormat.Version { ends.version }
 
     /// The snapshots that the file holds before this one, oldest first, as far as their labels can be read.
     package var earlier: [EntryID] {
@@ -52,8 +56,8 @@ package final class SnapshotContents {
         rewind()
         while let raw = try nextOfFile() { guard goesOn(raw.count) else { return false } }
         for part in summary.parts where !verified.contains(part.offset) {
-            let (outline, records) = (blocks(in: part.outline), PartReader(part, in: ends.file, on: disk))
-            while let raw = try outline.nextExpanded() { guard goesOn(raw.count) else { return false } }
+            let (outline, records) = (blocks(in: part.outline), records(of: part, manner))
+            while let raw = try outline.next() { guard goesOn(raw.count) else { return false } }
             while let raw = try records.next() { guard goesOn(raw.count) else { return false } }
             verified.insert(part.offset)
         }
@@ -65,7 +69,7 @@ package final class SnapshotContents {
     /// compressed again. The footer comes after everything was verified.
     package func join(pieceSize: Int, to sink: ([UInt8]) throws -> Void) throws {
         rewind()
-        let encoder = SnapshotEncoder(summary.metadata)
+        let encoder = SnapshotEncoder(summary.metadata, threads: disk.spareThreads)
         var remains: [UInt8] = []
         while let raw = try next() {
             let isIntact = part?.isBlockIntact ?? true
@@ -106,8 +110,7 @@ package final class SnapshotContents {
         part = nil
         waiting = []
         _ = digest.finish()
-        let header = ends.header
-        unsafe digest.update(header.span.bytes)
+        digest.update(ends.header)
     }
 
     /// The raw bytes of the next block of records; nil at the end, where the digests were found right.
@@ -118,7 +121,7 @@ package final class SnapshotContents {
             part = nil
             if let following = waiting.popFirst() {
                 if let bucket, following.bucket != bucket { continue }
-                part = PartReader(following, in: ends.file, on: disk)
+                part = records(of: following, manner)
                 continue
             }
             guard let raw = try nextOfFile() else { return nil }
@@ -131,7 +134,20 @@ package final class SnapshotContents {
     func corrupt(_ fault: SnapshotFault) -> JournalError { (part?.blocks ?? blocks).corrupt(fault) }
 
     /// A reader that is valid as long as this object.
-    func blocks(in range: Range<UInt64>) -> BlockReader { BlockReader(ends.file, range: range, disk: disk) }
+    func blocks(in range: Range<UInt64>, _ manner: BlockReader.Manner = .gentle) -> BlockReader {
+        BlockReader(ends.file, range: range, disk: disk, manner)
+    }
+
+    private func records(of part: SnapshotPart, _ manner: BlockReader.Manner) -> PartReader {
+        PartReader(part, by: blocks(in: part.records, manner), version: version)
+    }
+
+    /// Gives all blocks of a part to `sink` as they are, each once its checksum is verified.
+    func copy(_ part: SnapshotPart, to sink: (EncodedBlock) throws -> Void) throws {
+        let (outline, records) = (blocks(in: part.outline, .copying), records(of: part, .copying))
+        while try outline.next() != nil { try sink(outline.encoded) }
+        while try records.next() != nil { try sink(records.blocks.encoded) }
+    }
 
     /// The parts that a block names; none for a block of records.
     private func parts(in raw: [UInt8]) throws(JournalError) -> [SnapshotPart] {
@@ -150,7 +166,7 @@ package final class SnapshotContents {
     }
 
     private func nextOfFile() throws(JournalError) -> [UInt8]? {
-        guard let raw = try blocks.nextExpanded() else {
+        guard let raw = try blocks.next() else {
             guard seen.blockCount == ends.footer.blockCount, seen.rawSize == ends.footer.rawSize else {
                 throw blocks.corrupt(.counts)
             }
@@ -158,7 +174,7 @@ package final class SnapshotContents {
             guard seen.digest == ends.footer.digest else { throw blocks.corrupt(.digest) }
             return nil
         }
-        unsafe digest.update(raw.span.bytes)
+        digest.update(raw)
         seen.blockCount += 1
         seen.rawSize += UInt64(raw.count)
         return raw

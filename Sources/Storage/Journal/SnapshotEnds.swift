@@ -4,7 +4,8 @@ import Wire
 /// Header and footer of one snapshot in a `.snap` file, read and checked; the open file is the caller's.
 struct SnapshotEnds {
     let file: OpenFile
-    /// In a file of version 2: its newest section.
+    private(set) var version = SnapshotFormat.Version.whole
+    /// In a file with parts: its newest section.
     private(set) var newest: SnapshotSection?
     private(set) var header: [UInt8] = []
     private(set) var footer = SnapshotFooter()
@@ -46,9 +47,12 @@ struct SnapshotEnds {
             }
             throw corrupt(0, fixed.starts(with: SnapshotFormat.magic) ? .length : .unknownFormat)
         }
-        let version = unsafe fixed.span.bytes.littleEndianHalf(at: 8)
-        if version == SnapshotFormat.version { return try 0..<size() }
-        guard version == SnapshotFormat.versionWithParts else { throw corrupt(8, .unknownVersion(version)) }
+        let number = unsafe fixed.span.bytes.littleEndianHalf(at: 8)
+        guard let known = SnapshotFormat.Version(rawValue: number) else {
+            throw corrupt(8, .unknownVersion(number))
+        }
+        version = known
+        if version == .whole { return try 0..<size() }
         let last = try SnapshotSection(labelAt: SnapshotSection.newestLabelOffset, in: file, on: disk)
         let list = try last.find(SnapshotDirectory.position(namedBy: file.path), in: file, on: disk).list
         // The size is taken after the label was read, because the file may be growing.

@@ -3,7 +3,7 @@ import Raft
 import Wire
 
 /// The `.snap` file: the whole state of a member at one log position, in one stream. This is version 1,
-/// which small states have and which members send each other; `SnapshotSection` describes version 2.
+/// which small states have and which members send each other; `SnapshotSection` describes the others.
 ///
 /// All numbers little-endian, all checksums CRC-32C from 0.
 ///
@@ -41,9 +41,14 @@ import Wire
 /// renamed, and its directory synced. The first byte is none that etcd's own .snap (a protobuf message)
 /// begins with, so the two are told apart.
 enum SnapshotFormat {
+    enum Version: UInt32 {
+        case whole = 1
+        /// It is only read. `SnapshotPart.digest` has the difference.
+        case partsHashedWhole = 2
+        case parts = 3
+    }
+
     static let magic: [UInt8] = [0x89, 0x53, 0x4e, 0x41, 0x50, 0x0d, 0x0a, 0x1a]
-    static let version: UInt32 = 1
-    static let versionWithParts: UInt32 = 2
     static let fixedHeaderSize = 16
     static let blockHeaderSize = 12
     static let footerSize = 76
@@ -58,11 +63,16 @@ enum SnapshotFormat {
         static let part: UInt8 = 3
     }
 
+    static func beginning(of version: Version) -> [UInt8] {
+        var bytes = magic
+        bytes.appendLittleEndian(version.rawValue)
+        return bytes
+    }
+
     static func header(_ metadata: SnapshotMetadata) -> [UInt8] {
         var inner: [UInt8] = []
         inner.append(metadata)
-        var bytes = magic
-        bytes.appendLittleEndian(version)
+        var bytes = beginning(of: .whole)
         bytes.appendLittleEndian(UInt32(inner.count))
         bytes += inner
         bytes.appendLittleEndian(unsafe crc32c(0, bytes.span.bytes))
@@ -146,12 +156,12 @@ package struct SnapshotSummary: Equatable, Sendable {
 }
 
 extension Disk {
-    /// Whether the `.snap` file has version 2, so that its bytes are not what a member is sent.
+    /// Whether the `.snap` file has parts, so that its bytes are not what a member is sent.
     package func hasParts(at path: String) throws(JournalError) -> Bool {
         let file = try onDisk { () throws(DiskError) in try open(path, .read) }
         defer { close(file) }
-        let count = Int(SnapshotSection.newestLabelOffset)
-        return try bytes(of: file, at: 0, count: count)[...] == SnapshotSection.beginning[..<count]
+        let head = try bytes(of: file, at: 0, count: Int(SnapshotSection.newestLabelOffset))
+        return [.parts, .partsHashedWhole].map(SnapshotFormat.beginning).contains(head)
     }
 }
 

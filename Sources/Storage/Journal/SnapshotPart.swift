@@ -16,7 +16,8 @@ package struct SnapshotPart: Equatable, Sendable {
     static let digestSize = 16
 
     package var bucket: String
-    /// The beginning of the SHA-256 of the raw bytes of the blocks of records.
+    /// The beginning of the SHA-256 of the headers of the blocks of records. With their checksums that shows
+    /// any block that is not in its place. In version 2 it is that of their raw bytes.
     var digest: [UInt8] = []
     /// The key of the last record, dead or not.
     package var lastKey: [UInt8] = []
@@ -32,7 +33,8 @@ package struct SnapshotPart: Equatable, Sendable {
     package var liveSize = 0
     /// The sum of the checksums in the outline, without those of dead records.
     package var liveSum = 0
-    /// Set by a `PartSurvey` if the database has a record in its range that it lacks. Never stored.
+    /// Whether its range has to be written anew, as when the database has a record there that it lacks. It is
+    /// never stored.
     package var isStale = false
 
     package var liveCount: Int { dead.reduce(recordCount) { $0 - $1.nonzeroBitCount } }
@@ -44,6 +46,9 @@ package struct SnapshotPart: Equatable, Sendable {
     var usefulSize: Double {
         isStale ? 0 : Double(outlineSize + storedSize) * Double(liveSize) / Double(max(size, 1))
     }
+
+    /// Whether so little of it is dead that a new file takes it as it is.
+    package var isWorthCopying: Bool { !isStale && Double(liveSize) >= Double(size) * Limits.copiedShareMin }
 
     func isDead(_ record: Int) -> Bool {
         record / 8 < dead.count && dead[record / 8] >> UInt8(record % 8) & 1 == 1

@@ -12,7 +12,7 @@ package struct SnapshotReader: ~Copyable {
 
     /// Opens a complete file. Throws `.etcdSnapshot` for etcd's own kind, `.snapshotCorrupt` for others.
     package init(path: String, disk: any Disk = SystemDisk()) throws(JournalError) {
-        contents = try SnapshotContents(path: path, disk: disk)
+        contents = try SnapshotContents(path: path, disk: disk, isAwaited: true)
     }
 
     package var summary: SnapshotSummary { contents.summary }

@@ -1,12 +1,12 @@
 import Raft
 import Wire
 
-/// One snapshot in a `.snap` file of version 2. Such a file grows by a section for each snapshot, and has a
-/// name for each that is kept: they are hard links.
+/// One snapshot in a `.snap` file of version 2 or 3. Such a file grows by a section for each snapshot, and
+/// has a name for each that is kept: they are hard links.
 ///
 ///     offset  size  field
 ///     0       8     magic, as in version 1 (`SnapshotFormat`)
-///     8       4     version, 2
+///     8       4     version
 ///     12      36    a copy of the label of the newest complete section
 ///     48            sections: a label, the new parts (`SnapshotPart`), and a list
 ///
@@ -32,9 +32,7 @@ struct SnapshotSection {
 
     /// The bytes with which a file begins, until its first section is complete.
     static var beginning: [UInt8] {
-        var bytes = SnapshotFormat.magic
-        bytes.appendLittleEndian(SnapshotFormat.versionWithParts)
-        return bytes + [UInt8](repeating: 0, count: labelSize)
+        SnapshotFormat.beginning(of: .parts) + [UInt8](repeating: 0, count: labelSize)
     }
 
     var label: [UInt8] {

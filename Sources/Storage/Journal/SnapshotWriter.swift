@@ -93,25 +93,38 @@ final class SnapshotEncoder {
     private(set) var output: [UInt8]
     private(set) var footer = SnapshotFooter()
     private let blocks = BlockEncoder()
+    private let threads: Int
+    /// The blocks that were added and are not in `output` yet, and `footer.rawSize` before them.
+    private var waiting: [(raw: [UInt8], encoded: EncodedBlock?)] = []
+    private var encodedSize: UInt64 = 0
     private let digest = Digest()
 
-    init(_ metadata: SnapshotMetadata) {
+    init(_ metadata: SnapshotMetadata, threads: Int = 1) {
+        self.threads = threads
         let header = SnapshotFormat.header(metadata)
         output = header
-        unsafe digest.update(header.span.bytes)
+        digest.update(header)
     }
 
     /// Adds a block, unless `raw` is empty. One that is `encoded` already is not compressed again.
-    func add(_ raw: [UInt8], encoded: [UInt8]? = nil) {
+    func add(_ raw: [UInt8], encoded: EncodedBlock? = nil) {
         guard !raw.isEmpty else { return }
-        unsafe digest.update(raw.span.bytes)
-        if let encoded { output += encoded } else { blocks.encode(raw, into: &output) }
+        digest.update(raw)
+        waiting.append((raw, encoded))
         footer.blockCount += 1
         footer.rawSize += UInt64(raw.count)
+        if footer.rawSize - encodedSize >= Limits.batchSize(forThreads: threads) { encodeWaiting() }
+    }
+
+    private func encodeWaiting() {
+        var made = blocks.encode(waiting.filter { $0.encoded == nil }.map(\.raw), onThreads: threads)[...]
+        for block in waiting { output += (block.encoded ?? made.removeFirst()).bytes }
+        (waiting, encodedSize) = ([], footer.rawSize)
     }
 
     /// Adds the footer.
     func finish(recordCount: UInt64) -> SnapshotFooter {
+        encodeWaiting()
         footer.recordCount = recordCount
         footer.digest = digest.finish()
         footer.fileSize += UInt64(output.count + SnapshotFormat.footerSize)

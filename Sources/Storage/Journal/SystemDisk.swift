@@ -2,6 +2,7 @@ import CPlatform
 import FileOwner
 import Glibc
 import Pacing
+import Wire
 
 /// The operating system's files.
 package final class SystemDisk: Disk {

@@ -1,3 +1,5 @@
+import Wire
+
 /// The matches of a walk, in 32 bytes each, or in 16 without `SelectionOptions.wantsVersions`.
 ///
 /// This list is all the memory that a large answer needs while its client reads it.

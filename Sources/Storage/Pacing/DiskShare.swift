@@ -22,7 +22,7 @@ struct DiskShare {
 
     private let limits: PacingLimits
     /// The bytes a second of the WAL in the last window.
-    private(set) var walRate = 0.0
+    private var walRate = 0.0
     /// The bytes a second for all other work; nil while the disk has time left.
     private var rate: Double?
     /// The time of a sync of the WAL without other work.
@@ -38,6 +38,9 @@ struct DiskShare {
 
     /// The bytes a second of other work that the WAL may cause: zeros, snapshots and compaction.
     var causedRate: Double { 4 * walRate }
+
+    /// A WAL that is no longer written ends no window.
+    func walRate(at now: Duration) -> Double { now - window.began < Self.windowLength * 10 ? walRate : 0 }
 
     mutating func walSynced(bytes: Int, in time: Duration, at now: Duration) {
         unsynced = 0

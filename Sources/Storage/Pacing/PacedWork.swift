@@ -13,6 +13,9 @@ package struct PacedWork: Sendable {
         case awaited = 1
     }
 
+    /// The steps by which the threads of such work have a lower priority than those that serve.
+    package static let niceness: Int32 = 5
+
     private let pacer: Pacer
     private let work: Pacer.Work?
     private let appliedBefore: Int
@@ -26,9 +29,13 @@ package struct PacedWork: Sendable {
 
     package var appliedMeanwhile: Int { pacer.appliedBytes - appliedBefore }
 
+    private var behind: Int { max(appliedMeanwhile, work.map(pacer.backlog) ?? 0) }
+
+    /// The threads that may compress its blocks now.
+    package var threads: Int { pacer.limits.threads(for: .snapshot, behind: behind) }
+
     /// The pause after a step that has taken `processorTime`. See `Pacer.pauseForDisk` for `cost`.
     package mutating func pause(_ urgency: Urgency, processorTime: Duration, cost: Int = 0) -> Duration {
-        let behind = max(appliedMeanwhile, work.map(pacer.backlog) ?? 0)
         let share = max(urgency.rawValue, Double(behind) / Double(pacer.limits.fullSpeedBacklog))
         if share >= 1 { due = pacer.now }
         return pause(toLast: share < 1 ? processorTime / share : .zero, cost: cost)

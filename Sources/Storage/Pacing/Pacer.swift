@@ -131,8 +131,13 @@ package final class Pacer: Sendable {
         state.withLock { [now] in $0.disk.pause(cost: cost, at: now) }
     }
 
+    private var walRate: Double { state.withLock { [now] in $0.disk.walRate(at: now) } }
+
     /// Whether clients write so much that they would notice work which takes a whole core.
-    package var isBusy: Bool { state.withLock { $0.disk.walRate } >= limits.busyRate }
+    package var isBusy: Bool { walRate >= limits.busyRate }
+
+    /// Whether clients write so much that they would notice every further byte on its way to the disk.
+    package var isStreaming: Bool { walRate >= limits.streamingRate }
 
     /// The pause after a MiB of a removed file was freed. A disk that discards freed blocks does so at a
     /// later commit, when it is too late to slow down, so there are at most 100 steps a second. There are

@@ -18,11 +18,15 @@ package struct PacingLimits: Sendable {
 
     /// All other limits are multiples of this. It is a MiB, except in the simulation.
     package let unit: Int
+    /// The threads that one piece of work may have.
+    package let threadsMax: Int
     private let archiveBytes: Int
 
-    /// `memoryBytes` is what the process may use.
-    package init(unit: Int = 1 << 20, memoryBytes: Int = .max) {
+    /// `memoryBytes` and `processors` are what the process may use.
+    package init(unit: Int = 1 << 20, memoryBytes: Int = .max, processors: Int = 1) {
         self.unit = unit
+        // One thread reads and writes the blocks, and cannot keep more than these busy.
+        threadsMax = min(processors, 8)
         archiveBytes = min(64 * unit, memoryBytes / 16)
     }
 
@@ -47,6 +51,13 @@ package struct PacingLimits: Sendable {
         }
     }
 
+    /// Work gets a second thread when one is not enough, and all of them before any write is slowed for it.
+    package func threads(for work: Pacer.Work, behind backlog: Int) -> Int {
+        let quarter = max(slope(of: work).start / 4, 1)
+        if backlog < 3 * quarter { return 1 }
+        return min(2 + threadsMax * (backlog - 3 * quarter) / quarter, threadsMax)
+    }
+
     /// What a replay may add to a database of this size while a compaction has still to delete. A larger one
     /// gets more, because its snapshots hold compactions back for longer.
     package func replayMargin(databaseSize: Int) -> Int {
@@ -63,8 +74,10 @@ package struct PacingLimits: Sendable {
     var unsyncedMax: Int { unit }
     /// From this rate of the WAL on, its clients notice work that takes a whole core.
     var busyRate: Double { Double(unit) }
+    /// From this rate of the WAL on, the bytes that a disk writes count for more than its requests.
+    var streamingRate: Double { Double(16 * unit) }
     /// Work that is so far behind may take a whole core. Below, its share is in proportion.
-    var fullSpeedBacklog: Int { 160 * unit }
+    var fullSpeedBacklog: Int { 96 * unit }
     /// The scrubber takes up to 2 % of a core at this rate.
     package var scrubRate: Int { 4 * unit }
 

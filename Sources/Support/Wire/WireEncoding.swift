@@ -60,6 +60,7 @@ extension [UInt8] {
 
 /// The same for room that is reserved already, where several fields cost one check of the array.
 extension OutputSpan<UInt8> {
+    @_lifetime(self: copy self)
     @inlinable package mutating func appendVarint(_ value: UInt64) {
         var rest = value
         while rest >= 0x80 {
@@ -70,6 +71,7 @@ extension OutputSpan<UInt8> {
     }
 
     /// A varint field, left out when zero (proto3).
+    @_lifetime(self: copy self)
     @inlinable package mutating func appendField(_ number: Int, _ value: UInt64) {
         if value == 0 { return }
         appendVarint(UInt64(number) << 3)

@@ -81,7 +81,7 @@ private func problem(of cluster: InitialCluster, _ configuration: ServerConfigur
         ]
         let configuration = try #require(start(words).configuration)
         #expect(configuration.storage.quotaBytes == nil)
-        #expect(configuration.consensus.snapshotCount == 100_000)
+        #expect(configuration.consensus.snapshotCount == 10_000)
         #expect(configuration.consensus.readTimeout == .seconds(5))
         #expect(configuration.consensus.snapshotsMax == 0)
         #expect(configuration.security.bcryptCost == 10)

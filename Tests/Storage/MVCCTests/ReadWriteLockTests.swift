@@ -1,5 +1,6 @@
 import Backend
 import Glibc
+import Pacing
 import Synchronization
 import Testing
 

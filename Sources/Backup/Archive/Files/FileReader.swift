@@ -1,5 +1,6 @@
 import Glibc
 import Journal
+import Pacing
 import Raft
 import Wire
 
@@ -8,7 +9,8 @@ final class FileReader {
     let header: FileHeader
     private let handle: FileHandle
     private let actualSize: UInt64
-    private let decompressor = Decompressor()
+    /// The blocks that were inflated ahead, the next one last. Those that cannot be have no records.
+    private var ahead: [Result<(start: UInt64, records: [UInt8]?), Damage>] = []
     private var offset = UInt64(FileHeader.size)
     private var checksum: UInt32 = 0
 
@@ -67,21 +69,32 @@ final class FileReader {
         return bytes
     }
 
+    /// Inflates a block on each spare thread. Damage is thrown only when its turn has come.
+    private func nextRecords() throws(Damage) -> (start: UInt64, records: [UInt8]?)? {
+        if let next = ahead.popLast() { return try next.get() }
+        let threads = handle.disk.spareThreads
+        var blocks: [(start: UInt64, block: Block)] = []
+        do throws(Damage) {
+            while blocks.count < threads, case let start = offset, let block = try nextBlock() {
+                blocks.append((start, block))
+            }
+        } catch {
+            ahead = [.failure(error)]
+        }
+        let inflated = blocks.map(onThreads: threads) { start, block in
+            (start: start, records: Zlib.expand(block.stored[...], to: Int(block.size)))
+        }
+        ahead += inflated.reversed().map { .success($0) }
+        return try ahead.popLast()?.get()
+    }
+
     private enum Step { case goOn, stop, refuse }
 
     /// Calls `body` with the number and the bytes of each field of each block. False when it was stopped.
     private func forEachField(_ body: (Int, borrowing RawSpan) -> Step) throws(Damage) -> Bool {
-        while case let start = offset, let block = try nextBlock() {
-            let refusal = Damage(path, at: start, .content)
-            var records = block.stored
-            if records.count != Int(block.size) {
-                records = []
-                // zlib cannot expand more than 1032 times. The span ends with the call.
-                guard Int(block.size) / 1032 <= block.stored.count,
-                    unsafe decompressor.decompress(
-                        block.stored.span.bytes, size: Int(block.size), into: &records)
-                else { throw refusal }
-            }
+        while let block = try nextRecords() {
+            let refusal = Damage(path, at: block.start, .content)
+            guard let records = block.records else { throw refusal }
             let bytes = unsafe records.span.bytes
             var cursor = WireCursor()
             while cursor.offset < bytes.byteCount {

@@ -1,4 +1,5 @@
 import Journal
+import Pacing
 import Raft
 import Wire
 
@@ -46,12 +47,16 @@ enum Field {
 /// Writes the blocks of one file, and then its header.
 package final class FileWriter {
     private let handle: FileHandle
-    private let compressor = Compressor()
+    private var forecast = CompressionForecast()
+    /// The records of the blocks that wait until there is one for each thread.
+    private var full: [[UInt8]] = []
     private var records: [UInt8] = []
     private var bucket: String?
     private var checksum: UInt32 = 0
     /// Bytes of the file so far.
     package private(set) var size = UInt64(FileHeader.size)
+    /// The threads that compress. The file does not depend on them.
+    package var threads = 1
 
     /// Only the owner may read the file, because it holds every value and the hashes of the passwords.
     init(_ path: String, on disk: any Disk) throws(DiskError) {
@@ -65,7 +70,7 @@ package final class FileWriter {
         return writer
     }
 
-    /// Adds a record of a base. True when a block was written.
+    /// Adds a record of a base. True when blocks were written.
     package func append(
         bucket name: String, key: borrowing RawSpan, value: borrowing RawSpan
     ) throws(DiskError) -> Bool {
@@ -78,6 +83,7 @@ package final class FileWriter {
         guard records.count >= Limits.blockSize else { return false }
         let start = size
         try endBlock()
+        guard size > start else { return false }
         try handle.disk.writeBack(handle.file, offset: start, size: size - start)
         return true
     }
@@ -107,15 +113,16 @@ package final class FileWriter {
         size += UInt64(bytes.count)
     }
 
-    private func endBlock() throws(DiskError) {
-        let records = records
-        if records.isEmpty { return }
-        var stored: [UInt8] = []
-        // The span ends with the call.
-        let isSmaller = unsafe compressor.compress(
-            records.span.bytes, limit: records.count - 1, into: &stored)
-        try append(Block(size: UInt32(records.count), stored: isSmaller ? stored : records))
-        self.records = []
+    private func endBlock(isLast: Bool = false) throws(DiskError) {
+        if !records.isEmpty { full.append(exchange(&records, with: [])) }
+        guard isLast || full.count >= threads else { return }
+        let drafts = exchange(&full, with: []).map { (records: $0, mayShrink: forecast.mayShrink($0)) }
+        let blocks = drafts.map(onThreads: threads) { records, mayShrink in
+            var stream: [UInt8] = []
+            let isSmaller = mayShrink && Zlib.compress(records[...], into: &stream)
+            return Block(size: UInt32(records.count), stored: isSmaller ? stream : records)
+        }
+        for block in blocks { try append(block) }
     }
 
     func sync() throws(DiskError) { try handle.disk.sync(handle.file) }
@@ -136,7 +143,7 @@ package final class FileWriter {
     }
 
     private func finish(_ header: FileHeader) throws(DiskError) -> FileHeader {
-        try endBlock()
+        try endBlock(isLast: true)
         var header = header
         (header.size, header.checksum) = (size, checksum)
         let bytes = header.bytes

@@ -55,6 +55,9 @@ package final class ArchiveQueue: Sendable {
     /// The bytes of memory that the batches take.
     package var size: Int { state.withLock { $0.size } }
 
+    /// The threads that may compress the batches.
+    var threads: Int { pacer.limits.threads(for: .archive, behind: size) }
+
     /// Adds what was applied. Entries that were applied before are left out.
     package func push(_ batch: Batch) -> Outcome {
         state.withLock { state in

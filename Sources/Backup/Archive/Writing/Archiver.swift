@@ -116,6 +116,7 @@ package final class Archiver {
         )
         try onDisk { () throws(DiskError) in
             let writer = try FileWriter(current.run.folder + "/" + Self.entriesName, on: disk)
+            writer.threads = queue.threads
             for batch in batches { try writer.append(batch.after(position.index)) }
             current.run.add(try writer.publish(header, in: current.run.folder))
         }

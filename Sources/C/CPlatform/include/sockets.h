@@ -99,8 +99,8 @@ int platform_thread_start(const char *name, void (*body)(void *), void *context,
 void platform_thread_join(uint64_t handle);
 /// A number that grows whenever the calling thread has the kernel read from a disk.
 int64_t platform_thread_disk_reads(void);
-/// Makes the calling thread nicer by `steps`. Beside a thread that is always busy, five steps leave it a
-/// quarter of a processor. Alone it still gets all of it.
+/// Makes the calling thread nicer than the main thread by `steps`. Beside a thread that is always busy, five
+/// steps leave it a quarter of a processor. Alone it still gets all of it.
 void platform_thread_stand_back(int steps);
 /// Lets threads run that wait for this processor. On a kernel without preemption they would wait up to 4 ms.
 void platform_thread_yield(void);

@@ -21,8 +21,8 @@ package struct SnapshotCost: Equatable, Sendable {
 
 extension SnapshotWriter {
     /// Writes the whole state of the image into a file that only has to be finished. If it can, it appends to
-    /// the file of the snapshot `base` only what that lacks. If it finds out late that it cannot, it writes a
-    /// later state. It sets `cost`.
+    /// the file of the snapshot `base` only what that lacks, or copies parts of that into a new file. If it
+    /// finds out late that it cannot append, it writes a later state. It sets `cost`.
     ///
     /// `goesOn` is called after each block with the bytes that were read since its last call, and may pause.
     /// When it returns false, what was written is removed and the result is nil.
@@ -37,8 +37,7 @@ extension SnapshotWriter {
         }
         do {
             var writer: SnapshotWriter?
-            if let base { writer = try dump.append(to: base, pace: pace) }
-            dump.cost.isAppended = writer != nil
+            if let base { writer = try dump.write(after: base, pace: pace) }
             if writer == nil {
                 if !image.records.isWhole { try image.renew() }
                 writer = try dump.write(base: nil, sharing: [:], pace: pace)
@@ -54,6 +53,8 @@ extension SnapshotWriter {
 /// An image of the database on its way into a snapshot. It releases each record as soon as it has written it,
 /// or has found it in the snapshot before.
 private final class Dump {
+    typealias Parts = [Bucket: [SnapshotPart]]
+
     struct Abandoned: Error {}
 
     private struct EmptyDatabase: Error, CustomStringConvertible {
@@ -77,35 +78,62 @@ private final class Dump {
         removed = image.environment.removed.take()
     }
 
-    /// Returns nil if a new file has to be begun.
-    func append(to id: EntryID, pace: () throws -> Void) throws -> SnapshotWriter? {
+    /// Returns nil if nothing of the snapshot `id` can be used.
+    func write(after id: EntryID, pace: () throws -> Void) throws -> SnapshotWriter? {
         let base: SnapshotBase
-        var parts: [Bucket: [SnapshotPart]] = [:]
+        let parts: Parts
         do {
             guard let opened = try SnapshotBase(id, in: directory) else { return nil }
-            parts[.key] = try updateRevisions(of: opened, isReleasing: true, pace: pace)
-            // Only the file of another history lacks records in the middle, which are released by now.
-            if parts[.key]?.contains(where: \.isStale) == true {
-                try image.renew()
-                parts[.key] = try updateRevisions(of: opened, isReleasing: false, pace: pace)
-            }
-            for bucket in Bucket.allCases where bucket != .key {
-                parts[bucket] = try update(bucket, of: opened, pace: pace)
-            }
-            base = opened
+            (base, parts) = (opened, try update(opened, isReleasing: true, pace: pace))
         } catch let error as JournalError {
             cost.damage = error
             return nil
         }
-        guard base.isWorthKeeping(for: Bucket.allCases.flatMap { parts[$0] ?? [] }) else { return nil }
-        let writer = try write(base: base, sharing: parts, pace: pace)
+        guard base.isWorthKeeping(for: Bucket.allCases.flatMap { parts[$0] ?? [] }) else {
+            return try copy(base, pace: pace)
+        }
+        let writer = try write(base: .continued(base), sharing: parts, pace: pace)
         // The file may have been found damaged during a pause.
         guard base.isPrivate else { return nil }
+        cost.isAppended = true
         return writer
     }
 
+    /// Begins a new file with the parts of `base` that are nearly whole. Returns nil if either file fails.
+    private func copy(_ base: SnapshotBase, pace: () throws -> Void) throws -> SnapshotWriter? {
+        do {
+            // The records of the other parts are released by now.
+            try image.renew()
+            let parts = try update(base, isReleasing: false, pace: pace).mapValues { parts in
+                parts.map { part in
+                    var part = part
+                    part.isStale = !part.isWorthCopying
+                    return part
+                }
+            }
+            return try write(base: .copied(base), sharing: parts, pace: pace)
+        } catch let error as JournalError {
+            if case .snapshotCorrupt = error { cost.damage = error }
+            return nil
+        }
+    }
+
+    /// Returns the parts of `base`, with what is dead or stale in them now.
+    private func update(_ base: SnapshotBase, isReleasing: Bool, pace: () throws -> Void) throws -> Parts {
+        var parts: Parts = [.key: try updateRevisions(of: base, isReleasing: isReleasing, pace: pace)]
+        // Only the file of another history lacks records in the middle, which are released by now.
+        if isReleasing, parts[.key]?.contains(where: \.isStale) == true {
+            try image.renew()
+            return try update(base, isReleasing: false, pace: pace)
+        }
+        for bucket in Bucket.allCases where bucket != .key {
+            parts[bucket] = try update(bucket, of: base, pace: pace)
+        }
+        return parts
+    }
+
     func write(
-        base: SnapshotBase?, sharing parts: [Bucket: [SnapshotPart]], pace: () throws -> Void
+        base: SnapshotAssembly.Base?, sharing parts: Parts, pace: () throws -> Void
     ) throws -> SnapshotWriter {
         guard let metadata = try StoredState.position(in: image) else { throw EmptyDatabase() }
         let assembly = try SnapshotAssembly(in: directory, metadata: metadata, base: base)

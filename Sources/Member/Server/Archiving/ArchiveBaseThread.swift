@@ -19,8 +19,6 @@ struct ArchiveBaseThread {
     private static let patienceAtStart = Duration.seconds(10)
     private static let pauseAfterFailure = Duration.seconds(10)
     private static let pollInterval = Duration.milliseconds(250)
-    /// The priority is that of the snapshot thread.
-    private static let niceness: Int32 = 5
 
     private let link: ArchiveLink
     private let links: MemberLinks
@@ -39,7 +37,7 @@ struct ArchiveBaseThread {
     /// Runs until the member stops. `first` is the database before anything was applied: with it as the base,
     /// a new archive has every moment from the start on.
     mutating func run(beginningWith first: OwnershipTransfer<ArchiveBase>) {
-        Thread.standBack(by: Self.niceness)
+        Thread.standBack(by: PacedWork.niceness)
         var view: ArchiveBase? = first.take()
         let deadline = MonotonicTime.now() + Self.patienceAtStart
         var wasUndecided = false

@@ -17,8 +17,6 @@ struct SnapshotThread {
     /// The time for which the thread has paused while writing the present file.
     private var rested = Duration.zero
 
-    /// The steps by which the priority of the thread is lower than that of the others.
-    private static let niceness: Int32 = 5
     private static let inspectionInterval = Duration.seconds(5)
 
     init(_ worker: SnapshotWorker, backlogs: Backlogs, switchboard: Switchboard, metrics: SnapshotMetrics) {
@@ -30,7 +28,7 @@ struct SnapshotThread {
 
     /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
     mutating func run(in directory: DirectoryWatch) {
-        Thread.standBack(by: Self.niceness)
+        Thread.standBack(by: PacedWork.niceness)
         var inspection = MonotonicTime.now()
         while !worker.isStopping {
             if MonotonicTime.now() >= inspection {

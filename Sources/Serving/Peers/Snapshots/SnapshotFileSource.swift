@@ -65,7 +65,9 @@ struct SnapshotFileSource: Sendable {
     private func forEachPiece(_ pass: @escaping ([UInt8]) throws(DiskError) -> Void) throws {
         switch content {
         case .forEtcd(let snapshot): try snapshot.send(to: pass)
-        case .joined: try SnapshotContents(path: path, disk: disk).join(pieceSize: Self.pieceBytes, to: pass)
+        case .joined:
+            try SnapshotContents(path: path, disk: disk, isAwaited: true).join(
+                pieceSize: Self.pieceBytes, to: pass)
         case .file:
             let file = try disk.open(path, .read)
             defer { disk.close(file) }

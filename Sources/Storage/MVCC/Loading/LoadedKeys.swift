@@ -1,5 +1,6 @@
 import Backend
 import CPlatform
+import Pacing
 
 /// The index of keys and the revisions, read from the records of a database (docs/formats.md).
 ///

@@ -1,4 +1,5 @@
 import Backend
+import Pacing
 import Synchronization
 
 /// Reads every record of bucket `key`, several threads at once, into a pile for each part of the keys.
