@@ -12,7 +12,9 @@ package struct EtcdDatabase {
     /// again.
     package let consistentIndex: LogIndex
     let members: [ClusterMember]
-    let removed: [MemberID]
+    private(set) var removed: [MemberID] = []
+    /// Those that this server has written before it was reverted. etcd leaves the values as they are.
+    private(set) var forcedRemovals: [MemberID: ForcedRemoval] = [:]
     package let clusterVersion: ClusterVersion?
 
     package init(path: String) throws(TransferError) {
@@ -23,8 +25,10 @@ package struct EtcdDatabase {
             .first { $0.key == Array("consistent_index".utf8) }?.value
         consistentIndex = LogIndex((index ?? []).reduce(0) { $0 << 8 | UInt64($1) })
         members = try Self.records(of: "members", in: file).compactMap { ClusterMember(json: $0.value) }
-        removed = try Self.records(of: "members_removed", in: file).compactMap {
-            MemberID(hex: String(decoding: $0.key, as: UTF8.self))
+        for (key, value) in try Self.records(of: "members_removed", in: file) {
+            guard let id = MemberID(hex: String(decoding: key, as: UTF8.self)) else { continue }
+            removed.append(id)
+            forcedRemovals[id] = ForcedRemoval(value)
         }
         clusterVersion = try Self.records(of: "cluster", in: file)
             .first { $0.key == Array("clusterVersion".utf8) }

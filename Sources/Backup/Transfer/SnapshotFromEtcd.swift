@@ -119,7 +119,9 @@ package struct SnapshotFromEtcd: ~Copyable {
             position.configuration, known: (tree?.members ?? []) + database.members,
             removed: (tree?.removed ?? []) + database.removed, clusterVersion: tree?.clusterVersion)
         let version = members.clusterVersion.flatMap { ClusterVersion($0) } ?? database.clusterVersion
-        return Takeover.records(position, members, version).sorted { $0.precedes($1.bucket, $1.key) }
+        return Takeover.records(position, members, version, forced: database.forcedRemovals).sorted {
+            $0.precedes($1.bucket, $1.key)
+        }
     }
 
     /// The key as this server stores it. Throws if the record could not be read back.

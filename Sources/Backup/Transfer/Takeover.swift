@@ -59,7 +59,7 @@ package struct Takeover {
         try DatabaseLoad.add(database.source, to: &load, except: Self.isReplaced, progress: progress)
         do throws(BackendError) {
             let version = database.clusterVersion ?? members.clusterVersion.flatMap { ClusterVersion($0) }
-            for record in Self.records(position, members, version) {
+            for record in Self.records(position, members, version, forced: database.forcedRemovals) {
                 try load.add(record.bucket, key: record.key, value: record.value)
             }
         } catch {
@@ -87,7 +87,8 @@ package struct Takeover {
 
     /// The records that take their place.
     static func records(
-        _ position: SnapshotMetadata, _ members: RecoveredMembership, _ version: ClusterVersion?
+        _ position: SnapshotMetadata, _ members: RecoveredMembership, _ version: ClusterVersion?,
+        forced: [MemberID: ForcedRemoval]
     ) -> [StateRecord] {
         var records: [StateRecord] = []
         func add(_ bucket: Bucket, _ key: some Sequence<UInt8>, _ value: some Sequence<UInt8>) {
@@ -100,7 +101,9 @@ package struct Takeover {
             member.becomesVoter = false
             add(.members, member.id.hex.utf8, member.json.utf8)
         }
-        for id in members.removed { add(.membersRemoved, id.hex.utf8, "removed".utf8) }
+        for id in members.removed {
+            add(.membersRemoved, id.hex.utf8, forced[id]?.bytes ?? Array("removed".utf8))
+        }
         for change in StoredState.changes(toPosition: position) {
             if let value = change.value { add(change.bucket, change.key, value) }
         }

@@ -91,7 +91,7 @@ extension Examination {
 
     private func disk() -> [Finding] {
         let kinds = [
-            ("etcd_disk_wal_fsync_duration_seconds", Self.syncSecondsMax, "syncing its WAL"),
+            ("etcd_disk_wal_fsync_duration_seconds", Self.syncSecondsMax, "syncing its log"),
             ("etcd_disk_backend_commit_duration_seconds", Self.commitSecondsMax, "writing its database"),
         ]
         let delays: [String] = kinds.compactMap { metric, limit, work in

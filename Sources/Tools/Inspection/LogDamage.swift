@@ -25,7 +25,7 @@ package struct LogDamage: Equatable, Sendable, CustomStringConvertible {
         offset = 0
         if name.sequence == 0, checksum != 0 {
             text =
-                "the first segment of a WAL continues one that ended with checksum "
+                "the first segment of a log continues one that ended with checksum "
                 + "\(hex(checksum)), expected 0x0: swapped or renamed?"
         } else if let last, name.firstIndex != last + 1 {
             text =
@@ -51,7 +51,7 @@ package struct LogDamage: Equatable, Sendable, CustomStringConvertible {
             (self.path, offset) = (path, record)
             let size = fileSize(path)
             text =
-                "unexpected EOF: the WAL ends inside the record that begins here (file size "
+                "unexpected EOF: the log ends inside the record that begins here (file size "
                 + "\(size)); a start of the member cuts it off here, nothing acknowledged is "
                 + "lost if only a crash did this"
         case .sequenceGap(let directory, let expected, let found):
@@ -76,7 +76,7 @@ package struct LogDamage: Equatable, Sendable, CustomStringConvertible {
         var text =
             "crc mismatch: the chain is broken; this segment continues one that ended with checksum "
             + "\(hex(stored)), expected \(hex(computed)), which the one before ended with"
-        if stored == 0 { text += "; it is the first segment of a WAL" }
+        if stored == 0 { text += "; it is the first segment of a log" }
         let (directory, name) = split(path)
         let names = (try? SystemDisk().list(directory) ?? []) ?? []
         for other in names.compactMap({ SegmentName($0) }).sorted() where other.text != name {
@@ -141,7 +141,7 @@ package struct LogDamage: Equatable, Sendable, CustomStringConvertible {
         case .implausible:
             return (
                 record,
-                "a record no WAL can contain here: an entry at or below the commit index, a term or commit "
+                "a record no log can contain here: an entry at or below the commit index, a term or commit "
                     + "index that goes back, or a changed vote"
             )
         case .truncated:

@@ -126,7 +126,7 @@ struct RestoreCommand: ParsableCommand {
             Terminal.report(
                 "restored \(plan.dataDirectory): revision \(report.revision), "
                     + "compacted \(report.compactedRevision), member \(local.hex), cluster \(cluster)"
-                    + (report.caughtUp > 0 ? ", \(report.caughtUp) entries from the WAL" : "") + origin)
+                    + (report.caughtUp > 0 ? ", \(report.caughtUp) entries from the log" : "") + origin)
         }
     }
 
@@ -186,7 +186,7 @@ private func export(_ source: String, wal: String?, to file: String, _ common: C
         let bar = ProgressBar("writing", total: 2 * size, isQuiet: common.quiet)
         _ = try SnapshotExport.run(state.source, to: file, progress: bar.update)
         bar.finish()
-        if state.caughtUp > 0, !common.quiet { report("applied \(state.caughtUp) entries of the WAL") }
+        if state.caughtUp > 0, !common.quiet { report("applied \(state.caughtUp) entries of the log") }
     }
     Output.standard().line("Snapshot saved at \(file)")
 }

@@ -146,7 +146,7 @@ def test_a_first_start_is_checked_from_flags_variables_or_a_file_and_nothing_is_
     (tmp_path / "etcd.yml").write_text(json.dumps(settings))
     before = files(tmp_path)
     wrong, text = check(None, *flags, f"--log-outputs={log}", environment={"ETCD_DATADIR": "x"})
-    assert not wrong and "bootstraps an empty cluster" in text and "ETCD_DATADIR" in text, text
+    assert not wrong and "founds a new, empty cluster" in text and "ETCD_DATADIR" in text, text
     absent = f"--initial-cluster=a={peer},b=https://127.0.0.1:{free_ports(1)[0]}"
     assert_wrong(None, [*flags, absent])
     assert_wrong(None, [*flags, absent, "--initial-cluster-state=existing"], peers="connection refused")

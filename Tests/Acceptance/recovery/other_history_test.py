@@ -107,7 +107,7 @@ def test_the_database_and_the_snapshots_of_an_earlier_cluster_do_not_pass_for_th
         restoring = run("etcdutl", "snapshot", "restore", server.data / "d", "--data-dir", server.data / "mixed")
         assert restoring[0] == 1 and "does not continue the database" in restoring[2]
         shell(commands(text)[0])
-        assert "A start rebuilds the database from the WAL" in check(server)[1]
+        assert "A start rebuilds the database from the log" in check(server)[1]
         assert server.start().etcdctl("get", "foreign", "--prefix")[1] == "" and count_keys(server) == KEYS
         assert server.logged("it is of another history than the WAL")
 
@@ -139,7 +139,7 @@ def test_the_check_prints_the_plan_of_a_healing_and_changes_nothing():
         damage_log(victim)
         before = sorted(victim.data.rglob("*"))
         status, text = check(victim)
-        assert status == 1 and "A start begins a new WAL" in text and "then heals from the other members" in text
+        assert status == 1 and "A start begins a new log" in text and "then heals from the other members" in text
         assert sorted(victim.data.rglob("*")) == before
 
 

@@ -66,23 +66,18 @@ private final class PageServer: Sendable {
 }
 
 @Suite struct `Inquiry of a running cluster` {
-    @Test func `the first that answers tells the members, the failed ones are named otherwise`() throws {
+    @Test func `one that answers tells the members, and the others have their errors`() throws {
         let server = try PageServer(cluster: 0xab, version: "3.5.33")
         defer { server.stop() }
         let dead = try "http://127.0.0.1:\(unusedPort())"
-        let view = try ClusterInquiry.members(of: [dead, server.url])
-        #expect(view.url == server.url && view.clusterID == 0xab)
-        #expect(view.members.map(\.name) == ["seven"])
-        do throws(ClusterInquiry.Failure) {
-            _ = try ClusterInquiry.members(of: [dead, "unix://x:1"])
-            Issue.record("answered")
-        } catch {
-            #expect(error.reasons.map(\.url) == [dead, "unix://x:1"])
-            #expect(
-                error.reasons.map(\.reason) == [
-                    "dial tcp: connection refused", "dial unix: no such file or directory",
-                ])
+        let urls = [dead, "unix://x:1", server.url]
+        let results = ClusterInquiry.ask("GET", "/members", of: urls, security: nil, timeout: .seconds(10))
+        let view = try #require(try results[server.url].flatMap { try ClusterInquiry.View($0.get()) })
+        #expect(view.clusterID == 0xab && view.members.map(\.name) == ["seven"])
+        let reasons = urls.compactMap {
+            if case .failure(let error) = results[$0] { "\(error)" } else { nil }
         }
+        #expect(reasons == ["dial tcp: connection refused", "dial unix: no such file or directory"])
     }
 
     @Test func `versions are asked of all at once, the silent are left out`() throws {

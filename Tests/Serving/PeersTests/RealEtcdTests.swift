@@ -127,7 +127,9 @@ struct `Beside a real etcd` {
             path: directory.path + "/etcd.log")
         #expect(serve { !member.sent.isEmpty })
         #expect(member.sent.map(\.hasArrived) == [false])
-        let view = try ClusterInquiry.members(of: [peerURL])
+        let results = ClusterInquiry.ask(
+            "GET", "/members", of: [peerURL], security: nil, timeout: .seconds(10))
+        let view = try #require(try results[peerURL].flatMap { try ClusterInquiry.View($0.get()) })
         #expect(view.clusterID == clusterID(of: [etcd, us]))
         #expect(view.members.map(\.id) == [etcd, us].sorted())
     }

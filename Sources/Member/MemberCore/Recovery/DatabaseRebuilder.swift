@@ -66,7 +66,7 @@ struct DatabaseRebuilder {
     private func rebuild(from origin: Origin, reason: String) throws(BootError) {
         let broken = directory.database + ".broken"
         try Self.setAside(directory.database)
-        report(reason, from: origin.path ?? "none: from the WAL alone")
+        report(reason, from: origin.path ?? "none: from the log alone")
         switch origin {
         case .snapshot(let snapshot): try load(snapshot.summary, replaced: broken)
         case .etcd(let database):
@@ -79,7 +79,7 @@ struct DatabaseRebuilder {
     }
 
     private func takeOver(_ database: EtcdDatabase) throws(BootError) {
-        guard let log = survey.outline else { fatalError("A takeover was planned without a sound WAL.") }
+        guard let log = survey.outline else { fatalError("A takeover was planned without a sound log.") }
         try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger).run(database)
     }
 

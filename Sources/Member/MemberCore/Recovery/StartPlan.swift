@@ -148,15 +148,15 @@ extension StartPlan {
         if case .replace(_, let base, _, let entries) = log {
             let last = entries.last?.index ?? base?.id.index ?? LogIndex(0)
             steps.append(
-                "begins a new WAL with all up to index \(last.rawValue), and keeps any old one aside")
+                "begins a new log with all up to index \(last.rawValue), and keeps any old one aside")
         } else if loss != nil {
-            steps.append("goes on with what is left of the WAL")
+            steps.append("goes on with what is left of the log")
         }
         switch database {
         case .keep: break
         case .takeOver: steps.append("takes it over")
         case .rebuild(let origin, let reason):
-            steps.append("rebuilds the database from \(origin.path ?? "the WAL") (\(reason))")
+            steps.append("rebuilds the database from \(origin.path ?? "the log") (\(reason))")
         case .catchUp(let snapshot, _): steps.append("replaces the database by \(snapshot.summary.path)")
         case .discard: steps.append("sets database and snapshots aside, which are not those of the cluster")
         }

@@ -81,7 +81,7 @@ package enum PeerReport: Equatable, Sendable {
 
         package var clusterName: String { "cluster " + String(clusterID, radix: 16) }
 
-        func lists(_ id: MemberID) -> Bool { members.contains { $0.id == id } }
+        package func lists(_ id: MemberID) -> Bool { members.contains { $0.id == id } }
     }
 
     package var waiting: Waiting? { if case .waiting(let waiting) = self { waiting } else { nil } }

@@ -59,6 +59,12 @@ package struct PeerReports: Sendable {
         enter(responses, for: provenance)
     }
 
+    /// For a member that does not run. Without a `survey`, or ids in its WAL, it has no history.
+    package init(_ responses: [String: PeerReport], about survey: DirectorySurvey?) {
+        self.init(
+            responses, for: survey.flatMap { survey in survey.identity.map { Provenance(survey, of: $0) } })
+    }
+
     /// Replaces the last round. `provenance` is that of the member's data, and nil if it has none.
     mutating func enter(_ responses: [String: PeerReport], for provenance: Provenance?) {
         byURL = responses.mapValues { $0.admitted(by: provenance) }
@@ -66,6 +72,8 @@ package struct PeerReports: Sendable {
 
     /// In the order of their URLs.
     package var all: [PeerReport] { byURL.sorted { $0.key < $1.key }.map(\.value) }
+
+    package var running: [PeerReport.Running] { all.compactMap(\.running) }
 
     func hasAsked(_ urls: [String]) -> Bool { urls.contains { byURL[$0] != nil } }
 

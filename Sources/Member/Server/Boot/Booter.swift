@@ -37,7 +37,7 @@ struct Booter {
         }
         do throws(BootError) { return try recovery.run() } catch {
             guard case .lost(let loss, _) = error else { throw error }
-            throw .lost(loss, advice: advice.text(holding: try? recovery.survey().holding))
+            throw .lost(loss, advice: advice.text(try? recovery.survey()))
         }
     }
 
@@ -94,8 +94,9 @@ struct Booter {
             guard databases.contains(where: { (try? StateSource.kind(of: $0)) == .bbolt }) else { continue }
             let member = other.member.shellWord
             throw .configuration(
-                "no new cluster is founded in \(directory.root), because \(place) holds the data of an etcd. "
-                    + "To serve that data, start with `--data-dir=\(place.shellWord)` (ETCD_DATA_DIR). "
+                "no new cluster is bootstrapped in \(directory.root), because \(place) holds the data of an "
+                    + "etcd. To serve that data, start with "
+                    + "`--data-dir=\(place.shellWord)` (ETCD_DATA_DIR). "
                     + "If it is no longer wanted, move it away first: `mv -T \(member) \(member).old`")
         }
     }

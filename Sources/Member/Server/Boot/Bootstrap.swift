@@ -1,6 +1,5 @@
 import DaemonConfiguration
 import MemberCore
-import Peers
 import Raft
 import Store
 import TLS
@@ -51,10 +50,10 @@ struct Bootstrap {
     /// must not vote again as if it had never voted. If no other member answers, the cluster is new.
     func checkFirstStart(_ security: TLSIdentity?) throws(BootError) {
         let urls = founders.filter { $0.id != localID }.flatMap(\.peerURLs)
-        let views = ClusterInquiry.views(of: urls, security: security, timeout: patience)
-        guard let view = views.first(where: { $0.knowsRun(of: localID) }) else { return }
+        let reports = PeerReports(asking: urls, about: nil, security: security, within: patience)
+        guard let witness = reports.witness(toRunOf: localID) else { return }
         var replacement = replacement
-        replacement.members = view.members
+        replacement.members = witness.members
         throw BootError.cluster("member \(localID.hex) has already been bootstrapped; \(replacement.text)")
     }
 }

@@ -27,7 +27,8 @@ struct Joining {
         let others = cluster.members.filter { $0.name != name }
         let allowance = configuration.latencyAllowance
         let patience = .seconds(10) + allowance
-        let view = try Self.view(others.flatMap(\.peerURLs).map(\.description), security, patience)
+        let view = try Self.view(
+            others.flatMap(\.peerURLs).map(\.description), for: NamedPeer(configuration), security, patience)
         let isFromDNS = !configuration.cluster.discovery.srvDomain.isEmpty
         let pairs = try names.attempt { resolve throws(BootError) in
             var listed = cluster.members
@@ -40,36 +41,40 @@ struct Joining {
         localID = local
         clusterID = view.clusterID
         members = view.members
-        // Every member is asked, because one that lags may not know it yet.
         let urls = members.filter { $0.id != local }.flatMap(\.peerURLs)
-        guard
-            !ClusterInquiry.views(of: urls, security: security, timeout: .seconds(1) + allowance)
-                .contains(where: { $0.knowsRun(of: local) })
-        else {
+        let reports = PeerReports(
+            asking: urls, about: nil, security: security, within: .seconds(1) + allowance)
+        guard reports.witness(toRunOf: local) == nil else {
             throw BootError.cluster(
-                "member \(local.hex) has run in this cluster, and there is no log of it in --data-dir: "
+                "member \(local.hex) has run in this cluster, and there is no WAL of it in --data-dir: "
                     + "it must not vote again as if it had promised nothing; "
                     + Replacement(of: local, among: members, configuration).text)
         }
         try Self.checkVersions(members.filter { $0.id != local }, security, patience)
     }
 
-    private static func view(_ urls: [String], _ security: TLSIdentity?, _ patience: Duration)
-        throws(BootError) -> ClusterInquiry.View
+    private static func view(
+        _ urls: [String], for own: NamedPeer, _ security: TLSIdentity?, _ patience: Duration
+    )
+        throws(BootError) -> PeerReport.Running
     {
-        do throws(ClusterInquiry.Failure) {
-            return try ClusterInquiry.members(of: urls, security: security, timeout: patience)
-        } catch {
-            let reasons = error.reasons.map { "\($0.url): \($0.reason)" }.joined(separator: "; ")
-            throw BootError.cluster(
-                "cannot fetch cluster info from peer urls: could not retrieve cluster information from "
-                    + "the given URLs (\(reasons))")
+        let reports = PeerReports(asking: urls, about: nil, security: security, within: patience)
+        if let host = reports.host(ofNewcomerAt: own.urls) { return host }
+        let reasons = urls.map { url in
+            if case .silent(let reason) = reports[[url]] {
+                "\(url): \(reason)"
+            } else {
+                "\(url): it has no data"
+            }
         }
+        throw BootError.cluster(
+            "cannot fetch cluster info from peer urls: could not retrieve cluster information from "
+                + "the given URLs (\(reasons.joined(separator: "; ")))")
     }
 
     /// Whether an SRV record has outlived its member and the name of its target.
     private static func isStale(
-        _ member: InitialCluster.Member, _ view: ClusterInquiry.View, _ resolve: (String) -> [String]
+        _ member: InitialCluster.Member, _ view: PeerReport.Running, _ resolve: (String) -> [String]
     ) -> Bool {
         let known = view.members.flatMap(\.peerURLs)
         return member.peerURLs.allSatisfy { !known.contains($0.description) && resolve($0.host).isEmpty }
@@ -78,7 +83,7 @@ struct Joining {
     /// Finds the id of each name of --initial-cluster. Its members have to be those of the cluster, compared
     /// by the texts of their URLs and then by the addresses to which these lead.
     private static func pairs(
-        _ listed: [InitialCluster.Member], _ view: ClusterInquiry.View, _ resolve: (String) -> [String]
+        _ listed: [InitialCluster.Member], _ view: PeerReport.Running, _ resolve: (String) -> [String]
     ) throws(BootError) -> [String: MemberID] {
         func mismatch(_ reason: String) -> BootError {
             BootError.cluster("error validating peerURLs \(view.text): \(reason)")
@@ -127,13 +132,7 @@ struct Joining {
     }
 }
 
-extension ClusterInquiry.View {
-    /// Whether `member` has served before. It has then told the cluster its client URLs, and may have voted
-    /// and acknowledged entries (see `LogLoss`).
-    func knowsRun(of member: MemberID) -> Bool {
-        members.contains { $0.id == member && !$0.clientURLs.isEmpty }
-    }
-
+extension PeerReport.Running {
     /// The list as etcd prints a cluster.
     fileprivate var text: String {
         let list = members.map { member in

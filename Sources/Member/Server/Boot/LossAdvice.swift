@@ -43,10 +43,10 @@ struct LossAdvice {
         + "and start the furthest once with --force-new-cluster (docs/operating/members.md)"
 
     /// It reads the database, which therefore must be closed.
-    func text(holding: Holding?) -> String {
+    func text(_ survey: DirectorySurvey?) -> String {
         let remnant = newestRemnant()
-        let (remedy, isRestore) = remedy(remnant)
-        guard let last = holding?.last.index.rawValue else { return remedy }
+        let (remedy, isRestore) = remedy(remnant, survey)
+        guard let last = survey?.holding?.last.index.rawValue else { return remedy }
         // A restore reads only the remnant, and a forced start the WAL behind it too.
         if isRestore, last > remnant?.index ?? 0 {
             return "If the missing or damaged file cannot be put back, start this member, the only voter of "
@@ -58,8 +58,8 @@ struct LossAdvice {
     }
 
     /// `isRestore` is true if the advice is to restore the remnant.
-    private func remedy(_ remnant: Remnant?) -> (text: String, isRestore: Bool) {
-        let members = askOthers(besides: remnant?.members ?? []) ?? remnant?.members ?? []
+    private func remedy(_ remnant: Remnant?, _ survey: DirectorySurvey?) -> (text: String, isRestore: Bool) {
+        let members = askOthers(besides: remnant?.members ?? [], survey) ?? remnant?.members ?? []
         let own = identity(among: members)
         let replacement = Replacement(of: own, among: members, configuration).text
         let voters = members.filter { !$0.isLearner }
@@ -73,7 +73,7 @@ struct LossAdvice {
             return (text, true)
         }
         if members.isEmpty ? !namedPeers.isEmpty : !isSoleVoter {
-            let warning = "do not restore this member alone, which would found a second cluster; "
+            let warning = "do not restore this member alone, which would bootstrap a second cluster; "
             return (begin + warning + replacement, false)
         }
         let text =
@@ -108,9 +108,11 @@ struct LossAdvice {
     }
 
     /// The members as a running one knows them, which is newer than any file here.
-    private func askOthers(besides known: [ClusterMember]) -> [ClusterMember]? {
+    private func askOthers(besides known: [ClusterMember], _ survey: DirectorySurvey?) -> [ClusterMember]? {
         let urls = (known.flatMap(\.peerURLs) + namedPeers).filter { !ownURLs.contains($0) }
-        return probe(urls).values.compactMap { $0.running?.members }.first { identity(among: $0) != nil }
+        return PeerReports(probe(urls), about: survey).running.map(\.members).first {
+            identity(among: $0) != nil
+        }
     }
 
     private func newestRemnant() -> Remnant? {

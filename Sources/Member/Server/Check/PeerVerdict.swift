@@ -1,3 +1,4 @@
+import MemberCore
 import Peers
 import Raft
 import Store
@@ -8,7 +9,8 @@ struct PeerVerdict {
     struct Answer {
         var name: String
         var versions: ClusterInquiry.Versions?
-        var view: ClusterInquiry.View?
+        /// As `PeerReports` has admitted it.
+        var report: (url: String, content: PeerReport)?
     }
 
     /// What the data directory of an etcd says.
@@ -25,7 +27,7 @@ struct PeerVerdict {
 
     /// There is an answer for each other member.
     init(localID: MemberID?, _ takeover: Takeover?, _ answers: [Answer]) {
-        if let localID { judgeMembership(of: localID, answers.compactMap(\.view)) }
+        if let localID { judgeMembership(of: localID, answers) }
         for answer in answers { judgeRelease(answer) }
         guard !answers.isEmpty else { return }
         if let takeover { judge(takeover, answers) }
@@ -36,8 +38,9 @@ struct PeerVerdict {
     }
 
     /// A member that lags behind the others may not know a new one yet.
-    private mutating func judgeMembership(of id: MemberID, _ views: [ClusterInquiry.View]) {
-        let unaware = views.filter { !$0.members.contains { $0.id == id } }
+    private mutating func judgeMembership(of id: MemberID, _ answers: [Answer]) {
+        let views = answers.compactMap(\.report).filter { $0.content.waiting == nil }
+        let unaware = views.filter { $0.content.running?.lists(id) != true }
         for view in unaware {
             membership.add(
                 unaware.count == views.count ? .problem : .warning,

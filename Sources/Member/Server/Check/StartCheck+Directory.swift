@@ -51,10 +51,10 @@ extension StartCheck {
         case .nothing where configuration.cluster.initialState == .auto:
             let source = configuration.archive.restoreSource
             return "holds no member. A start returns to a cluster that knows it. If no member has data, it "
-                + (source.isEmpty ? "bootstraps an empty cluster" : "restores \(source)")
+                + (source.isEmpty ? "founds a new, empty cluster" : "restores \(source)")
         case .nothing:
             let isFounder = configuration.cluster.initialState == .new
-            return "holds no member. A start \(isFounder ? "bootstraps an empty" : "joins a running") cluster"
+            return "holds no member. A start \(isFounder ? "founds a new, empty" : "joins a running") cluster"
         case .own: return "holds \(member) of this server. \(Self.describe(plan))"
         case .etcd(_, let version):
             let cluster = version.map { ", in a cluster of version \($0.shortText)" } ?? ""
@@ -130,8 +130,8 @@ extension StartCheck {
         guard let survey else { return found }
         if case .nothing = survey.content { return checkFirstStart(found, identity) }
         let urls = found.ownURLs.map(\.description) + found.others.flatMap(\.peerURLs)
-        let views = ClusterInquiry.views(of: urls, security: identity, timeout: patience)
-        guard let view = views.first(where: { $0.members.contains { $0.id == survey.localID } }) else {
+        let reports = PeerReports(asking: urls, about: survey, security: identity, within: patience)
+        guard let id = survey.localID, let view = reports.running.first(where: { $0.lists(id) }) else {
             found.localID = survey.localID
             return found
         }
@@ -143,10 +143,11 @@ extension StartCheck {
         var found = listed
         found.isNew = configuration.cluster.initialState != .existing
         let ownURLs = found.ownURLs.map(\.description)
-        if let view = ClusterInquiry.views(of: ownURLs, security: identity, timeout: patience).first {
+        let reports = PeerReports(asking: ownURLs, about: nil, security: identity, within: patience)
+        if let url = ownURLs.first(where: { reports[[$0]].running != nil }) {
             data.add(
                 .problem,
-                "a member is serving at \(view.url), but not from this directory. Name its data directory "
+                "a member is serving at \(url), but not from this directory. Name its data directory "
                     + "with --data-dir")
             return found
         }

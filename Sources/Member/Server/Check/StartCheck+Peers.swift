@@ -20,10 +20,10 @@ extension StartCheck {
     /// Calls every other member as this one would. Returns whether there are any, and all have answered.
     mutating func checkPeers(_ cluster: Cluster, _ survey: DirectorySurvey?, _ identity: TLSIdentity?) -> Bool
     {
-        let takeover = takeoverFacts(survey)
-        let isComplete = askPeers(cluster, takeover, identity, within: patience).isComplete
+        let isComplete = askPeers(cluster, survey, identity, within: patience).isComplete
         // The etcd that is to be replaced tells its release too.
-        let ownURLs = takeover == nil ? [] : cluster.ownURLs.map(\.description)
+        let ownURLs =
+            if case .etcd = survey?.content { cluster.ownURLs.map(\.description) } else { [String]() }
         if let own = ClusterInquiry.versions(of: ownURLs, security: identity, timeout: patience).first {
             releases.add(.fact, "this member runs etcd \(own.value.server)")
         }
@@ -36,7 +36,7 @@ extension StartCheck {
         _ cluster: Cluster, _ survey: DirectorySurvey, _ identity: TLSIdentity?
     ) throws(BootError) {
         let time = .seconds(1) + configuration.latencyAllowance
-        guard let refusal = askPeers(cluster, takeoverFacts(survey), identity, within: time).refusal
+        guard let refusal = askPeers(cluster, survey, identity, within: time).refusal
         else { return }
         throw .cluster("the database of etcd is not taken over, and is left as it was: \(refusal)")
     }
@@ -49,12 +49,13 @@ extension StartCheck {
     }
 
     private mutating func askPeers(
-        _ cluster: Cluster, _ takeover: PeerVerdict.Takeover?, _ identity: TLSIdentity?, within time: Duration
+        _ cluster: Cluster, _ survey: DirectorySurvey?, _ identity: TLSIdentity?, within time: Duration
     ) -> (isComplete: Bool, refusal: String?) {
         let results = ClusterInquiry.ask(
             "GET", "/version", of: cluster.others.flatMap(\.peerURLs), security: identity, timeout: time)
         let responses = results.compactMapValues { try? $0.get() }
-        let views = ClusterInquiry.views(of: Array(responses.keys), security: identity, timeout: time)
+        let reports = PeerReports(
+            asking: Array(responses.keys), about: survey, security: identity, within: time)
         if cluster.others.isEmpty { peers.add(.fact, "there are no other members") }
         var answers: [PeerVerdict.Answer] = []
         var isComplete = !cluster.others.isEmpty
@@ -74,9 +75,9 @@ extension StartCheck {
             answers.append(
                 PeerVerdict.Answer(
                     name: name, versions: own.compactMap(ClusterInquiry.Versions.init).first,
-                    view: views.first { member.peerURLs.contains($0.url) }))
+                    report: member.peerURLs.map { ($0, reports[[$0]]) }.first { !$0.1.isSilent }))
         }
-        let verdict = PeerVerdict(localID: cluster.localID, takeover, answers)
+        let verdict = PeerVerdict(localID: cluster.localID, takeoverFacts(survey), answers)
         for (weight, text) in verdict.membership.findings { peers.add(weight, text) }
         for (weight, text) in verdict.releases.findings { releases.add(weight, text) }
         return (isComplete, verdict.refusal)

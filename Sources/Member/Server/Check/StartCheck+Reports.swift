@@ -22,7 +22,7 @@ extension StartCheck {
             line.urls.flatMap { responses[$0]?.running?.members ?? [] }.flatMap(\.peerURLs).contains(
                 where: own.contains)
         }
-        let reports = PeerReports(responses, for: Provenance(survey, of: stored))
+        let reports = PeerReports(responses, about: survey)
         for stranger in reports.strangers(among: members + expecting) {
             peers.add(
                 .problem,

@@ -120,7 +120,7 @@ extension PeerReport {
         }
         let field = { (name: String) in response.headers.first { $0.isNamed(name) }?.value }
         let decoded = { (name: String) in field(name).flatMap { [UInt8](base64: Array($0.utf8)) } }
-        if let listed = ClusterInquiry.View(url: "", response) {
+        if let listed = ClusterInquiry.View(response) {
             self = .running(Self.report(of: listed, field))
         } else if let name = decoded(Name.member) {
             var waiting = Waiting(
@@ -166,6 +166,14 @@ extension PeerReport {
             "GET", path, of: urls, headers: question.headers, security: security, timeout: time
         )
         .mapValues { PeerReport($0) }
+    }
+}
+
+extension PeerReports {
+    /// One round of `PeerReport.ask`, for a member whose directory is as in `survey`.
+    init(asking urls: [String], about survey: DirectorySurvey?, security: TLSIdentity?, within time: Duration)
+    {
+        self.init(PeerReport.ask(urls, .plain, security: security, within: time), about: survey)
     }
 }
 

@@ -34,6 +34,7 @@ extension Drill {
         wait(seconds: 8) { isAtRest }
         let isServed = wait(seconds: 30) { !leaders.isEmpty || !hasMajority }
         referee.expect(isServed, "a majority of one history is started, and nobody serves")
+        machines.filter(\.isServing).forEach(publish)
         let committing = leaders.filter(write).map { contents[$0.place].history }
         referee.expect(Set(committing).count == committing.count, "two leaders of one history commit")
         let before = Set(contents.flatMap(\.keys))
@@ -51,6 +52,16 @@ extension Drill {
         }
         referee.expect(
             wait(seconds: 15, until: isExplained), "member \(member.place) waits, and does not say for whom")
+    }
+
+    /// systemd starts an emptied machine with its old flags before the operator comes. As in etcd, only a
+    /// peer that runs can refuse that.
+    func checkThatNoEmptyStartPasses(_ member: Member) {
+        guard record(at: member).map({ $0.id == member.id && !$0.clientURLs.isEmpty }) == true else { return }
+        member.launch()
+        wait(seconds: 1) { member.refusal != nil }
+        referee.expect(member.refusal != nil, "member \(member.place) votes again without its data")
+        member.isHeld = true
     }
 
     func checkThatAllServe() {
@@ -98,6 +109,16 @@ extension Drill {
                 && peer.running?.membership.isRemoved(member.id) == true
         }
         if isTold { cluster.operating.retire(member) }
+    }
+
+    private func publish(_ member: Member) {
+        guard let running = member.running, running.membership.member(member.id)?.clientURLs == [] else {
+            return
+        }
+        let id = running.ids.draw()
+        let data = Announcement.attributes(member.id, name: member.name, clientURLs: [member.url])
+            .entry(id: id, by: AuthIdentity(user: [], revision: 0), isBare: false)
+        member.tell(.propose([ProposedEntry(tag: id, data: data)]), in: running)
     }
 
     /// Puts a new key, and returns whether that is committed. The first history gets more entries than later

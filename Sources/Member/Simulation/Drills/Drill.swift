@@ -55,6 +55,7 @@ final class Drill {
             } else if hasData || mode != .new {
                 steps.append(.start(number))
             }
+            if member.isServing { steps.append(.revert(number)) }
             if member.running?.leads == true { steps.append(.crash(number)) }
             if shelf[member.place] != nil { steps.append(.bringOldDiskBack(number)) }
             guard let leader = leaders.first?.running else { continue }
@@ -78,11 +79,13 @@ final class Drill {
             start(machines[number])
         case .wipe(let number), .add(let number):
             try wipe(machines[number])
+            if mode == .new { checkThatNoEmptyStartPasses(machines[number]) }
             add(machines[number])
         case .bringOldDiskBack(let number): try bringOldDiskBack(to: machines[number])
         case .force(let number): force(machines[number])
         case .restore(let leftOut):
             try restore(machines.indices.filter { $0 != leftOut }.map { machines[$0] })
+        case .revert(let number): try revert(machines[number])
         case .remove(let number): remove(machines[number])
         }
         settle()
@@ -166,6 +169,26 @@ final class Drill {
         member.isForced = false
         newest = (newest.history + 1, [member.id])
         contents[member.place].history = newest.history
+    }
+
+    /// Both conversions need real files.
+    private func revert(_ member: Member) throws {
+        stop(member)
+        defer { start(member) }
+        let scratch = try ScratchDirectory()
+        try DirectoryCopy(of: member).store(in: scratch)
+        let directory = DataDirectory(root: scratch.path, wal: "")
+        do {
+            _ = try Reversion(of: directory, to: .newest, logger: Member.logger).run { _, _ in }
+        } catch {
+            return cluster.note("operator: member \(member.place) is not reverted: \(error)")
+        }
+        var takeover = DirectoryRecovery(existing: directory, logger: Member.logger)
+        (takeover.logOptions, takeover.databaseOptions) = (
+            member.recovery.logOptions, member.recovery.databaseOptions
+        )
+        _ = try takeover.run()
+        try member.replaceFiles(by: DirectoryCopy(in: scratch))
     }
 
     private var backupPath: String { cluster.directory.path + "/backup" }

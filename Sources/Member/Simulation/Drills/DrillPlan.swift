@@ -19,6 +19,8 @@ package struct DrillPlan: Sendable {
         case force(Int)
         /// All are stopped, and the others are restored and started.
         case restore(except: Int?)
+        /// The machine is stopped, `etcdutl revert` makes its directory etcd's, and a start takes it over.
+        case revert(Int)
         /// These two go by --members-file if there is one.
         case remove(Int)
         case add(Int)
@@ -26,7 +28,8 @@ package struct DrillPlan: Sendable {
         var machine: Int? {
             switch self {
             case .stop(let machine), .start(let machine), .wipe(let machine), .bringOldDiskBack(let machine),
-                .crash(let machine), .force(let machine), .remove(let machine), .add(let machine):
+                .crash(let machine), .force(let machine), .remove(let machine), .add(let machine),
+                .revert(let machine):
                 machine
             case .restore(let machine): machine
             }

@@ -18,6 +18,7 @@ struct DirectoryCopy {
 
     static let database = "/member/snap/db"
     static let logFolder = "/member/wal"
+    private static let folders = ["/member", parent(of: database), logFolder]
 
     var files: [String: [UInt8]] = [:]
 
@@ -31,11 +32,18 @@ struct DirectoryCopy {
     /// A real data directory.
     init(in scratch: ScratchDirectory) throws(DiskError) {
         let disk = SystemDisk()
-        for folder in ["/member", parent(of: Self.database), Self.logFolder] {
+        for folder in Self.folders {
             for file in disk.files(in: scratch.path + folder).map({ folder + "/" + $0 }) {
                 files[file] = try disk.content(of: scratch.path + file)
             }
         }
+    }
+
+    /// Makes a real data directory.
+    func store(in scratch: ScratchDirectory) throws(DiskError) {
+        let disk = SystemDisk()
+        for folder in Self.folders { try disk.createDirectory(scratch.path + folder) }
+        for (file, bytes) in files { try disk.store(bytes, at: scratch.path + file) }
     }
 
     /// Copies one file as it is now, unless it is gone.

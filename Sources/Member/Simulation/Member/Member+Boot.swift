@@ -55,8 +55,13 @@ extension Member {
     }
 
     var recovery: DirectoryRecovery {
-        var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: Member.logger) { [self] in
-            Newcomer(
+        var recovery = DirectoryRecovery(directory: directory, disk: disk, logger: Member.logger) {
+            [self] () throws(BootError) in
+            let reports = PeerReports(probeOnce(cluster.members.map(\.url), as: id), for: nil)
+            guard isAutomatic || reports.witness(toRunOf: id) == nil else {
+                throw .cluster("member \(id.hex) has already been bootstrapped")
+            }
+            return Newcomer(
                 localID: id, clusterID: cluster.id,
                 start: isFounder ? .bootstrap(cluster.founders) : .join,
                 members: [])

@@ -59,7 +59,7 @@ extension Member {
         let ticket = drawTicket()
         if let start = try recovery.beginEmptyStart(newTicket: ticket) { return start }
         return try recovery.beginStartAfterRemoval(newTicket: ticket) { asker in
-            askAboutRemoval(of: asker.memberID, at: list.peers.filter { $0 != line }.flatMap(\.urls))
+            probeOnce(list.peers.filter { $0 != line }.flatMap(\.urls), as: asker.memberID)
         }
     }
 

@@ -29,8 +29,8 @@ extension Member {
         return peer.waiting?.start.report.map(PeerReport.waiting) ?? peer.report
     }
 
-    /// None of these probes is lost. A daemon that misses the response exits, and asks at its next start.
-    func askAboutRemoval(of asker: MemberID, at urls: [String]) -> [String: PeerReport] {
+    /// The probes of a start that does not wait. None is lost, which would be like a peer that is down.
+    func probeOnce(_ urls: [String], as asker: MemberID) -> [String: PeerReport] {
         urls.reduce(into: [:]) { responses, url in
             let peer = cluster.process(at: url)
             var report = cluster.strangers[url] ?? peer?.report.running

@@ -8,8 +8,6 @@ import TLS
 package enum ClusterInquiry {
     /// What one member says of its cluster.
     package struct View: Equatable, Sendable {
-        /// The URL that answered.
-        package var url: String
         package var clusterID: UInt64
         package var members: [ClusterMember]
     }
@@ -21,42 +19,6 @@ package enum ClusterInquiry {
         package var cluster: String
         /// False for this server. Its releases that were 3.5 cannot be told from etcd.
         package var isEtcd = true
-    }
-
-    /// No URL has named the members. The reasons are in the order in which the URLs were asked.
-    package struct Failure: Error, Equatable, Sendable {
-        package var reasons: [(url: String, reason: String)]
-
-        package static func == (left: Failure, right: Failure) -> Bool {
-            left.reasons.elementsEqual(right.reasons, by: ==)
-        }
-    }
-
-    /// Asks one URL after the other for `/members`, until one answers with members.
-    package static func members(
-        of urls: [String], security: TLSIdentity? = nil, timeout: Duration = .seconds(10)
-    ) throws(Failure) -> View {
-        var failure = Failure(reasons: [])
-        for url in urls {
-            switch ask("GET", "/members", of: [url], security: security, timeout: timeout)[url] {
-            case .success(let answer):
-                if let view = View(url: url, answer) { return view }
-                failure.reasons.append((url, "status \(answer.status), or no list of members"))
-            case .failure(let error): failure.reasons.append((url, "\(error)"))
-            case nil: failure.reasons.append((url, "no answer"))
-            }
-        }
-        throw failure
-    }
-
-    /// Asks all URLs at once, and returns the answers that come within `timeout`.
-    package static func views(
-        of urls: [String], security: TLSIdentity? = nil, timeout: Duration = .seconds(1)
-    ) -> [View] {
-        ask("GET", "/members", of: urls, security: security, timeout: timeout).compactMap { url, result in
-            guard case .success(let answer) = result else { return nil }
-            return View(url: url, answer)
-        }
     }
 
     /// Asks all URLs for `/version` at once. Those that do not answer within `timeout` are left out.
@@ -98,12 +60,12 @@ package enum ClusterInquiry {
 
 extension ClusterInquiry.View {
     /// Reads the answer to `GET /members`.
-    package init?(url: String, _ answer: WebResponse) {
+    package init?(_ answer: WebResponse) {
         guard answer.status == 200, let id = answer.headers.first(where: { $0.isNamed("X-Etcd-Cluster-Id") }),
             let clusterID = UInt64(id.value, radix: 16),
             let members = ClusterMember.list(parsing: answer.body)
         else { return nil }
-        self.init(url: url, clusterID: clusterID, members: members)
+        self.init(clusterID: clusterID, members: members)
     }
 }
 
