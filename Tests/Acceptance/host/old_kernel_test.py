@@ -1,6 +1,7 @@
 """The programs with the system calls of Linux 3.10, the kernel of CentOS 7, and in sandboxes that lack others."""
 
 import pathlib
+import platform
 import subprocess
 import sys
 
@@ -11,9 +12,21 @@ from framework.clusters import in_own_network
 from framework.rpc import Client, message
 from framework.servers import OURS, REAL, TEST_PROGRAMS, Server, eventually
 from framework.tools import PROGRAMS
+from framework.windows import fill
+
+pytestmark = pytest.mark.skipif(platform.machine() != "x86_64", reason="the filters have the numbers of amd64")
 
 OLD_HOST = [sys.executable, TEST_PROGRAMS / "old_host.py"]
 OLD_KERNEL = [*OLD_HOST, "linux-3.10"]
+# The calls of our programs and their libraries that only give advice or figures, or that have an older way.
+OPTIONAL_CALLS = {
+    "ioctl": 16, "sched_yield": 24, "mremap": 25, "mincore": 27, "madvise": 28, "link": 86, "getrusage": 98,
+    "sysinfo": 99, "statfs": 137, "fstatfs": 138, "getpriority": 140, "setpriority": 141, "prctl": 157,
+    "sched_getaffinity": 204, "fadvise64": 221, "sync_file_range": 277, "prlimit64": 302, "memfd_create": 319,
+    "statx": 332, "rseq": 334, "clone3": 435, "faccessat2": 439, "epoll_pwait2": 441}
+SANDBOXES = ["old-docker", "bare", *(
+    pytest.param(f"{number}:{error}", id=f"{name}-{error}")
+    for name, number in OPTIONAL_CALLS.items() for error in ("ENOSYS", "EPERM"))]
 
 
 def run(*command, host="linux-3.10"):
@@ -53,9 +66,14 @@ def test_without_ipv6_its_wildcard_address_stands_for_that_of_ipv4():
             assert server.start(prefix=[*OLD_HOST, "bare"]).etcdctl("put", "a", "b")[0] == 0
 
 
-@pytest.mark.parametrize("host", ["old-docker", "bare"])
+@pytest.mark.parametrize("host", SANDBOXES)
 def test_a_backup_is_saved_and_restored_in_a_sandbox(host, tmp_path):
-    with Server(OURS).start(prefix=[*OLD_HOST, host]) as server:
+    with Server(OURS, "--snapshot-count=5").start(prefix=[*OLD_HOST, host]) as server:
+        for count in (1, 2):
+            fill(server, 6, 600_000)
+            eventually(lambda count=count: len(server.logged("saved snapshot")) >= count)
+        server.kill()
+        assert server.start(prefix=[*OLD_HOST, host]).get("/metrics")[0] == 200
         etcdctl = [PROGRAMS / "etcdctl", f"--endpoints=localhost:{server.client_port}"]
         for command in (
                 [*etcdctl, "lock", "a", "true"], [*etcdctl, "defrag"], [*etcdctl, "snapshot", "save", tmp_path / "db"],

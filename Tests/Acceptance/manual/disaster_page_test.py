@@ -64,3 +64,14 @@ def test_a_backup_is_restored_onto_wal_directories_that_are_mount_points():
     new_disk = "lose etcd3\nmount -t tmpfs -o mode=755 tmpfs /var/lib/etcd/etcd3.wal\n"
     walk(mounts, *section("backup", "Back up"), "etcdctl put late value\n", new_disk, *section("backup", "Restore"),
          "is_whole early\nls /var/lib/etcd/etcd1.wal/{,old.*/}*.wal\n")
+
+
+@needs_namespaces
+@pytest.mark.release
+@pytest.mark.parametrize("mode", [AUTO, MEMBERS_FILE], ids=["auto", "members-file"])
+def test_members_are_added_removed_and_moved_in_the_automatic_modes(mode):
+    growth = section("members", "Grow and shrink") if mode == AUTO else []
+    walk(mode, *growth, *section("members", "Move the leadership"), *section("members", "Move a member"),
+         "export ETCDCTL_ENDPOINTS=10.0.0.15:2379\netcdctl put late value\n",
+         "until etcdctl doctor >report && grep '^3 members' report; do sleep 0.1; done\n",
+         "etcdctl member list | grep 'etcd2, http://10.0.0.15:2380, .*false$'\n")

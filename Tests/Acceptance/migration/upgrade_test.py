@@ -29,6 +29,11 @@ class UpgradedMember(MovingMember):
 class UpgradedCluster(MovingCluster):
     member_class = UpgradedMember
 
+    def put_large_values(self):
+        """So much that a snapshot of this release has parts."""
+        for number in range(12):
+            self.call("KV", "Put", key=b"large/%d" % number, value=os.urandom(1 << 19))
+
     def send_snapshot(self, sender, receiver):
         self.hand_leadership_to(sender)
         receiver.stop()
@@ -39,9 +44,7 @@ class UpgradedCluster(MovingCluster):
 
 def test_three_members_are_upgraded_with_snapshots_in_both_directions(tmp_path):
     with UpgradedCluster(tmp_path, os.environ["EARLIER_ETCD"]) as cluster, under_load(cluster):
-        # So much that a snapshot of this release is more than one block of records.
-        for number in range(12):
-            cluster.call("KV", "Put", key=b"large/%d" % number, value=os.urandom(1 << 19))
+        cluster.put_large_values()
         identities, (first, second, third) = cluster.ids(), cluster.members
         first.swap()
         assert [each.format() for each in cluster.members] == [3, 1, 1]
@@ -54,6 +57,7 @@ def test_three_members_are_upgraded_with_snapshots_in_both_directions(tmp_path):
 
 def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path):
     with UpgradedCluster(tmp_path, os.environ["PREVIOUS_ETCD"]) as cluster, under_load(cluster):
+        cluster.put_large_values()
         identities, (first, second, _) = cluster.ids(), cluster.members
         for _ in ("there", "back"):
             first.swap()

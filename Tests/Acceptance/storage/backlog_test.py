@@ -1,6 +1,5 @@
 """Every backlog is bounded, whoever causes it: a client, the leader, or a replay."""
 
-import os
 import random
 
 import pytest
@@ -8,13 +7,8 @@ import pytest
 from framework.archives import metric, put, spans, wait_until_archived
 from framework.clusters import Cluster
 from framework.damage import segments
+from framework.delays import delaying
 from framework.rpc import message
-
-
-def delaying(calls, milliseconds):
-    """A prefix for a server whose system calls of these names are slow."""
-    return ["strace", "-D", "-f", "--seccomp-bpf", "-o", os.devnull, "-e", f"trace={calls}",
-            "-e", f"inject={calls}:delay_enter={milliseconds}ms"]
 
 
 def write_and_compact(client, rounds, count, value, physical=False):

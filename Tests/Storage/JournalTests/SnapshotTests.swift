@@ -139,7 +139,9 @@ private let metadata = SnapshotMetadata(
                     Issue.record("byte \(position): \(String(describing: error))")
                     continue
                 }
-                #expect(offset <= UInt64(position) || offset == UInt64(bytes.count - 76))
+                // One bit makes it version 3, whose label is then found wrong.
+                let latest = damaged[8] == 3 ? 12 : position
+                #expect(offset <= UInt64(latest) || offset == UInt64(bytes.count - 76))
             }
         }
     }

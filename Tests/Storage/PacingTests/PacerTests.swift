@@ -76,9 +76,18 @@ import Testing
         #expect(pacer.pauseForDisk() == before)
     }
 
+    @Test(arguments: [15, 17]) func `writes are a stream from 16 MiB a second, until they end`(mebibytes: Int)
+    {
+        clock.now += .seconds(1)
+        pacer.walSynced(bytes: mebibytes << 20, in: .milliseconds(1))
+        #expect(pacer.isBusy && pacer.isStreaming == (mebibytes > 16))
+        clock.now += .seconds(1)
+        #expect(!pacer.isBusy && !pacer.isStreaming)
+    }
+
     @Test(arguments: [
-        (PacedWork.Urgency.routine, 0, 45.0), (.pressing, 0, 5), (.awaited, 0, 0), (.routine, 40, 15),
-        (.pressing, 100, 3), (.routine, 160, 0),
+        (PacedWork.Urgency.routine, 0, 45.0), (.pressing, 0, 5), (.awaited, 0, 0), (.routine, 24, 15),
+        (.pressing, 60, 3), (.routine, 96, 0),
     ])
     func `work is stretched to its share of a core, which grows with the WAL that is kept for it`(
         urgency: PacedWork.Urgency, mebibytes: Int, expected: Double

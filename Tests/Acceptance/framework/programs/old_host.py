@@ -50,7 +50,10 @@ HOSTS = {
         *(refuse(SOCKET, 0, IF_EQUAL, family, errno.EAFNOSUPPORT) for family in (socket.AF_INET6, socket.AF_NETLINK)),
         refuse_calls(IF_EQUAL, FALLOCATE, errno.EOPNOTSUPP), refuse_calls(IF_EQUAL, SYNC_FILE_RANGE, errno.ENOSYS)],
 }
-FILTER = b"".join(HOSTS[sys.argv[1]]) + instruction(RETURN, ALLOW)
+# Any other host is one call that fails, as NUMBER:ERROR.
+NUMBER, _, ERROR = sys.argv[1].partition(":")
+RULES = [refuse_calls(IF_EQUAL, int(NUMBER), getattr(errno, ERROR))] if ERROR else HOSTS[sys.argv[1]]
+FILTER = b"".join(RULES) + instruction(RETURN, ALLOW)
 
 instructions = ctypes.create_string_buffer(FILTER)
 program = struct.pack("HP", len(FILTER) // 8, ctypes.addressof(instructions))

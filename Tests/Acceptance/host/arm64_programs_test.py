@@ -1,0 +1,104 @@
+"""The programs for arm64 under qemu, beside those for amd64. `tools/test arm64` builds both."""
+
+import contextlib
+import json
+import random
+import shutil
+import subprocess
+
+import pytest
+
+from framework.clusters import Cluster
+from framework.lagging import ONE_SEGMENT, drop_segment
+from framework.rpc import Client, message
+from framework.servers import OURS, REPOSITORY, Server
+from framework.shipped import shell
+from framework.tools import PROGRAMS
+
+pytestmark = pytest.mark.release
+
+EMULATED, PACKAGE = REPOSITORY / ".build-arm64/emulated", REPOSITORY / ".build-arm64/package"
+each_way = pytest.mark.parametrize(
+    ("first", "second"), [(PROGRAMS, EMULATED), (EMULATED, PROGRAMS)], ids=["to-arm64", "to-amd64"])
+
+
+def fill(server, size=20_000):
+    chance = random.Random(1)
+    with contextlib.closing(Client(server.endpoint)) as client:
+        for number in range(300):
+            client.kv("Put", message("PutRequest")(key=b"%d" % number, value=chance.randbytes(size // 4) * 4))
+
+
+def keys(server):
+    return json.loads(server.etcdctl("get", "", "--from-key", "-w", "json")[1])["kvs"]
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3, 4, 6])
+def test_a_seed_gives_the_same_trace(seed):
+    traces = {
+        subprocess.check_output([folder / "sim", f"--seed={seed}", "--trace"])
+        for folder in (EMULATED, REPOSITORY / ".build-optimised/release")}
+    assert len(traces) == 1 and traces.pop().count(b"\n") > 1000
+
+
+@each_way
+def test_a_leader_sends_a_snapshot_and_entries_to_a_member_of_the_other_architecture(first, second):
+    with Cluster("--snapshot-count=100", "--snapshot-catchup-entries=10", ONE_SEGMENT, binary=first / "etcd") as cluster:
+        leader, other = cluster.leader(), cluster.followers()[0]
+        other.stop()
+        with contextlib.closing(leader.client()) as client:
+            drop_segment(leader, client)
+        for _ in range(4):
+            fill(leader, size=100)
+        other.binary = second / "etcd"
+        other.start().logged("snapshot received")
+        fill(other)
+        cluster.assert_equal_hashes()
+
+
+@each_way
+def test_a_data_directory_a_snap_file_and_a_backup_move(first, second, tmp_path):
+    with Server(first / "etcd", "--snapshot-count=100").start() as server:
+        fill(server)
+        server.logged("saved snapshot")
+        expected, home = keys(server), server.data / "d"
+        shell(f"{first}/etcdctl --endpoints {server.endpoint} snapshot save {tmp_path}/backup")
+        server.stop()
+        shutil.copytree(home, tmp_path / "without-database", ignore=shutil.ignore_patterns("db*"))
+        shell(f"{second}/etcdutl snapshot restore {tmp_path}/backup --data-dir {tmp_path}/restored")
+        server.binary = second / "etcd"
+        assert keys(server.start()) == expected
+        for name in ("without-database", "restored"):
+            server.stop()
+            shutil.rmtree(home)
+            shutil.move(tmp_path / name, home)
+            assert keys(server.start()) == expected, name
+        assert ".snap" in server.logged("rebuil")[0]
+
+
+@pytest.mark.parametrize("size", [4096, 20_000])
+def test_a_database_is_no_larger_under_a_kernel_with_larger_pages(size):
+    sizes = []
+    for binary, page in ((OURS, 4096), (EMULATED / "etcd", 16 << 10), (EMULATED / "etcd", 64 << 10)):
+        with Server(binary, environment={"QEMU_PAGESIZE": str(page)}).start() as server:
+            fill(server, size)
+            assert server.etcdctl("defrag")[0] == 0
+            server.kill()
+            sizes.append((server.data / "d/member/snap/db").stat().st_size)
+            assert len(keys(server.start())) == 300
+    assert max(sizes) < 1.02 * sizes[0]
+
+
+def test_the_packages_name_their_architecture():
+    assert shell("dpkg-deb --field *.deb Architecture", cwd=PACKAGE).strip() == "arm64"
+    assert shell("rpm --query --package --queryformat %{ARCH} *.rpm", cwd=PACKAGE) == "aarch64"
+    shell("tar --extract --to-stdout --file *-arm64.tar.gz --wildcards '*-arm64/etcd' | cmp - etcd", cwd=PACKAGE)
+
+
+@pytest.mark.parametrize(("architecture", "folder"), [("amd64", PROGRAMS), ("arm64", PACKAGE)])
+def test_one_image_gives_each_architecture_its_programs(architecture, folder, tmp_path):
+    (image,) = PACKAGE.glob("*-linux.oci.tar")
+    name = f"localhost/swift-etcd/etcd:{image.name.split('-')[2][1:]}"
+    shell(f"skopeo --override-arch {architecture} copy oci-archive:{image}:{name} oci:chosen:etcd", cwd=tmp_path)
+    shell("umoci unpack --rootless --image chosen:etcd bundle", cwd=tmp_path)
+    shell(f"cmp bundle/rootfs/usr/local/bin/etcd {folder}/etcd", cwd=tmp_path)
