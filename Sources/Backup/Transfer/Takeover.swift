@@ -62,6 +62,9 @@ package struct Takeover {
             for record in Self.records(position, members, version, forced: database.forcedRemovals) {
                 try load.add(record.bucket, key: record.key, value: record.value)
             }
+            if let stamp = StampFile(beside: snapshots).record(at: position.id.index) {
+                try load.add(.meta, key: MetaKey.stamp, value: stamp)
+            }
         } catch {
             throw .backend(error)
         }

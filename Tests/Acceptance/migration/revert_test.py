@@ -9,6 +9,7 @@ import pytest
 from framework.clusters import Cluster
 from framework.damage import count_keys, put_many, segments
 from framework.moving import minor_version, revert
+from framework.restores import restore, save
 from framework.reverting import files, restart_as, run
 from framework.rpc import Client, message, outcome
 from framework.servers import OURS, REAL, REAL_3_4, Server, eventually
@@ -146,3 +147,21 @@ def test_renaming_the_old_database_of_etcd_by_hand_loses_nothing():
         server.binary = REAL
         assert server.start(wait=False).process.wait(timeout=60) != 0
         assert count_keys(restart_as(server, OURS)) == 130
+
+
+def test_a_member_of_a_restored_cluster_comes_over_again_before_etcd_has_run(tmp_path):
+    with Cluster() as cluster:
+        member = cluster.members[0]
+        run(member, "put early 1")
+        backup = save(member, tmp_path / "backup")
+        for each in cluster.members:
+            each.kill()
+            restore(each, backup)
+        for each in cluster.members:
+            each.start(wait=False)
+        member.wait_until_healthy()
+        run(member, "put late 1")
+        member.stop()
+        assert revert(member, minor_version(OURS))[0] == 0
+        run(member.start(), "put last 1")
+        cluster.assert_equal_hashes()

@@ -9,7 +9,8 @@ import Transfer
 ///
 /// 1. The directory is recovered as at a start.
 /// 2. The database is written as a bbolt file, under a temporary name.
-/// 3. A `.snap` file of etcd is written for the index of the database, and the log records it.
+/// 3. A `.snap` file of etcd is written for the index of the database, and the log records it. The
+///    `StampFile` is written.
 /// 4. The bbolt file is renamed over `db`.
 /// 5. The files that only this server reads are removed.
 ///
@@ -22,6 +23,8 @@ package struct Reversion {
     private let disk = SystemDisk()
     /// The --quota-backend-bytes of the etcd that is to run there.
     package var quota = UInt64.max
+    /// The simulation has small segments.
+    package var logOptions = LogOptions(preparation: .onTheSpot)
 
     /// What etcd will find.
     package struct Report: Sendable {
@@ -79,7 +82,7 @@ package struct Reversion {
         recovery.isConverting = false
         recovery.isHealable = false
         recovery.appliedMax = 0
-        recovery.logOptions.preparation = .onTheSpot
+        recovery.logOptions = logOptions
         let boot = try recovery.run()
         let (environment, state) = (boot.environment, boot.state)
         guard case .restart(let restart) = boot.start, state.consistentIndex > LogIndex(0) else {
@@ -102,6 +105,7 @@ package struct Reversion {
         var log = boot.intoLog()
         try log.saveSnapshot(restart.applied)
         try log.close()
+        try StampFile(beside: snapshots).write(state.stamp, at: state.consistentIndex)
         try disk.rename(temporary, to: directory.database)
         try disk.syncDirectory(directory.snapshots)
         removeOwnFiles(keeping: snapshots.path(of: restart.applied.id))

@@ -178,8 +178,10 @@ final class Drill {
         let scratch = try ScratchDirectory()
         try DirectoryCopy(of: member).store(in: scratch)
         let directory = DataDirectory(root: scratch.path, wal: "")
+        var reversion = Reversion(of: directory, to: .newest, logger: Member.logger)
+        reversion.logOptions = member.recovery.logOptions
         do {
-            _ = try Reversion(of: directory, to: .newest, logger: Member.logger).run { _, _ in }
+            _ = try reversion.run { _, _ in }
         } catch {
             return cluster.note("operator: member \(member.place) is not reverted: \(error)")
         }
