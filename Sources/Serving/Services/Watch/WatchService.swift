@@ -14,6 +14,7 @@ final class WatchService: WatchSink {
     var watchers: Watchers
     /// The open streams, by the id of their call.
     var streams: [UInt64: WatchStream] = [:]
+    private var rota = StreamRota()
     var lastEvents = LastEvents()
     /// The large events that were admitted last in this pass. Further streams get the same bytes.
     var admittedEvents = WatchEvents()
@@ -140,7 +141,8 @@ final class WatchService: WatchSink {
 
     func tick() {
         if watchers.hub.count > 0 { watchers.haveWork = true }
-        streams.forEachStream(isWaiting: { $0.isWaiting || $0.sending != nil }) { $0.tick(self) }
+        rota.advance(streamCount: streams.count)
+        streams.forEachStream(by: rota, isWaiting: { $0.isWaiting || $0.sending != nil }) { $0.tick(self) }
         reviewCompaction()
     }
 
