@@ -3,8 +3,8 @@
     tools/compare-with-etcd [--only GROUP,…] [--list] [--ours PATH] [--etcd PATH] [--rounds 3] [--scale 1]
                             [--data FOLDER] [--render] [--baseline PATH [--passes 6] [--together]]
 
-Each group keeps its rows in .build/compare/GROUP.json; the page shows the newest of each. A group that fails, and a
-target that is missed, end nothing; the exit status is 1 if a group failed.
+Each group keeps its rows in .build/compare/GROUP.json; a whole run, or --render, makes the page of those that are of
+one build. A group that fails, and a target that is missed, end nothing; the exit status is 1 if a group failed.
 """
 
 import argparse
@@ -47,7 +47,7 @@ def main():
         return 130
     finally:
         shutil.rmtree(tempfile.tempdir, ignore_errors=True)
-    if options.scale == 1:
+    if options.scale == 1 and arguments.only == list(GROUPS):
         render()
     if failed:
         print(f"failed: {', '.join(failed)}", file=sys.stderr)

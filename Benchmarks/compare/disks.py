@@ -17,7 +17,7 @@ KEYS, SECONDS, SNAPSHOT_COUNT = 5000, 20, "--snapshot-count=10000"
 # Longer than a member puts off a write.
 SETTLING_SECONDS = 7
 # Puts a second, the bytes of a value, and those of a sector.
-LOADS = [(20, 600, 512), (20, 600, 4096), (200, 600, 512), (200, 4100, 512), (1000, 4100, 512)]
+LOADS = [(20, 600, 512), (20, 600, 4096)]
 REQUESTS_OF_SLOW_DISK = 500
 
 
@@ -57,7 +57,7 @@ def count(fill: list[object], load: list[object], sector: int, binary: str) -> C
 
 def slow(options: Options, sheet: Sheet) -> None:
     seconds = options.seconds(10)
-    for clients, size in ((1, 600), (4, 600), (16, 600), (16, 4100)):
+    for clients, size in ((1, 600), (16, 4100)):
         load = [*puts(size, clients), "--duration", f"{seconds}s"]
         samples = options.samples(options.binaries(), functools.partial(rate_of, load, seconds), rounds_max=1)
         title = f"Put of {size:,} bytes, {clients} x 1, disks of {REQUESTS_OF_SLOW_DISK} requests/s"

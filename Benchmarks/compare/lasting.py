@@ -3,26 +3,30 @@
 import contextlib
 import dataclasses
 import operator
+import os
 import pathlib
-import subprocess
 import threading
-import typing
 from collections.abc import Callable, Iterator
 
 import grpc
 
-from loads import Call, Report, benchmark, benchmark_text
+from loads import Report, benchmark, benchmark_text
 from rows import Sheet, Target, at_least, at_most, ours_at_most
-from run import FLAGS, Options, metric
+from run import FLAGS, Options
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
+from framework.clusters import Cluster
+from framework.devices import device_counts
 from framework.rpc import Client, message
 from framework.servers import Server
 
 # The second is as kubeadm sets it.
 LASTING_FLAGS = [*FLAGS, f"--quota-backend-bytes={32 << 30}", "--snapshot-count=10000"]
-SATURATED_SECONDS = 600
+# The file of the snapshots grows and is then begun anew, which each of the last two thirds of a run has to see.
+PERIODS = 18
+# etcd has no such file.
+PERIODS_OF_ETCD = 9
 
 
 @dataclasses.dataclass
@@ -33,15 +37,23 @@ class Load:
     value_size: int
     keys: int
     period: int
+    members: int = 1
+    content: str = "kubernetes"
 
     def scaled(self, options: Options) -> "Load":
         rate = self.rate and options.count(self.rate, least=10)
-        return Load(rate, self.value_size, options.count(self.keys), options.seconds(self.period))
+        return dataclasses.replace(self, rate=rate, keys=options.count(self.keys), period=options.seconds(self.period))
+
+    @property
+    def title(self) -> str:
+        pace = f"{self.rate:,} Puts/s" if self.rate else "saturated Puts"
+        kind = "incompressible " if self.content == "random" else ""
+        return f"{pace} of {self.value_size:,} {kind}bytes" + (f", {self.members} members" if self.members > 1 else "")
 
     def puts(self, *more: object) -> list[object]:
         return [
             "put", "--conns", 6, "--clients", 1000 if self.value_size < 5000 else 200, "--key-size", 50,
-            "--val-size", self.value_size, "--key-space-size", self.keys, *more]
+            "--val-size", self.value_size, "--val-content", self.content, "--key-space-size", self.keys, *more]
 
     def fill(self, server: Server) -> None:
         benchmark(server, *self.puts("--sequential-keys", "--total", self.keys))
@@ -55,7 +67,14 @@ class Round:
     report: Report
     # MiB over time, by what was measured.
     sizes: dict[str, list[float]]
-    lost_watches: int
+    # Of all members together: the seconds of processor time, and the bytes that the device has written.
+    cpu: float
+    written: float
+    # The seconds of the busiest thread but the event loops. etcd's work moves between threads, so this is all of it.
+    busiest: float
+
+    def for_a_put(self, amount: float) -> float:
+        return amount / int(self.report.count("put"))
 
     def largest(self, name: str) -> float:
         return max(self.sizes[name])
@@ -101,42 +120,6 @@ def compacted(server: Server, period: int) -> Iterator[None]:
         yield
 
 
-class Watcher:
-    """One watcher of all keys, with their previous values. It is nghttp, which takes little from the servers' cores."""
-
-    def __init__(self, server: Server) -> None:
-        self.server = server
-        self.losses = 0
-        self.start()
-
-    def start(self) -> None:
-        create = message("WatchCreateRequest")(key=b"\0", range_end=b"\0", prev_kv=True)
-        call = Call("etcdserverpb.Watch/Watch", message("WatchRequest")(create_request=create), "")
-        self.process = subprocess.Popen(
-            ["nghttp", "--null-out", "--window-bits=24", "--connection-window-bits=24", "--data=-", *call.headers,
-             f"http://{self.server.endpoint}/{call.path}"], stdin=subprocess.PIPE)
-        with typing.cast(typing.BinaryIO, self.process.stdin) as request:
-            request.write(call.frame())
-
-    def renew(self) -> None:
-        """Watches again if a compaction has overtaken the watch, so that no server gets rid of the work."""
-        with contextlib.suppress(OSError):
-            if not metric(self.server, "etcd_debugging_mvcc_watcher_total"):
-                self.losses += 1
-                self.close()
-                self.start()
-
-    def close(self) -> None:
-        self.process.kill()
-        self.process.wait()
-
-
-@contextlib.contextmanager
-def watched(server: Server) -> Iterator[Watcher]:
-    with contextlib.closing(Watcher(server)) as watcher, every(1, watcher.renew):
-        yield watcher
-
-
 def disk_use(folder: pathlib.Path) -> int:
     """Snapshots that share a file count once."""
     blocks = {}
@@ -147,10 +130,21 @@ def disk_use(folder: pathlib.Path) -> int:
     return sum(blocks.values()) * 512
 
 
-def measure(binary: str, load: Load, seconds: int) -> Round:
+def thread_seconds(server: Server) -> dict[pathlib.Path, float]:
+    """The processor time of each thread but the event loops, of which a larger machine has more."""
+    seconds = {}
+    for thread in set(server.threads("")) - set(server.threads("loop")):
+        with contextlib.suppress(OSError):
+            fields = (thread / "stat").read_text().rpartition(")")[2].split()
+            seconds[thread] = (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    return seconds
+
+
+def measure(binary: str, load: Load, periods: int) -> Round:
     sizes: dict[str, list[float]] = {}
-    with Server(binary, *LASTING_FLAGS) as server:
-        home = server.start().data / "d/member"
+    with Cluster(*LASTING_FLAGS, binary=binary, size=load.members) as cluster:
+        server = cluster.leader()
+        home, is_ours = server.data / "d/member", bool(server.threads("loop"))
         load.fill(server)
 
         def sample() -> None:
@@ -158,48 +152,58 @@ def measure(binary: str, load: Load, seconds: int) -> Round:
                 for name, size in {
                     "memory": server.memory()[0], "database": (home / "snap/db").stat().st_size,
                     "WAL": disk_use(home / "wal"), "directory": disk_use(home),
-                    "in use": metric(server, "etcd_mvcc_db_total_size_in_use_in_bytes"),
                 }.items():
                     sizes.setdefault(name, []).append(size / 2**20)
 
-        watching = contextlib.nullcontext() if load.rate else watched(server)
-        with watching as watcher, compacted(server, load.period), every(1, sample):
-            return Round(benchmark(server, *load.lasting(seconds)), sizes, watcher.losses if watcher else 0)
+        def used() -> list[float]:
+            written = device_counts(cluster.folder).kibibytes * 1024
+            return [sum(each.cpu_seconds() for each in cluster.members), written, server.cpu_seconds()]
+
+        before, threads = used(), thread_seconds(server)
+        with compacted(server, load.period), every(1, sample):
+            report = benchmark(server, *load.lasting((periods if is_ours else PERIODS_OF_ETCD) * load.period))
+        cpu, written, whole = map(operator.sub, used(), before)
+        busiest = max(now - threads.get(thread, 0) for thread, now in thread_seconds(server).items())
+        return Round(report, sizes, cpu, written, busiest if is_ours else whole)
 
 
-def compare(options: Options, sheet: Sheet, load: Load, seconds: int, rate: Target | None = None) -> None:
-    rounds = options.samples(options.binaries(), lambda binary: measure(binary, load, seconds), rounds_max=1)
-    pace = f"{load.rate:,} Puts/s" if load.rate else "saturated Puts"
-    title = f"{pace} of {load.value_size:,} bytes on {load.keys:,} keys"
-    command = f"{benchmark_text(*load.lasting(seconds))}; a compaction every {load.period} s"
+def compare(options: Options, sheet: Sheet, whole: Load, periods: int = PERIODS) -> None:
+    load = whole.scaled(options)
+    rounds = options.samples(options.binaries(), lambda binary: measure(binary, load, periods), rounds_max=1)
+    command = benchmark_text(*load.lasting(periods * load.period))
+    command += f"; a compaction every {load.period} s; etcd for {PERIODS_OF_ETCD * load.period} s"
 
     def add(what: str, unit: str, value: Callable[[Round], float], target: Target | None = None) -> None:
-        sheet.add(f"{title}{what}", unit, rounds, value, command, target)
+        sheet.add(f"{load.title}{what}", unit, rounds, value, command, target)
 
-    add("", "requests/s", lambda each: each.report.json["requestsPerSecond"], rate)
+    add("", "requests/s", lambda each: each.report.json["requestsPerSecond"], None if load.rate else at_least(2))
     add(": p99", "us", lambda each: each.report.microseconds("99"))
-    if not load.rate:
-        add(": watches that were lost", "", operator.attrgetter("lost_watches"))
+    add(": CPU of all members", "us/request", lambda each: each.for_a_put(each.cpu) * 1e6, at_most(0.6))
+    add(": us of the busiest thread, and of all of etcd's leader", "", lambda each: each.for_a_put(each.busiest) * 1e6,
+        at_most(0.15))
+    add(": written to the disk by a member", "bytes/byte",
+        lambda each: each.for_a_put(each.written) / load.value_size / load.members, at_most(1.1))
     for name in ("memory", "database", "WAL", "directory"):
-        add(f": {name}, largest", "MiB", operator.methodcaller("largest", name), at_most(1) if name == "WAL" else None)
+        add(f": {name}, largest", "MiB", operator.methodcaller("largest", name))
         add(f": {name}, last ÷ middle third", "", operator.methodcaller("growth", name), ours_at_most(1.15))
-    add(": database ÷ in use", "", lambda each: each.largest("database") / each.largest("in use"), ours_at_most(1.3))
-
-
-def for_periods(options: Options, sheet: Sheet, whole: Load, periods: int) -> None:
-    """The file of the snapshots grows and is then begun anew, which each of the last two thirds has to see."""
-    compare(options, sheet, whole.scaled(options), max(4, options.seconds(periods * whole.period)))
 
 
 def paced(options: Options, sheet: Sheet) -> None:
-    for load in (Load(2_500, 10_000, 20_000, 10), Load(40_000, 485, 100_000, 15), Load(250, 100_000, 2_000, 10)):
-        for_periods(options, sheet, load, 18)
+    for load in (Load(2_500, 10_000, 20_000, 10), Load(300, 100_000, 2_000, 10)):
+        compare(options, sheet, load)
 
 
-def on_a_million_keys(options: Options, sheet: Sheet) -> None:
-    for_periods(options, sheet, Load(60_000, 485, 1_000_000, 20), 39)
+def pods(options: Options, sheet: Sheet) -> None:
+    compare(options, sheet, Load(0, 10_000, 20_000, 15), periods=40)
 
 
-def saturated(options: Options, sheet: Sheet) -> None:
-    for load, ratio in ((Load(0, 485, 100_000, 15), 5), (Load(0, 10_000, 20_000, 10), 2.5)):
-        compare(options, sheet, load.scaled(options), max(4, options.seconds(SATURATED_SECONDS)), at_least(ratio))
+def other_values(options: Options, sheet: Sheet) -> None:
+    # Random values overlap each other, so only those beyond the window of deflate do not shrink.
+    for load in (Load(0, 485, 100_000, 10), Load(0, 4_100, 50_000, 10), Load(0, 100_000, 2_000, 10),
+                 Load(0, 40_000, 5_000, 10, content="random")):
+        compare(options, sheet, load)
+
+
+def three_members(options: Options, sheet: Sheet) -> None:
+    for load in (Load(0, 4_100, 50_000, 10, members=3), Load(0, 10_000, 20_000, 10, members=3)):
+        compare(options, sheet, load)

@@ -111,7 +111,8 @@ def measure(sheet, samples, title, command, rate=None, cpu=None, p99=None, whose
 
 def words(arguments):
     """The command line of `benchmark`. Its Puts get values that differ and compress like those of Kubernetes."""
-    return [*map(str, arguments), *(KUBERNETES_VALUES if arguments[0] == "put" else [])]
+    has_no_content = arguments[0] == "put" and "--val-content" not in arguments
+    return [*map(str, arguments), *(KUBERNETES_VALUES if has_no_content else [])]
 
 
 def benchmark_text(*arguments):

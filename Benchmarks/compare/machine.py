@@ -6,11 +6,12 @@ import pathlib
 import platform
 import re
 import resource
+import statistics
 import subprocess
 import tempfile
 import time
+import timeit
 
-from floors import disk_sync
 from run import REPOSITORY
 
 
@@ -32,8 +33,12 @@ def memory():
 def disk():
     """Device and file system of the folder the servers' data is in."""
     kind, device = output("findmnt", "-n", "-o", "FSTYPE,SOURCE", "--target", tempfile.gettempdir()).split()[:2]
-    with tempfile.TemporaryDirectory() as folder:
-        sync = disk_sync(folder, count=500).value
+    with tempfile.TemporaryFile() as file:
+        def save():
+            os.pwrite(file.fileno(), bytes(384), 0)
+            os.fdatasync(file)
+
+        sync = statistics.median(timeit.repeat(save, number=1, repeat=500)) * 1e6
     return f"{kind} on {device.partition('[')[0]}", round(sync)
 
 

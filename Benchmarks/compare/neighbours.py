@@ -17,8 +17,7 @@ from collections.abc import Callable, Iterable, Iterator
 import careless
 from framework.clusters import Cluster, Member
 from keyspace import fill, transactions
-from rows import Sheet, ours_at_most
-from run import ETCDCTL, FLAGS, ON_LOAD_CORE, Options, PeakMemory, metric, wait_until_idle
+from run import ETCDCTL, FLAGS, ON_LOAD_CORE, PeakMemory, metric, wait_until_idle
 from victim import Victim, login
 
 KEYS = 1_000_000
@@ -48,29 +47,6 @@ class Harm:
 def wait_max(case: str) -> int:
     """Every write has to wait while one that changes very many keys is applied."""
     return 1000 if case in ("delete", "revoke") else 250
-
-
-def one_member(options: Options, sheet: Sheet) -> None:
-    compare(options, sheet, members=1)
-
-
-def three_members(options: Options, sheet: Sheet) -> None:
-    compare(options, sheet, members=3)
-
-
-def compare(options: Options, sheet: Sheet, members: int) -> None:
-    keys = options.count(KEYS, least=10_000)
-    found = {
-        kind: dict(measure(Setting(binary, members, keys), careless.CASES))
-        for kind, binary in options.binaries().items()}
-    for name, case in careless.CASES.items():
-        samples = {kind: [harms[name]] for kind, harms in found.items()}
-        command = f"Benchmarks/compare/neighbours.py SERVER --members {members} {name}"
-        for what, unit, field, limit in (
-            ("longest wait of another", "ms", "milliseconds", wait_max(name)),
-            ("faults", "", lambda harm: len(harm.faults), 0), ("growth of a member", "MiB", "growth", GROWTH_MAX),
-        ):
-            sheet.add(f"{case.__doc__}: {what}", unit, samples, field, command, ours_at_most(limit))
 
 
 def measure(setting: Setting, cases: Iterable[str]) -> Iterator[tuple[str, Harm]]:

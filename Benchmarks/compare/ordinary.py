@@ -1,10 +1,8 @@
 """Three members under the load that real clusters have: values of some kilobytes, a thousand writes a second."""
 
 import dataclasses
-import functools
 import pathlib
 import re
-import tempfile
 import types
 
 from loads import Report, benchmark, benchmark_text
@@ -13,13 +11,14 @@ from run import FLAGS, Options, check_calls, wait_until_idle
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.certificates import SecureCluster
 from framework.clusters import Cluster
 from framework.devices import device_counts
 
 KEYS, VALUE_SIZE, RATE, SECONDS = 60_000, 4100, 1000, 40
 # As kubeadm sets it.
 SNAPSHOT_COUNT = 10_000
+# Then the WAL has more than --max-wals segments, as in any cluster that is not new.
+FILLS = 2
 
 
 @dataclasses.dataclass
@@ -46,38 +45,22 @@ class Round:
         return int(self.report.count("put"))
 
 
-def plain(options: Options, sheet: Sheet) -> None:
-    compare(options, sheet, is_secure=False)
-
-
-def secure(options: Options, sheet: Sheet) -> None:
-    compare(options, sheet, is_secure=True)
-
-
-def aged(options: Options, sheet: Sheet) -> None:
-    """After two fills the log has more than --max-wals segments, so that old ones are used again."""
-    compare(options, sheet, is_secure=False, fills=2)
-
-
-def compare(options: Options, sheet: Sheet, is_secure: bool, fills: int = 1) -> None:
+def compare(options: Options, sheet: Sheet) -> None:
     keys, snapshot_count = options.count(KEYS), f"--snapshot-count={options.count(SNAPSHOT_COUNT)}"
     puts = ["put", "--conns", 30, "--clients", 30, "--key-size", 35, "--val-size", VALUE_SIZE, "--key-space-size", keys]
     load = [*puts, "--rate", RATE, "--duration", f"{options.seconds(SECONDS)}s", "--seed", 2]
 
     def one_round(binary: str) -> Round:
         """Each has a new cluster, so that both databases have seen the same writes."""
-        with tempfile.TemporaryDirectory() as folder:
-            make = functools.partial(SecureCluster, folder) if is_secure else Cluster
-            with make(*FLAGS, snapshot_count, binary=binary) as cluster:
-                return measure(cluster, [*puts, "--sequential-keys", "--total", fills * keys], load)
+        with Cluster(*FLAGS, snapshot_count, binary=binary) as cluster:
+            return measure(cluster, [*puts, "--sequential-keys", "--total", FILLS * keys], load)
 
-    samples = options.samples(options.binaries(), one_round, rounds_max=2)
+    samples = options.samples(options.binaries(), one_round, rounds_max=1)
     for name, rounds in samples.items():
         # Bytes and sizes can be compared only after the same writes.
         if options.scale == 1 and min(each.puts for each in rounds) < 0.99 * RATE * SECONDS:
             raise RuntimeError(f"{name} did not keep up with {RATE} Puts/s")
-    title = f"{RATE:,} Puts/s of {VALUE_SIZE:,} bytes on {keys:,} keys" + (", mutual TLS" if is_secure else "")
-    title += f", each written {fills} times before" if fills > 1 else ""
+    title = f"{RATE:,} Puts/s of {VALUE_SIZE:,} bytes on {keys:,} keys"
     command = f"{benchmark_text(*load)}; {snapshot_count}"
     for what, unit, value, target in (
         ("CPU of all members", "us/request", lambda r: r.use.seconds * 1e6 / r.puts, at_most(0.4)),
@@ -93,10 +76,10 @@ def compare(options: Options, sheet: Sheet, is_secure: bool, fills: int = 1) -> 
 def measure(cluster: Cluster, fill: list[object], load: list[object]) -> Round:
     first = cluster.members[0]
     every_member = types.SimpleNamespace(endpoint=cluster.endpoints, process=first.process)
-    benchmark(every_member, *fill, *first.credentials)
+    benchmark(every_member, *fill)
     wait_until_idle(cluster.members)
     before = used(cluster)
-    report = benchmark(every_member, *load, *first.credentials)
+    report = benchmark(every_member, *load)
     use = used(cluster) - before
     for member in cluster.members:
         check_calls(member)

@@ -2,25 +2,22 @@
 
 import dataclasses
 import json
-import re
 
+from chart import headlines, svg
 from groups import GROUPS
 from rows import number, row_from
 from run import RESULTS, ROWS
 
-HEAD = """# Beside etcd
+HEAD = """# Beside {etcd}
 
-Made by `tools/compare-with-etcd`; `Benchmarks/README.md` says how. Ours and etcd run in the same minutes on the same
-machine and disk, with the server on one core (unless a group says otherwise) and the load on the other, and take their
-turns round by round. A value is the median of the rounds; the spread is the least and the greatest ratio of one round.
-`SERVER` in a command stands for either server; every load is started with `taskset` on its core, h2load with the
-headers of gRPC.
-"""
+Made by `tools/compare-with-etcd` from the sources of {commit}; [README.md](README.md) has the method. The machine:
+{machine}. `100 x 10` means 100 connections with 10 calls at a time on each."""
 
-BOTTLENECK = """
-The generator has one core as well: our `benchmark` needs some microseconds for a Put (the last row of one-member says
-how many), h2load about as many. Where ours answers near 100,000 requests/s the generator is as busy as the server, and
-the ratio of requests/s is a lower bound. Compare the server's CPU per request there.
+BEHIND = """
+## Where etcd is ahead
+
+Every row in which etcd is better by more than a tenth. Under saturated Puts the server that takes more writes also
+holds more history.
 """
 
 
@@ -31,117 +28,61 @@ def save(name, title, rows, machine):
 
 
 def saved():
-    """The groups measured so far, in their order."""
+    """The groups measured so far, in their order, with the same two programs and machine as the newest."""
     groups = {}
     for name in GROUPS:
         path = ROWS / f"{name}.json"
         if path.exists():
             groups[name] = json.loads(path.read_text())
             groups[name]["rows"] = [row_from(each) for each in groups[name]["rows"]]
-    return groups
+    newest = max(groups.values(), key=lambda group: group["machine"]["date"], default=None)
+    return {name: group for name, group in groups.items()
+            if all(group["machine"][key] == newest["machine"][key] for key in ("commit", "etcd", "machine"))}
 
 
 def render():
-    """Makes the page of the groups measured here. Of the others it keeps what it has."""
-    groups = saved()
-    page = Page(RESULTS.read_text() if RESULTS.exists() else "", groups)
-    parts = [HEAD, *programs(groups, page), BOTTLENECK, *targets(groups, page), *worse(groups, page)]
-    for name in GROUPS:
-        parts += section(name, groups[name]) if name in groups else page.section(name)
+    """Makes the page and the chart."""
+    if not (groups := saved()):
+        raise SystemExit(f"no rows are kept in {ROWS}")
+    machine = next(iter(groups.values()))["machine"]
+    rows = [row for group in groups.values() for row in group["rows"]]
+    RESULTS.with_name("chart.svg").write_text(svg(headlines(rows), machine["etcd"]))
+    parts = [
+        HEAD.format(**machine), "\n## Where we are ahead\n", "The first such row of each load.\n",
+        *overview(groups, ahead), BEHIND, *overview(groups, lambda rows: [r for r in rows if r.advantage < 1 / 1.1])]
+    if missing := [name for name in GROUPS if name not in groups]:
+        parts.append(f"\nNot measured with this build: {', '.join(missing)}.")
+    for name, group in groups.items():
+        parts += section(name, group)
     RESULTS.write_text("\n".join(parts) + "\n")
 
 
-class Page:
-    """What the page has of groups that were not measured here."""
-
-    def __init__(self, text, measured):
-        self.head, *sections = re.split(r"\n+## ", text.rstrip("\n"))
-        self.sections = {each.partition("\n")[0]: each for each in sections}
-        self.kept = [name for name in GROUPS if name in self.sections and name not in measured]
-
-    def section(self, name):
-        return [f"\n## {self.sections[name]}"] if name in self.kept else []
-
-    def rows(self, title, name):
-        """The lines about a group in the table of that section."""
-        found = [text for key, text in self.sections.items() if key.startswith(title) and name in self.kept]
-        return [line for text in found for line in text.splitlines() if line.endswith(f"| [{name}](#{name}) |")]
-
-    def programs(self, title):
-        """Values of the list at the top, each with the kept groups that it names. The first names none."""
-        values = {}
-        for value, named in re.findall(rf"^- {title}: (.*?)(?: \(([a-z, -]+)\))?$", self.head, re.M):
-            names = [name for name in named.split(", ") if name in self.kept]
-            if names or self.kept and not named:
-                values[value] = names
-        return values
+def ahead(rows):
+    first = {}
+    for row in rows:
+        if row.advantage > 1.1:
+            first.setdefault(row.command, row)
+    return first.values()
 
 
-def programs(groups, page):
-    """The machines and programs, each once. Where there are several, the later ones name their groups."""
-    lines = []
-    for key, title in (("machine", "Machine"), ("etcd", "Beside"), ("swift", "Compiler"), ("h2load", "Generator")):
-        known = page.programs(title)
-        values = dict.fromkeys([*known, *(group["machine"][key] for group in groups.values())])
-        for place, value in enumerate(values):
-            names = [name for name, group in groups.items() if group["machine"][key] == value] + known.get(value, [])
-            lines.append(f"- {title}: {value}" + (f" ({', '.join(names)})" if place > 0 else ""))
-    syncs = [group["machine"]["sync"] for group in groups.values()]
-    for value in page.programs("Disk"):
-        syncs += map(int, re.search(r"(\d+)-(\d+) us", value).groups())
-    lines.append(f"- Disk: pwrite and fdatasync of 384 bytes took a median of {min(syncs)}-{max(syncs)} us")
-    return lines
-
-
-def targets(groups, page):
-    lines = []
-    for name in GROUPS:
-        lines += page.rows("Targets", name)
-        for row in groups[name]["rows"] if name in groups else []:
-            if row.target:
-                value = f"{row.ratio:.2f}" if row.target.of == "ratio" else f"{number(row.median(row.ours))} {row.unit}"
-                beside = "" if row.beside == "etcd" or row.target.of == "ours" else f" (÷ {row.beside})"
-                lines.append(f"| {row.what}{unit_of(row)} | {value}{beside} | {row.target.text(row)} | {verdict(row)} "
-                             f"| [{name}](#{name}) |")
-    holding = sum("| holds |" in line for line in lines)
-    return [f"\n## Targets: {holding} of {len(lines)} hold\n", "| what | ours ÷ etcd | target | | group |",
-            "|---|---|---|---|---|", *lines]
-
-
-def worse(groups, page):
-    lines = []
-    for name in GROUPS:
-        lines += page.rows("Where etcd", name)
-        lines += [f"| {row.what}{unit_of(row)} | {number(row.median(row.ours))} | {number(row.median(row.other))} "
-                  f"| {row.ratio:.2f} | [{name}](#{name}) |"
-                  for row in (groups[name]["rows"] if name in groups else []) if row.is_worse]
-    if not lines:
-        return ["\n## Where etcd is better by more than a tenth\n", "Nowhere in these rows."]
-    return ["\n## Where etcd is better by more than a tenth\n", "| what | ours | etcd | ours ÷ etcd | group |",
-            "|---|---|---|---|---|", *lines]
-
-
-def unit_of(row):
-    return f" ({row.unit})" if row.unit else ""
-
-
-def verdict(row):
-    return "**misses**" if row.verdict == "misses" else row.verdict
+def overview(groups, choose):
+    return ["| what | ours | etcd | ours ÷ etcd | group |", "|---|---|---|---|---|", *(
+        f"| {row.what} ({row.unit}) | {number(row.median(row.ours))} | {number(row.median(row.other))} "
+        f"| {row.ratio:.2f} | [{name}](#{name}) |" for name, group in groups.items() for row in choose(group["rows"]))]
 
 
 def section(name, group):
     machine, rows = group["machine"], group["rows"]
     commands = list(dict.fromkeys(row.command for row in rows))
-    lines = [f"\n## {name}\n", f"{group['title']} Measured {machine['date']}, sources of {machine['commit']}; a sync "
+    lines = [f"\n## {name}\n", f"{group['title']} Measured {machine['date']}; a sync "
              f"of the disk took {machine['sync']} us, other programs used {machine['others']} % of a processor and "
              f"the host {machine['stolen']} %.\n",
-             "| what | unit | ours | etcd | ours ÷ etcd | spread | target | by |", "|---|---|---|---|---|---|---|---|"]
+             "| what | unit | ours | etcd | ours ÷ etcd | spread | by |", "|---|---|---|---|---|---|---|"]
     for row in rows:
         other = number(row.median(row.other)) + ("" if row.beside == "etcd" else f" ({row.beside})")
         spread = "{:.2f}-{:.2f}".format(*row.spread) if len(row.ours) > 1 else ""
-        target = f"{row.target.text(row)} {verdict(row)}" if row.target else ""
         lines.append(f"| {row.what} | {row.unit} | {number(row.median(row.ours))} | {other} | {row.ratio:.2f} "
-                     f"| {spread} | {target} | {commands.index(row.command) + 1} |")
+                     f"| {spread} | {commands.index(row.command) + 1} |")
     lines.append("")
     lines += [f"{index}. `{command}`" for index, command in enumerate(commands, 1)]
     return lines

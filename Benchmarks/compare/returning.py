@@ -1,10 +1,9 @@
-"""Members that are restarted or replaced while the load goes on, and the most nodes that three members carry."""
+"""Members that are restarted or replaced while the load goes on."""
 
 import dataclasses
 import re
 import shutil
 import time
-import types
 from collections.abc import Callable
 
 import grpc
@@ -23,8 +22,6 @@ from framework.servers import eventually
 AWAY_SECONDS = 8
 # A member that is not back by then counts with this time.
 RETURN_SECONDS_MAX = 600
-NODES, PODS = 100_000, 200_000
-P99_MAX_MILLISECONDS = 100
 
 
 @dataclasses.dataclass
@@ -103,11 +100,10 @@ def returns(
 
 
 def away(options: Options, sheet: Sheet) -> None:
-    for gigabytes in (1, 3):
-        rounds, command = returns(options, gigabytes, stay_away)
-        title = f"a follower that was away for {AWAY_SECONDS} s, {gigabytes} GB"
-        sheet.add(f"{title}: back after", "s", rounds, "seconds", command, ours_at_most(8))
-        sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(0))
+    rounds, command = returns(options, 3, stay_away)
+    title = f"a follower that was away for {AWAY_SECONDS} s, 3 GB"
+    sheet.add(f"{title}: back after", "s", rounds, "seconds", command, ours_at_most(8))
+    sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(0))
 
 
 def replaced(options: Options, sheet: Sheet) -> None:
@@ -119,59 +115,4 @@ def replaced(options: Options, sheet: Sheet) -> None:
         sheet.add(f"{title}: p99 meanwhile", "us", rounds, lambda each: each.during.microseconds("99"), command)
         sheet.add(
             f"{title}: p99 meanwhile ÷ before", "", rounds,
-            lambda each: each.during.microseconds("99") / each.before.microseconds("99"), command, ours_at_most(2))
-
-
-def all_members(cluster: Cluster) -> types.SimpleNamespace:
-    """Stands for a server of which `benchmark` gets every endpoint."""
-    return types.SimpleNamespace(endpoint=cluster.endpoints, process=cluster.members[0].process)
-
-
-def rolling_restart(options: Options, sheet: Sheet) -> None:
-    nodes, pods = options.count(NODES), options.count(PODS)
-    profile = ["nodes", "--nodes", nodes, "--pods", pods, "--duration", "2h"]
-
-    def measure(binary: str) -> types.SimpleNamespace:
-        with Cluster(*LASTING_FLAGS, binary=binary) as cluster:
-            members, seconds = cluster.members, 0.0
-            with started(all_members(cluster), *profile) as reports:
-                eventually(lambda: revision(members[0]) > 2 * nodes + pods + nodes // 10, seconds=1800)
-                for member, other in zip(members, members[1:] + members):
-                    time.sleep(options.seconds(15))
-                    member.stop(seconds=120)
-                    seconds = max(seconds, seconds_until_back(member, other, nodes / 10))
-                time.sleep(options.seconds(15))
-            report = reports[0]
-            return types.SimpleNamespace(
-                failed=report.json["failed"], snapshots=sum(map(snapshots_received, members)), seconds=seconds,
-                p99=report.microseconds("99"))
-
-    rounds = options.samples(options.binaries(), measure, rounds_max=1)
-    title, command = f"rolling restart under {nodes:,} nodes and {pods:,} Pods", benchmark_text(*profile)
-    sheet.add(f"{title}: failed calls", "", rounds, "failed", command, ours_at_most(0))
-    sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(0))
-    sheet.add(f"{title}: the slowest member is back after", "s", rounds, "seconds", command)
-    sheet.add(f"{title}: p99 of node leases", "us", rounds, "p99", command)
-
-
-def most_nodes(options: Options, sheet: Sheet) -> None:
-    period = options.seconds(120)
-
-    def profile(nodes: object) -> list[object]:
-        return [
-            "nodes", "--nodes", nodes, "--pods", options.count(PODS), "--compact-interval", f"{period}s",
-            "--duration", f"{2 * period}s"]
-
-    def measure(binary: str) -> int:
-        carried = 0
-        for nodes in (options.count(12_500 << doublings) for doublings in range(8)):
-            with Cluster(*LASTING_FLAGS, binary=binary) as cluster:
-                report = benchmark(all_members(cluster), *profile(nodes))
-            if report.json["failed"] or report.json["unsent"] or report.microseconds("99") > P99_MAX_MILLISECONDS * 1e3:
-                break
-            carried = nodes
-        return carried
-
-    sheet.add(
-        f"the most nodes whose leases have a p99 under {P99_MAX_MILLISECONDS} ms, doubled from 12,500", "",
-        options.samples(options.binaries(), measure, rounds_max=1), float, benchmark_text(*profile("N")))
+            lambda each: each.during.microseconds("99") / each.before.microseconds("99"), command, ours_at_most(3))

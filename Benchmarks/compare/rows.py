@@ -66,11 +66,11 @@ class Row:
         return min(ratios), max(ratios)
 
     @property
-    def is_worse(self):
-        """By more than a tenth than etcd's."""
+    def advantage(self):
+        """How many times ours is better than etcd's. It is 1 for a row that has no unit or no etcd."""
         if self.beside != "etcd" or not self.unit:
-            return False
-        return self.ratio < 0.9 if self.unit.endswith("/s") else self.ratio > 1.1
+            return 1
+        return self.ratio if self.unit.endswith("/s") else quotient(1, self.ratio)
 
     @property
     def verdict(self):

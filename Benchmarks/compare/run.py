@@ -9,7 +9,6 @@ import contextlib
 import dataclasses
 import pathlib
 import re
-import subprocess
 import sys
 import threading
 import time
@@ -79,11 +78,6 @@ def single_members(options, *flags, cores=SERVER_CORE):
 
 def start(server, cores=SERVER_CORE):
     server.start(prefix=["taskset", "-c", cores])
-
-
-def move(server, cores):
-    """Binds all threads of a running server to these cores."""
-    subprocess.run(["taskset", "--all-tasks", "-cp", cores, str(server.process.pid)], check=True, capture_output=True)
 
 
 class Clustered:

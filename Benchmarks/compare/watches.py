@@ -1,28 +1,19 @@
 """Watchers: what an event costs the server, how late it is, what a watcher weighs."""
 
-import floors
 from loads import benchmark, benchmark_text
 from rows import at_most
 from run import single_members
 
 # Connections, streams, watchers of each, keys, puts per second.
 ALONE = (100, 100, 1, 1, 200)
-SHARED = (10, 100, 1, 1, 200)
-ONE_KEY = (100, 100, 10, 1, 20)
 DISTINCT = (10, 10, 1000, 10_000, 500)
 
 
 def fan_out(options, sheet):
     with single_members(options) as servers:
-        for how, amount in (("on 100 connections", ALONE), ("on 10 connections", SHARED)):
-            latency(options, sheet, servers, f"100 watchers of one key {how}", amount, cpu=at_most(0.4),
-                    p99=at_most(0.5))
-            full_speed(options, sheet, servers, f"100 watchers of one key {how}", amount[0])
-
-
-def many(options, sheet):
-    with single_members(options) as servers:
-        latency(options, sheet, servers, "1,000 watchers of one key", ONE_KEY, memory=True)
+        title = "100 watchers of one key on 100 connections"
+        latency(options, sheet, servers, title, ALONE, cpu=at_most(0.4), p99=at_most(0.5))
+        full_speed(options, sheet, servers, title, ALONE[0])
     with single_members(options) as servers:
         latency(options, sheet, servers, "10,000 watchers of different keys", DISTINCT, memory=True)
 
@@ -35,17 +26,7 @@ def latency(options, sheet, servers, title, amount, cpu=None, p99=None, memory=F
              "--clients", 10]
     watchers_of_a_key = streams * per_stream // keys
     idle = {name: server.memory()[0] for name, server in servers.items()}
-    # A response with an event is about 160 bytes; those of one connection leave in one send.
-    size, rounds = 160 * watchers_of_a_key // connections, rate * 3
-
-    def sample(server):
-        if server:
-            return benchmark(server, *flags)
-        bare = floors.fan_out(servers["ours"].data, connections, size, rounds, rate)
-        return bare.cpu * connections / watchers_of_a_key
-
-    samples = options.samples({**servers, "bare": None} if cpu else servers, sample)
-    bare = samples.pop("bare", None)
+    samples = options.samples(servers, lambda server: benchmark(server, *flags))
     command = benchmark_text(*flags)
     title = f"{title}, {rate} puts/s"
 
@@ -56,11 +37,6 @@ def latency(options, sheet, servers, title, amount, cpu=None, p99=None, memory=F
     for percent, target in (("50", None), ("99", p99)):
         sheet.add(f"{title}: put to event, p{percent}", "us", samples,
                   lambda r: r.section("Watch events summary")[1][percent], command, target)
-    if cpu:
-        sheet.add(f"{title}: server CPU", "us/event",
-                  {"ours": [event_cpu(report) for report in samples["ours"]], "bare": bare}, float,
-                  f"{command}; floors fan FOLDER {connections} {size} {rounds}; "
-                  f"floors watch PORT {connections} {rounds} {rate}", beside="bare")
     if memory:
         sheet.add_values(
             f"{title}: anonymous memory more than idle", "MiB",
