@@ -355,7 +355,7 @@ int64_t platform_monotonic_ns(void) {
 
 int64_t platform_descriptor_limit(void) {
     struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return -errno;
+    if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return INT32_MAX;
     if (limit.rlim_cur < limit.rlim_max) {
         struct rlimit raised = {.rlim_cur = limit.rlim_max, .rlim_max = limit.rlim_max};
         if (setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;

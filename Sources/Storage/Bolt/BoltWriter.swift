@@ -90,16 +90,21 @@ package struct BoltWriter: ~Copyable {
         guard isAbove else { throw .unordered(path: path, key: lastKey) }
     }
 
-    /// Completes the file. Nothing is synced. The bolt of etcd 3.1 and 3.2 `needsFreeList`, which is empty.
-    package consuming func finish(needsFreeList: Bool = false) throws(BoltError) -> BoltHead {
-        try endBucket()
+    /// Writes the tree of the buckets, and returns its root.
+    private mutating func finishRoots() -> UInt64 {
         for (name, root) in roots {
             var value: [UInt8] = []
             value.append64(root)
             value.append64(0)
             unsafe tree.append(key: name.span.bytes, value: value.span.bytes, flags: 1, &next, &output)
         }
-        let root = tree.finish(&next, &output)
+        return tree.finish(&next, &output)
+    }
+
+    /// Completes the file. Nothing is synced. The bolt of etcd 3.1 and 3.2 `needsFreeList`, which is empty.
+    package consuming func finish(needsFreeList: Bool = false) throws(BoltError) -> BoltHead {
+        try endBucket()
+        let root = finishRoots()
         let freeList = needsFreeList ? next : nil
         if let freeList {
             let header = PageHeader(id: freeList, flags: BoltFormat.Flags.freeList, count: 0, overflow: 0)

@@ -22,9 +22,14 @@ package struct CommittedEntries: ~Copyable {
     package init(
         in directory: String, of metadata: LogMetadata, from index: LogIndex, disk: any Disk
     ) throws(JournalError) {
+        let reader = try LogReader(in: directory, from: index, disk: disk)
+        self.init(reader, of: metadata, from: index)
+    }
+
+    private init(_ reader: consuming LogReader, of metadata: LogMetadata, from index: LogIndex) {
+        self.reader = reader
         self.metadata = metadata
         next = index
-        reader = try LogReader(in: directory, from: index, disk: disk)
     }
 
     /// The lowest `LogRead.after` that this reader can still answer.

@@ -43,7 +43,8 @@ def test_a_seed_gives_the_same_trace(seed):
 
 @each_way
 def test_a_leader_sends_a_snapshot_and_entries_to_a_member_of_the_other_architecture(first, second):
-    with Cluster("--snapshot-count=100", "--snapshot-catchup-entries=10", ONE_SEGMENT, binary=first / "etcd") as cluster:
+    flags = ["--snapshot-count=100", "--snapshot-catchup-entries=10", ONE_SEGMENT]
+    with Cluster(*flags, binary=first / "etcd") as cluster:
         leader, other = cluster.leader(), cluster.followers()[0]
         other.stop()
         with contextlib.closing(leader.client()) as client:

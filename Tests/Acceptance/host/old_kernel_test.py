@@ -25,7 +25,7 @@ OPTIONAL_CALLS = {
     "sched_getaffinity": 204, "fadvise64": 221, "sync_file_range": 277, "prlimit64": 302, "memfd_create": 319,
     "statx": 332, "rseq": 334, "clone3": 435, "faccessat2": 439, "epoll_pwait2": 441}
 SANDBOXES = ["old-docker", "bare", *(
-    pytest.param(f"{number}:{error}", id=f"{name}-{error}")
+    pytest.param(f"{number}:{error}", id=f"{name}-{error}", marks=[pytest.mark.release] if error == "ENOSYS" else [])
     for name, number in OPTIONAL_CALLS.items() for error in ("ENOSYS", "EPERM"))]
 
 

@@ -72,6 +72,7 @@ def test_a_backup_is_restored_onto_wal_directories_that_are_mount_points():
 def test_members_are_added_removed_and_moved_in_the_automatic_modes(mode):
     growth = section("members", "Grow and shrink") if mode == AUTO else []
     walk(mode, *growth, *section("members", "Move the leadership"), *section("members", "Move a member"),
+         "sed -i s/0.12:/0.15:/ etcd?/members\n" if mode == MEMBERS_FILE else "",
          "export ETCDCTL_ENDPOINTS=10.0.0.15:2379\netcdctl put late value\n",
          "until etcdctl doctor >report && grep '^3 members' report; do sleep 0.1; done\n",
          "etcdctl member list | grep 'etcd2, http://10.0.0.15:2380, .*false$'\n")

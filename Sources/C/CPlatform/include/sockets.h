@@ -88,7 +88,8 @@ void platform_close(int descriptor);
 void platform_remove_file(const char *path);
 
 int64_t platform_monotonic_ns(void);
-/// The soft limit of open descriptors, after raising it to the hard limit.
+/// The soft limit of open descriptors, after raising it to the hard limit. As in etcd, there is none if a
+/// sandbox does not tell it.
 int64_t platform_descriptor_limit(void);
 /// The text of an errno, in the lower-case form Go prints ("address already in use").
 const char *platform_error_text(int error);
