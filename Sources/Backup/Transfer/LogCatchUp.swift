@@ -119,7 +119,7 @@ func storedState(_ environment: Environment) throws(TransferError) -> StoredStat
 struct CatchUpMachine: ~Copyable {
     private let machine: StateMachine
     private var flusher: Flusher
-    private var results = ApplyResults()
+    private var results: ApplyResults
 
     init(_ environment: Environment, _ state: StoredState) throws(TransferError) {
         let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
@@ -132,6 +132,7 @@ struct CatchUpMachine: ~Copyable {
             throw .state(error)
         }
         machine = StateMachine(store, state, boot: RequestIDs.Boot(member: MemberID(0), microseconds: 0))
+        results = ApplyResults()
         flusher = Flusher(keyspace)
         flusher.share = .whole()
     }

@@ -17,7 +17,7 @@ package struct SnapshotFromEtcd: ~Copyable {
     private let position: SnapshotMetadata
     /// Nil if the message has no tree, which etcd may leave out after 3.7.
     private let tree: RecoveredMembership?
-    private let disk = SystemDisk()
+    private let disk: SystemDisk
     private let file: OpenFile
     private var written: UInt64 = 0
 
@@ -32,6 +32,7 @@ package struct SnapshotFromEtcd: ~Copyable {
         }
         self.position = position
         self.tree = members
+        disk = SystemDisk()
     }
 
     deinit {

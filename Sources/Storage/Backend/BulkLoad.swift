@@ -24,11 +24,16 @@ package struct BulkLoad: ~Copyable {
 
     /// Begins a file beside `path`, which is left alone until the end and may be open meanwhile.
     package init(replacing path: String) throws(BackendError) {
-        self.path = path
-        temporary = temporaryPath(for: path)
+        let temporary = temporaryPath(for: path)
         var options = Environment.Options()
         options.isSynced = false
-        environment = try Environment(path: temporary, options: options)
+        self.init(try Environment(path: temporary, options: options), at: temporary, replacing: path)
+    }
+
+    private init(_ environment: Environment, at temporary: String, replacing path: String) {
+        self.environment = environment
+        self.temporary = temporary
+        self.path = path
     }
 
     deinit {

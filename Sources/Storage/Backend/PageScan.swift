@@ -21,9 +21,10 @@ package struct PageScan: ~Copyable {
     }
 
     package init(path: String) throws(BackendError) {
-        self.path = path
-        descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .system(call: "open", path: path, errno: errno) }
+        self.path = path
+        self.descriptor = descriptor
         var status = stat()
         size = unsafe fstat(descriptor, &status) == 0 ? Int(status.st_size) : 0
         var pageSize = 4096

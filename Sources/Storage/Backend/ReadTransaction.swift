@@ -12,9 +12,9 @@ import Synchronization
     let commits: UInt64
 
     init(_ generation: Generation, _ claim: ReaderClaim = .ordinary) throws(BackendError) {
-        self.generation = generation
         commits = generation.commits.load(ordering: .acquiring)
         handle = try generation.takeReader(claim)
+        self.generation = generation
     }
 
     deinit { generation.giveBack(handle) }

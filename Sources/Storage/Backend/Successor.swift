@@ -9,13 +9,13 @@ package struct Successor: ~Copyable {
 
     /// Takes over the file at `path`; it is removed when it cannot be opened.
     package init(of environment: Environment, at path: String) throws(BackendError) {
-        self.path = path
         do throws(BackendError) {
             generation = try environment.openGeneration(path)
         } catch {
             Successor.removeFiles(of: path)
             throw error
         }
+        self.path = path
     }
 
     deinit {

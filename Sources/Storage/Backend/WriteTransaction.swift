@@ -17,6 +17,7 @@ import Synchronization
     init(_ environment: Environment, _ generation: Generation) throws(BackendError) {
         environment.beginWriting()
         var begun: OpaquePointer? = nil
+        let ledger: Ledger?
         do throws(BackendError) {
             try generation.check(
                 "mdb_txn_begin", unsafe mdb_txn_begin(generation.environment, nil, 0, &begun))
@@ -28,6 +29,13 @@ import Synchronization
             environment.endWriting()
             throw error
         }
+        unsafe self.init(begun, ledger, environment, generation)
+    }
+
+    private init(
+        _ begun: OpaquePointer?, _ ledger: Ledger?, _ environment: Environment, _ generation: Generation
+    ) {
+        self.ledger = ledger
         self.environment = environment
         self.generation = generation
         unsafe transaction = begun

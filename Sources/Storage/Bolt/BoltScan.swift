@@ -20,9 +20,10 @@ package struct BoltScan: ~Copyable {
     }
 
     package init(path: String) throws(BoltError) {
-        self.path = path
-        descriptor = unsafe platform_open(path, O_RDONLY, 0)
+        let descriptor = unsafe platform_open(path, O_RDONLY, 0)
         guard descriptor >= 0 else { throw .system(call: "open", path: path, errno: -descriptor) }
+        self.path = path
+        self.descriptor = descriptor
         var status = stat()
         size = unsafe fstat(descriptor, &status) == 0 ? UInt64(status.st_size) : 0
         pageSize = Self.pageSize(descriptor, path: path)

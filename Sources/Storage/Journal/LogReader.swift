@@ -23,7 +23,11 @@ package struct LogReader: ~Copyable {
         in directory: String, from index: LogIndex = LogIndex(0), disk: any Disk = SystemDisk()
     ) throws(JournalError) {
         let directory = withoutTrailingSlashes(directory)
-        segments = try Self.segments(in: directory, from: index, disk: disk)
+        self.init(try Self.segments(in: directory, from: index, disk: disk), in: directory, disk: disk)
+    }
+
+    private init(_ segments: [SegmentName], in directory: String, disk: any Disk) {
+        self.segments = segments
         self.directory = directory
         self.disk = disk
         path = joined(directory, segments[0].text)

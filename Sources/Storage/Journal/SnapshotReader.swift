@@ -12,8 +12,10 @@ package struct SnapshotReader: ~Copyable {
 
     /// Opens a complete file. Throws `.etcdSnapshot` for etcd's own kind, `.snapshotCorrupt` for others.
     package init(path: String, disk: any Disk = SystemDisk()) throws(JournalError) {
-        contents = try SnapshotContents(path: path, disk: disk, isAwaited: true)
+        self.init(try SnapshotContents(path: path, disk: disk, isAwaited: true))
     }
+
+    private init(_ contents: SnapshotContents) { self.contents = contents }
 
     package var summary: SnapshotSummary { contents.summary }
     package var path: String { contents.summary.path }

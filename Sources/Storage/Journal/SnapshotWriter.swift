@@ -16,7 +16,7 @@ package struct SnapshotWriter: ~Copyable {
     private let parts: [SnapshotPart]
     private let file: UnfinishedFile
     private let encoder: SnapshotEncoder
-    private var block = ItemWriter()
+    private var block: ItemWriter
     private var recordCount: UInt64 = 0
 
     /// Begins the file of `metadata` in `directory`, under a temporary name. A state that another member has
@@ -42,6 +42,7 @@ package struct SnapshotWriter: ~Copyable {
         self.sectionStart = sectionStart
         self.file = file
         self.encoder = encoder
+        block = ItemWriter()
     }
 
     /// The bytes that this snapshot has given to zlib, and those that it has written, with the footer.

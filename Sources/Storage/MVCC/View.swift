@@ -9,12 +9,19 @@ struct View: ~Copyable {
     init(
         _ keyspace: Keyspace, isStored: Bool = true, _ claim: ReaderClaim = .ordinary
     ) throws(MVCCError) {
-        tail = keyspace.tail
+        let tail = keyspace.tail
+        let transaction: ReadTransaction?
         do throws(BackendError) {
             transaction = isStored ? try keyspace.environment.read(claim) : nil
         } catch {
             throw .backend(error)
         }
+        self.init(tail, transaction)
+    }
+
+    private init(_ tail: PendingTail, _ transaction: consuming ReadTransaction?) {
+        self.tail = tail
+        self.transaction = transaction
     }
 
     mutating func takeTransaction() -> ReadTransaction? { transaction.take() }

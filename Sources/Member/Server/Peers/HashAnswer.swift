@@ -48,7 +48,8 @@ enum HashAnswer: Equatable {
             let hash = UInt32(exactly: value["hash"]?.integer ?? 0)
         else { return nil }
         let revision = value["header"]?["revision"]?.integer ?? 0
-        let hashed = [value["hash_revision"]?.integer ?? 0, asked].first { $0 != 0 } ?? revision
+        let told = value["hash_revision"]?.integer ?? 0
+        let hashed = [told, asked].first { $0 != 0 } ?? revision
         self = .hash(
             KeysHash(
                 hash: hash, compactRevision: value["compact_revision"]?.integer ?? 0, hashRevision: hashed),

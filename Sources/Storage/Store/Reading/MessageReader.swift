@@ -1,4 +1,5 @@
 import MVCC
+import Wire
 
 /// Makes messages with pairs in bounded steps, from a pinned state. Its memory does not grow with them.
 package protocol MessageReader: AnyObject {
@@ -33,9 +34,13 @@ extension MessageReader {
     /// Removes and returns the ready bytes, or the first `count` of them.
     package func drain(upTo count: Int = .max) throws(MVCCError) -> [UInt8] {
         let count = min(count, readyBytes)
-        // The buffer does not leave the closure, and only the bytes that were written are kept.
-        return try unsafe [UInt8](unsafeUninitializedCapacity: count) { (room, written) throws(MVCCError) in
-            written = try unsafe drain(into: .init(start: room.baseAddress, count: count))
+        var bytes: [UInt8] = []
+        try bytes.append(addingCapacity: count) { span throws(MVCCError) in
+            // The buffer does not leave the closure, and only the bytes that were written are kept.
+            try unsafe span.withUnsafeMutableBufferPointer { room, written throws(MVCCError) in
+                written = try unsafe drain(into: .init(start: room.baseAddress, count: count))
+            }
         }
+        return bytes
     }
 }
