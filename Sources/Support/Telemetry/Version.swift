@@ -8,7 +8,13 @@ package enum Version {
     /// The lowest cluster version this server can join.
     package static let minimumCluster = "3.0.0"
     /// The value of etcd's line for the Go version, for scripts that parse the text.
-    package static let runtime = "none (Swift 6.3)"
+    package static let runtime = "none (Swift \(compiler))"
+
+    #if compiler(>=6.3)
+        private static let compiler = "6.3"
+    #else
+        private static let compiler = "6.2"
+    #endif
 
     #if arch(x86_64)
         package static let platform = "linux/amd64"

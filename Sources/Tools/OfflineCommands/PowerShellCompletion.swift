@@ -30,7 +30,8 @@ enum PowerShellCompletion {
         let help = Etcdutl.helpMessage(for: command, columns: 1000)
         let flags = help.split { !$0.isLetter && $0 != "-" }.filter { $0.hasPrefix("--") && $0.count > 2 }
         let names = commands.map { $0._commandName }
-        return [(path, names + Set(flags.map(String.init)).sorted())]
-            + zip(commands, names).flatMap { words($0, path: path.isEmpty ? $1 : path + " " + $1) }
+        let own: [String] = names + Set(flags.map { String($0) }).sorted()
+        let prefix = path.isEmpty ? "" : path + " "
+        return [(path, own)] + zip(commands, names).flatMap { words($0, path: prefix + $1) }
     }
 }

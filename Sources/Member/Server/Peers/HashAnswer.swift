@@ -47,9 +47,9 @@ enum HashAnswer: Equatable {
         guard response.status == 200, let value = JSONValue(parsing: response.body),
             let hash = UInt32(exactly: value["hash"]?.integer ?? 0)
         else { return nil }
-        let revision = value["header"]?["revision"]?.integer ?? 0
-        let told = value["hash_revision"]?.integer ?? 0
-        let hashed = [told, asked].first { $0 != 0 } ?? revision
+        let revision: Int64 = value["header"]?["revision"]?.integer ?? 0
+        let told: Int64 = value["hash_revision"]?.integer ?? 0
+        let hashed: Int64 = [told, asked].first { $0 != 0 } ?? revision
         self = .hash(
             KeysHash(
                 hash: hash, compactRevision: value["compact_revision"]?.integer ?? 0, hashRevision: hashed),

@@ -55,7 +55,10 @@ final class Drill {
             } else if hasData || mode != .new {
                 steps.append(.start(number))
             }
-            if member.isServing { steps.append(.revert(number)) }
+            // The manual has all learners promoted or removed first, because etcd promotes none by itself.
+            if member.isServing, member.running?.membership.configuration.learners == [] {
+                steps.append(.revert(number))
+            }
             if member.running?.leads == true { steps.append(.crash(number)) }
             if shelf[member.place] != nil { steps.append(.bringOldDiskBack(number)) }
             guard let leader = leaders.first?.running else { continue }
