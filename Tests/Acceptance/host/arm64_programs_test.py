@@ -3,6 +3,7 @@
 import contextlib
 import json
 import random
+import re
 import shutil
 import subprocess
 
@@ -11,7 +12,7 @@ import pytest
 from framework.clusters import Cluster
 from framework.lagging import ONE_SEGMENT, drop_segment
 from framework.rpc import Client, message
-from framework.servers import OURS, REPOSITORY, Server
+from framework.servers import REPOSITORY, Server
 from framework.shipped import shell
 from framework.tools import PROGRAMS
 
@@ -36,7 +37,7 @@ def keys(server):
 @pytest.mark.parametrize("seed", [1, 2, 3, 4, 6])
 def test_a_seed_gives_the_same_trace(seed):
     traces = {
-        subprocess.check_output([folder / "sim", f"--seed={seed}", "--trace"])
+        re.sub(rb"/sim-\w+", b"", subprocess.check_output([folder / "sim", f"--seed={seed}", "--trace"]))
         for folder in (EMULATED, REPOSITORY / ".build-optimised/release")}
     assert len(traces) == 1 and traces.pop().count(b"\n") > 1000
 
@@ -75,19 +76,6 @@ def test_a_data_directory_a_snap_file_and_a_backup_move(first, second, tmp_path)
             shutil.move(tmp_path / name, home)
             assert keys(server.start()) == expected, name
         assert ".snap" in server.logged("rebuil")[0]
-
-
-@pytest.mark.parametrize("size", [4096, 20_000])
-def test_a_database_is_no_larger_under_a_kernel_with_larger_pages(size):
-    sizes = []
-    for binary, page in ((OURS, 4096), (EMULATED / "etcd", 16 << 10), (EMULATED / "etcd", 64 << 10)):
-        with Server(binary, environment={"QEMU_PAGESIZE": str(page)}).start() as server:
-            fill(server, size)
-            assert server.etcdctl("defrag")[0] == 0
-            server.kill()
-            sizes.append((server.data / "d/member/snap/db").stat().st_size)
-            assert len(keys(server.start())) == 300
-    assert max(sizes) < 1.02 * sizes[0]
 
 
 def test_the_packages_name_their_architecture():

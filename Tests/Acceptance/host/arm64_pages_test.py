@@ -1,0 +1,65 @@
+"""The programs for arm64 on Debian's kernel with pages of 16 KiB, in an emulated machine.
+
+qemu-user can only pretend such pages, and then maps files wrongly.
+"""
+
+import re
+
+import pytest
+
+from framework.servers import REPOSITORY
+from framework.shipped import shell
+from framework.tools import PROGRAMS
+
+pytestmark = pytest.mark.release
+
+WORK = """
+ip link set lo up
+serve() {
+  etcd --log-level=error &
+  until etcdctl endpoint health; do sleep 1; done
+}
+for size in 4096 20000; do
+  serve
+  benchmark put --quiet --clients 10 --sequential-keys --key-space-size 500 --total 500 --val-size $size >/dev/null
+  etcdctl defrag --command-timeout 1m
+  echo "database: $(stat -c %s default.etcd/member/snap/db)"
+  kill -9 $!; wait
+  serve
+  etcdctl get '' --from-key -w fields --command-timeout 1m | grep -a '^"Count"'
+  kill -9 $!; wait
+  rm -r default.etcd
+done
+"""
+INIT = f"""#!/usr/bin/busybox sh
+/usr/bin/busybox --install -s /usr/bin
+export PATH=/usr/bin
+mount -t proc proc /proc
+mount -t devtmpfs dev /dev
+grep -m 1 KernelPageSize /proc/self/smaps
+{WORK}
+poweroff -f
+"""
+MACHINE = f"""
+{REPOSITORY}/tools/apt-view apt trixie arm64
+kernel=$(apt-cache --config-file apt/apt.conf depends linux-image-arm64-16k | sed -n 's/.*Depends: //p')
+apt-get -qq --config-file apt/apt.conf download "$kernel" busybox-static
+dpkg-deb --extract linux-*.deb kernel
+dpkg-deb --extract busybox-*.deb root
+mkdir root/{{proc,dev}}
+install init root
+cp {REPOSITORY}/.build-arm64/package/{{etcd,etcdctl,benchmark}} root/usr/bin
+(cd root && find . | cpio --create --format=newc) >files
+timeout 600 qemu-system-aarch64 -machine virt -cpu neoverse-n1 -smp 2 -m 2G -nographic -nic none -no-reboot \\
+  -kernel kernel/boot/vmlinuz-* -initrd files -append 'quiet panic=-1'
+"""
+
+
+def test_a_database_is_whole_and_no_larger_than_with_pages_of_4_kib(tmp_path):
+    (tmp_path / "init").write_text(INIT)
+    here = shell(f"PATH={PROGRAMS}:$PATH\n{WORK}", "unshare", "--net", cwd=tmp_path)
+    there = shell(MACHINE, cwd=tmp_path)
+    assert re.search(r"KernelPageSize: +16 kB", there) and there.count('"Count" : 500') == 2, there
+    assert '"level":"error"' not in there
+    for small, large in zip(*(re.findall(r"database: (\d+)", each) for each in (here, there)), strict=True):
+        assert int(large) < 1.03 * int(small)
