@@ -1,6 +1,6 @@
 """The database is no larger than etcd's.
 
-SIZE_MEGABYTES=12 SIZE_ROUNDS=12 pytest -s gives the figures of docs/performance.md.
+SIZE_MEGABYTES=12 SIZE_ROUNDS=12 pytest -s prints the ratios.
 """
 
 import os
