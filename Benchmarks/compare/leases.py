@@ -1,5 +1,7 @@
 """Leases: granted and kept alive."""
 
+import time
+
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, measure
 from rows import at_least, at_most
 from framework.rpc import Client, message

@@ -7,7 +7,6 @@ import Replication
 ///
 /// Otherwise a Put changes threads three times (loop, replica, apply, loop), and each change costs a wake-up:
 /// 266 us of processor per Put of one client instead of 228 (h2load -c1 -m1 on a virtual machine).
-/// `tools/compare-with-etcd --only lone` shows a Put beside its bare system calls.
 ///
 /// The event loop reads no sockets while it syncs the log and applies the entry. So it does this only
 ///
