@@ -65,3 +65,9 @@ def test_an_archive_that_falls_behind_gets_all_threads(large_machine, tmp_path):
         eventually(lambda: write(server, 10) and len(working(server, before)) == 7, seconds=120)
         wait_until_archived(server, revision := write(server, 1))
     assert spans(tmp_path) == [(1, revision)]
+
+
+def test_background_threads_stand_back_from_the_priority_that_the_server_was_given():
+    with Server(OURS).start(prefix=["nice", "-n", "7"]) as server:
+        (thread,) = eventually(lambda: server.threads("snapshot"))
+        eventually(lambda: os.getpriority(os.PRIO_PROCESS, int(thread.name)) == min(os.nice(0) + 12, 19))

@@ -22,11 +22,11 @@ private func niceness() -> Int32 { getpriority(Int32(PRIO_PROCESS.rawValue), 0) 
         #expect(niceness() == before)
     }
 
-    @Test func `standing back counts from the priority that the server was given`() throws {
-        let given = min(niceness() + 7, 19)
+    @Test func `the helper of a thread that stands back does not stand back twice`() throws {
+        let given = niceness()
         let inside = Mutex<Int32>(0)
         let thread = try Thread(name: "polite") {
-            setpriority(Int32(PRIO_PROCESS.rawValue), 0, given)
+            platform_thread_stand_back(5)
             platform_thread_stand_back(5)
             inside.withLock { $0 = niceness() }
         }

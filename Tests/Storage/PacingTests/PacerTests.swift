@@ -78,6 +78,7 @@ import Testing
 
     @Test(arguments: [15, 17]) func `writes are a stream from 16 MiB a second, until they end`(mebibytes: Int)
     {
+        pacer.walSynced(bytes: 0, in: .milliseconds(1))
         clock.now += .seconds(1)
         pacer.walSynced(bytes: mebibytes << 20, in: .milliseconds(1))
         #expect(pacer.isBusy && pacer.isStreaming == (mebibytes > 16))
