@@ -42,11 +42,9 @@ def disk():
     return f"{kind} on {device.partition('[')[0]}", round(sync)
 
 
-def commit():
-    """The last one that changed the sources of the programs."""
-    sources = ["--", "Sources", "Package.swift"]
-    changed = output("git", "status", "--porcelain", "--untracked-files=no", *sources)
-    return output("git", "log", "-1", "--format=%h", "--abbrev=10", *sources) + (" and changes" if changed else "")
+def commit(program: str) -> str:
+    """The one that the program was built from. The tree may have moved on."""
+    return str(re.findall(r"^Git SHA: (.*)$", output(program, "--version"), re.M)[0])
 
 
 def machine(options):
@@ -54,7 +52,7 @@ def machine(options):
     kind, sync = disk()
     return {
         "date": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%d %H:%M UTC"),
-        "commit": commit(),
+        "commit": commit(options.ours),
         "sync": sync,
         "machine": f"{processor()}, {os.cpu_count()} cores, {memory()}, Linux {platform.release()}, {kind}",
         "etcd": "etcd " + output(options.etcd, "--version").splitlines()[0].rpartition(" ")[2],
