@@ -6,14 +6,15 @@ import Testing
     @Test func `a table that is said to be the same is the same`() {
         var decoder = HeaderDecoder()
         let value = Block.string("v")
-        for (block, isChanged) in [
+        let steps: [([UInt8], Bool)] = [
             (Block.literal(.kept) + Block.string("n") + value, true), (Block.indexed(62), false),
             (Block.indexed(2) + Block.literal(.notKept, 62) + value, false), ([], false),
             (Block.literal(.neverKept, 62) + value, false), (Block.literal(.kept, 62) + value, true),
             (Block.size(40), true), (Block.indexed(62), false), (Block.size(0) + Block.size(4096), true),
             // What comes before an error counts.
             (Block.literal(.kept, 1) + value + [0x80], true), ([0x80], false),
-        ] {
+        ]
+        for (block, isChanged) in steps {
             let (changes, table) = (decoder.tableChanges, decoder.tableFields)
             _ = decoder.read(block)
             #expect((decoder.tableChanges != changes) == isChanged, "\(block)")

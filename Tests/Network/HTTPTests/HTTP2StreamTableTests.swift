@@ -90,7 +90,9 @@ import Testing
                 for start: Int32 in [1, 9, 13, 15] {
                     var table = HTTP2StreamTable()
                     // 16 apart: the same home in a table of eight slots, with neighbours between.
-                    let numbers = (0..<size).map { start + ($0 % 2 == 0 ? 16 * Int32($0) : 2 * Int32($0)) }
+                    let numbers = (0..<Int32(size)).map { (place: Int32) -> Int32 in
+                        start + place * (place.isMultiple(of: 2) ? 16 : 2)
+                    }
                     for number in numbers { table.insert(Self.stream(number)) }
                     var left = Set(numbers)
                     for place in order {
