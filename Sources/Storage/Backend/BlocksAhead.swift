@@ -15,7 +15,7 @@ package struct BlocksAhead {
     package init() {}
 
     /// Asks for what `WriteTransaction.apply` reads to delete these keys, which have to be in order: their
-    /// blocks, and the heads of the blocks beside them.
+    /// blocks, and of those beside them the heads, or all if they may be joined.
     package mutating func ask(
         toDelete keys: some Sequence<[UInt8]>, in transaction: borrowing ReadTransaction
     ) throws(BackendError) {
@@ -26,8 +26,10 @@ package struct BlocksAhead {
             guard let block = try unsafe tree.node(from: key) else { return }
             unsafe ReadAhead.ask(for: block.value)
             bound = unsafe Array(block.key)
-            if let below = try unsafe tree.step(MDB_PREV) { unsafe ReadAhead.ask(for: below.head) }
-            if let above = try unsafe tree.node(from: bound + [0]) { unsafe ReadAhead.ask(for: above.head) }
+            if let below = try unsafe tree.step(MDB_PREV) { unsafe ReadAhead.ask(for: below.asNeighbour) }
+            if let above = try unsafe tree.node(from: bound + [0]) {
+                unsafe ReadAhead.ask(for: above.asNeighbour)
+            }
         }
     }
 
@@ -66,4 +68,6 @@ extension Tree {
 extension Tree.Node {
     /// The first byte of the block. The rest of the head is nearly always on the same page.
     fileprivate var head: UnsafeRawBufferPointer { unsafe UnsafeRawBufferPointer(rebasing: value.prefix(1)) }
+
+    fileprivate var asNeighbour: UnsafeRawBufferPointer { unsafe Packing.isLoose(value.count) ? value : head }
 }

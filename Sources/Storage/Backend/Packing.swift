@@ -45,6 +45,9 @@ enum Packing {
 
     static func pages(ofBlock size: Int) -> Int { (pageHeader + size + pageSize - 1) / pageSize }
 
+    /// Whether a block of `size` bytes leaves so much unused that the rest of a neighbour will often join it.
+    static func isLoose(_ size: Int) -> Bool { pages(ofBlock: size + pageSize / 4) == pages(ofBlock: size) }
+
     /// Whether it is worth writing a block of `size` bytes again, so that its records and those beside them
     /// take `joined` pages, where the latter alone take `alone`.
     static func isWorthJoining(_ size: Int, joined: Int, alone: Int) -> Bool {

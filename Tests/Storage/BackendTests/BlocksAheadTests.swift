@@ -4,15 +4,21 @@ import Testing
 
 @testable import Backend
 
-@Suite struct BlocksAheadTests {
+/// The tests count pages of 4 KiB, and need a temporary folder that is not in memory.
+private func canCountPages() throws -> Bool {
+    try sysconf(Int32(_SC_PAGESIZE)) == 4096 && BlocksAheadTests().evict()
+}
+
+@Suite(.enabled(if: try canCountPages())) struct BlocksAheadTests {
     private let scratch = Scratch()
     private let environment: Environment
-    /// The pages of each record, which fills a block of three. Record 1 is the first.
+    /// The pages of each record, which has a block of three. Record 1 is the first, and 100 is smaller.
     private var pages: [Range<UInt>] = []
 
     init() throws {
         environment = try Environment(path: scratch.database)
-        try environment.edit((1...100).map { ($0, [UInt8](repeating: UInt8($0), count: 12_200)) })
+        try environment.edit(
+            (1...100).map { ($0, [UInt8](repeating: UInt8($0), count: $0 == 100 ? 10_000 : 12_200)) })
         let transaction = try environment.read()
         for number in 1...100 {
             let address = try revision(number).withUnsafeBytes { try transaction.find(.key, $0)?.baseAddress }
@@ -21,14 +27,14 @@ import Testing
         }
     }
 
-    /// Takes the database out of memory.
-    private func evict() throws {
+    /// Takes the database out of memory, and returns whether that has worked.
+    fileprivate func evict() -> Bool {
         let map = environment.generation.map
         madvise(UnsafeMutableRawPointer(bitPattern: map.lowerBound), map.count, MADV_DONTNEED)
         let file = open(scratch.database, O_RDONLY)
         posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED)
         close(file)
-        if !inMemory().isEmpty { try Test.cancel("The file system of the temporary folder is in memory.") }
+        return inMemory().isEmpty
     }
 
     /// How many pages are in memory, for each record that has any.
@@ -50,7 +56,7 @@ import Testing
 
     /// Begins a transaction, which has to read pages of LMDB from the disk.
     private func coldTransaction() throws -> ReadTransaction {
-        try evict()
+        try #require(evict())
         let transaction = try environment.read()
         _ = try transaction.count(.key)
         return transaction
@@ -60,6 +66,12 @@ import Testing
         var ahead = BlocksAhead()
         try ahead.ask(toDelete: [1, 50, 51, 100, 101].map(revision), in: coldTransaction())
         expectInMemory([1: 3, 2: 1, 49: 1, 50: 3, 51: 3, 52: 1, 99: 1, 100: 3])
+    }
+
+    @Test func `a deletion gets a neighbour whole that has room for the rest of its block`() throws {
+        var ahead = BlocksAhead()
+        try ahead.ask(toDelete: [revision(99)], in: coldTransaction())
+        expectInMemory([98: 1, 99: 3, 100: 3])
     }
 
     @Test(arguments: [(false, 1 << 20, 41), (true, 1 << 20, 41), (true, 30_000, 12)])
@@ -80,7 +92,7 @@ import Testing
     func `a walk from the disk finds every record, also behind blocks without any`(hasValues: Bool) throws {
         try environment.edit((20...70).map { ($0, nil) })
         let records = HeldRecords(of: environment)
-        try evict()
+        try #require(evict())
         try records.open()
         var keys: [[UInt8]] = []
         try records.forEach(hasValues: hasValues, releasing: .all) { key, _, _, _ in
