@@ -46,6 +46,11 @@ struct Revert: ParsableCommand {
             }
         }
         if let report { tellSize(of: report) }
+        for learner in report?.unpromoted ?? [] {
+            Terminal.report(
+                "Member \(learner.hex) was to become a voter, but etcd promotes no learner by itself. "
+                    + "Once it has caught up, run `etcdctl member promote \(learner.hex)`.")
+        }
         Output.standard().line(
             report.map {
                 "\(dataDirectory) is now a data directory of etcd: member \($0.member.hex), "

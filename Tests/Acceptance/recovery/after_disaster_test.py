@@ -12,6 +12,7 @@ from framework.clusters import Cluster
 from framework.damage import put_many
 from framework.doctor import findings
 from framework.lost_state import FORCE
+from framework.moving import minor_version, revert
 from framework.operations import done, join
 from framework.restores import BUMP, MISMATCH, restore, save
 from framework.servers import ETCDUTL, OURS, REAL, eventually
@@ -39,6 +40,35 @@ def waits_after_start(member):
         return True
     member.kill()
     return False
+
+
+def come_over_again(member):
+    """Reverts the member, and takes it over before etcd has run. Returns what `revert` has told the operator."""
+    member.stop()
+    code, _, told = revert(member, minor_version(OURS))
+    assert code == 0, told
+    member.start()
+    return told
+
+
+def test_a_revert_names_the_learner_that_it_leaves_and_so_does_the_leader_that_waits_for_it():
+    with unstarted(ListedCluster(*QUICK)) as cluster:
+        cluster.resize(cluster.members)
+        forced, second, third = cluster.members
+        put(forced, b"kept")
+        for each in (second, third):
+            each.wipe()
+        forced.kill()
+        force(forced)
+        # A sole voter promotes nobody until two learners keep up.
+        second.start(wait=False)
+        eventually(lambda: f"started, {second.name}," in forced.etcdctl("member", "list")[1])
+        advice = re.search("`etcdctl (member promote [0-9a-f]+)`", come_over_again(forced))[1]
+        third.start(wait=False)
+        forced.logged(f"the promotion or removal of {second.name}")
+        done(lambda: forced.etcdctl(*advice.split()))
+        cluster.resize(cluster.members)
+        assert values(third) == [b"kept"]
 
 
 def test_a_member_that_was_forced_keeps_its_writes_when_another_is_forced():
@@ -97,7 +127,8 @@ def test_the_hash_of_a_machine_from_before_a_restore_raises_no_alarm_and_refuses
         assert values(restored[0].start()) == [b"later"]
 
 
-def test_only_a_member_whose_writes_the_forced_one_has_is_told_to_delete_its_directory():
+@pytest.mark.parametrize("is_reverted", [False, True])
+def test_only_a_member_whose_writes_the_forced_one_has_is_told_to_delete_its_directory(is_reverted):
     with Cluster(*QUICK, size=5) as cluster:
         covered, forced, holder, _ = cluster.followers()
         covered.kill()
@@ -106,6 +137,8 @@ def test_only_a_member_whose_writes_the_forced_one_has_is_told_to_delete_its_dir
         put(holder, b"last copy")
         kill(cluster.running)
         force(forced)
+        if is_reverted:
+            come_over_again(forced)
         for each in (covered, holder):
             assert each.start(wait=False).process.wait(30) == 1
         assert DELETE in covered.log_text()

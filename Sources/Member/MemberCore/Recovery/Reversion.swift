@@ -33,6 +33,8 @@ package struct Reversion {
         package var revision: Int64
         /// The bytes of the database, which may be twice those of ours.
         package var size: UInt64
+        /// The learners that would have become voters by themselves. etcd's database cannot say that.
+        package var unpromoted: [MemberID]
     }
 
     /// Why the directory is still this server's.
@@ -93,7 +95,8 @@ package struct Reversion {
         guard Self.quota(for: view.size) <= quota else { throw Failure.quota(quota, size: view.size) }
         let report = Report(
             member: boot.metadata.memberID, index: state.consistentIndex,
-            revision: boot.keyspace.currentRevision, size: view.size)
+            revision: boot.keyspace.currentRevision, size: view.size,
+            unpromoted: state.members.filter(\.becomesVoter).map(\.id))
 
         let snapshots = SnapshotDirectory(directory.snapshots)
         let temporary = snapshots.temporaryPath(of: "db")

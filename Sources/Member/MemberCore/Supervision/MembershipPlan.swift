@@ -86,7 +86,8 @@ struct MembershipPlan {
             return .remove(gone.id)
         }
         for line in missing where reports[line.urls].waiting?.name == line.name {
-            if let step = addition(at: line.urls, false, reports) { return step }
+            guard let step = addition(at: line.urls, false, reports) else { continue }
+            return state.obstacleToSuccessors.map(Step.wait) ?? step
         }
         let awaited = missing.map { line in
             let present = reports[line.urls].running.map { line.described("is in \($0.clusterName)") }

@@ -66,7 +66,8 @@ extension Drill {
 
     func checkThatAllServe() {
         let isWhole = wait(seconds: 30) {
-            leaders.first.map { leader in machines.allSatisfy { $0.follows(leader) } } == true
+            promoteIfAdvised()
+            return leaders.first.map { leader in machines.allSatisfy { $0.follows(leader) } } == true
         }
         referee.expect(isWhole, "the advice does not bring all members back")
         settle()

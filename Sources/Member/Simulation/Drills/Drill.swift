@@ -55,10 +55,7 @@ final class Drill {
             } else if hasData || mode != .new {
                 steps.append(.start(number))
             }
-            // The manual has all learners promoted or removed first, because etcd promotes none by itself.
-            if member.isServing, member.running?.membership.configuration.learners == [] {
-                steps.append(.revert(number))
-            }
+            if member.isServing { steps.append(.revert(number)) }
             if member.running?.leads == true { steps.append(.crash(number)) }
             if shelf[member.place] != nil { steps.append(.bringOldDiskBack(number)) }
             guard let leader = leaders.first?.running else { continue }
@@ -127,6 +124,15 @@ final class Drill {
             add(member)
             if mode != .membersFile { settle() }
         }
+    }
+
+    /// A leader that waits for a promotion names the learner by its URL.
+    func promoteIfAdvised() {
+        guard let advice = leaders.first?.running?.supervision.supervisor.waits[.members],
+            advice.hasPrefix("the promotion"),
+            let learner = machines.first(where: { advice.contains($0.url) }).flatMap(record)
+        else { return }
+        change(.promote(learner.id))
     }
 
     /// Without --initial-cluster-state=auto, an empty machine has to be added first.
