@@ -9,7 +9,8 @@ import Raft
 /// 2. Each of them removes segments, and with them the entries behind the first one.
 /// 3. The member needs another snapshot, and so on until the load ends.
 ///
-/// The followers keep the entries behind a snapshot too, so that a change of leader costs no second one.
+/// The followers keep the entries behind a snapshot too, so that a change of leader costs no second one. The
+/// next leader goes on announcing them until the member has caught up.
 package struct SegmentClaims {
     /// The election timeouts for which a silent member keeps its claim, without and with a snapshot.
     private static let silenceMax: UInt64 = 1
@@ -21,6 +22,11 @@ package struct SegmentClaims {
         var silentTicks: UInt64 = 0
         /// The index of the snapshot that the member is sent or was sent, until it has caught up.
         var snapshot: LogIndex?
+        /// What an earlier leader has announced, while the member lags. A follower that is full answers no
+        /// append, so a new leader may not learn for a minute where its log ends.
+        var inherited: LogIndex?
+
+        var isAnnounced: Bool { snapshot != nil || inherited != nil }
     }
 
     private let electionTicks: UInt64
@@ -68,12 +74,12 @@ package struct SegmentClaims {
             let isHeard = member.isRecentlyActive || member.isInstallingSnapshot
             claimant.silentTicks = isHeard ? 0 : claimant.silentTicks + 1
             claimant.snapshot = claimant.snapshot ?? member.remarks.incomingSnapshot
-            if let snapshot = claimant.snapshot, member.match >= snapshot, member.match + 1 >= first {
-                claimant.snapshot = nil
-            }
+            let lags = member.match + 1 < first
+            claimant.inherited = lags ? claimant.inherited ?? inherited?.index : nil
+            if let snapshot = claimant.snapshot, member.match >= snapshot, !lags { claimant.snapshot = nil }
             claimants[member.id] = claimant
         }
-        announced = progress.filter { claimants[$0.id]?.snapshot != nil }.compactMap(claim(of:)).min()
+        announced = progress.filter { claimants[$0.id]?.isAnnounced == true }.compactMap(claim(of:)).min()
     }
 
     /// Returns the indexes from which members need the WAL, unless they are the same as before.
@@ -91,6 +97,6 @@ package struct SegmentClaims {
         let silenceMax = claimant.snapshot == nil ? Self.silenceMax : Self.silenceAfterSnapshotMax
         guard claimant.silentTicks <= silenceMax * electionTicks else { return nil }
         return claimant.snapshot.map { max($0, member.match) }
-            ?? (member.match > LogIndex(0) ? member.match : nil)
+            ?? (member.match > LogIndex(0) ? member.match : claimant.inherited)
     }
 }

@@ -41,6 +41,7 @@ package final class MemberStatus: Sendable {
     private let applied = Atomic<UInt64>(0)
     private let replayed = Atomic<UInt64>(0)
     private let applyPaused = Atomic(false)
+    private let walAllowance = Atomic(0)
     private let lostDirectory = Atomic(false)
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
@@ -101,6 +102,20 @@ package final class MemberStatus: Sendable {
         get { LogIndex(replayed.load(ordering: .relaxed)) }
         set { replayed.store(newValue.rawValue, ordering: .relaxed) }
     }
+
+    /// Whether the next entries were committed before this member got them, or before its start.
+    var isReplaying: Bool { appliedIndex < replayEnd }
+
+    /// The size of the last snapshot that was received, less the bytes that were applied since. Only the
+    /// apply thread sets it.
+    var bytesUntilOwnSnapshot: Int {
+        get { walAllowance.load(ordering: .relaxed) }
+        set { walAllowance.store(newValue, ordering: .relaxed) }
+    }
+
+    /// The first snapshot after a received one has to compress the whole store. It would hold compactions
+    /// back for minutes, and a replay waits for those. So it waits, until the WAL has cost as much.
+    var postponesSnapshots: Bool { bytesUntilOwnSnapshot > 0 && isReplaying }
 
     /// Whether entries wait for a backlog (`Backlogs`).
     var isApplyPaused: Bool {

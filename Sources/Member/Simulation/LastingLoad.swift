@@ -21,7 +21,7 @@ final class LastingLoad: ScriptedClient {
     }
 
     var unfinished: String? {
-        let needed = scenario.bottleneck == .transfer ? 1 : 0
+        let needed = scenario.bottleneck.needsSnapshot ? 1 : 0
         return snapshotsSent == needed ? nil : "\(snapshotsSent) snapshots were sent where \(needed) would do"
     }
 
@@ -53,10 +53,11 @@ final class LastingLoad: ScriptedClient {
         if turn == 0 { chooseVictims(beside: leader) }
         let victim = cluster.members[victims[0]]
         switch (scenario.bottleneck, turn) {
-        case (.absence, 0), (.transfer, 0): victim.die(.stopped)
-        case (.absence, 140), (.transfer, 70):
+        case (.absence, 0), (.transfer, 0), (.replay, 0): victim.die(.stopped)
+        case (.absence, 140), (.transfer, 70), (.replay, 70):
             cluster.queue.add(.start(member: victim.place), at: cluster.now)
-        case (.transfer, 120):
+        case (.replay, 160): victim.running?.flushEnds = cluster.now + 24_000_000
+        case (.transfer, 120), (.replay, 200), (.replay, 380):
             guard let running = leader.running,
                 let heir = cluster.members.first(where: { $0 !== leader && $0 !== victim })
             else { break }

@@ -15,6 +15,10 @@ struct LastingScenario {
         /// The disk of the database.
         case disk
         case hangingArchive
+        /// After such a transfer the follower's database hangs for long, and the leader changes twice.
+        case replay
+
+        var needsSnapshot: Bool { self == .transfer || self == .replay }
     }
 
     enum Victims { case follower, leader, all }
@@ -35,12 +39,14 @@ extension Scenario {
     mutating func makeLasting(_ chance: inout Chance) {
         let all = LastingScenario.Bottleneck.allCases
         let (round, place) = Int(seed / 8).quotientAndRemainder(dividingBy: all.count)
-        let isAway = all[place] == .absence || all[place] == .transfer
+        let isAway = all[place] == .absence || all[place].needsSnapshot
         let victims: [LastingScenario.Victims] = [.follower, .leader, .all]
         lasting = LastingScenario(
             bottleneck: all[place], victims: victims[isAway ? 0 : round % victims.count])
         (voters, clients, watchers, keys, changeInterval, hangsLeader) = (3, 4, 0, 10, 0, false)
-        (wildTime, calmTime, thinkTime) = (22_000_000, 10_000_000, 100_000)
+        (wildTime, calmTime, thinkTime) = (
+            all[place] == .replay ? 45_000_000 : 22_000_000, 10_000_000, 100_000
+        )
         (delayMax, syncTime, applyTime, turnTime) = (chance.pick([500, 2_000]), 1_000, 200, 100)
         (flushInterval, snapshotTime, snapshotCounts, isPreVoting) = (20_000, 20_000, [100], true)
         let unit = LastingScenario.unit

@@ -1,5 +1,6 @@
 """A member that lags is served from the leader's WAL, needs at most one snapshot, and holds few entries."""
 
+import json
 import os
 import random
 import re
@@ -106,6 +107,18 @@ def test_a_transfer_says_how_far_it_is_and_outlasts_a_change_of_leader(transfer)
     assert_caught_up(cluster, member)
     assert len(leader.logged("snapshot sent")) == 1
     assert "snapshot sent" not in follower.log_text() and "snapshot refused" not in member.log_text()
+
+
+@pytest.mark.parametrize("megabytes", [16, 80])
+def test_a_member_catches_up_before_its_own_snapshot_unless_it_lacks_more_than_its_store(transfer, megabytes):
+    cluster, leader, _, member = transfer
+    client, put = leader.client(), message("PutRequest")(key=b"large", value=bytes(100_000))
+    for _ in range(10 * megabytes):
+        client.kv("Put", put)
+    end = leader.status().raftIndex
+    assert_caught_up(cluster, member)
+    first = json.loads(member.logged("saved snapshot")[0])["snapshot-index"]
+    assert (first >= end) == (megabytes == 16), (first, end)
 
 
 @pytest.mark.release

@@ -40,8 +40,7 @@ package final class Backlogs: Sendable {
         return pacer.backlog(of: .flush) + pacer.backlog(of: .compaction) > margin
     }
 
-    /// Whether the next entries were committed before this member got them, or before its start.
-    package var isReplaying: Bool { status.appliedIndex < status.replayEnd }
+    package var isReplaying: Bool { status.isReplaying }
 
     /// Whether a size of the database, taken at this `Keyspace.deletedRevision`, may include history that the
     /// rest of the cluster has deleted. It is no reason for an alarm then.

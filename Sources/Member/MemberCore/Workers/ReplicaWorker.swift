@@ -119,7 +119,9 @@ package struct ReplicaWorker: ~Copyable {
     package mutating func turn(
         _ inputs: [ReplicaInput], at now: Instant, into outbox: inout Outbox
     ) throws(MemberFailure) {
-        if let index = newlyApplied() { replica.handle(.applied(index), into: &effects) }
+        let newIndex = newlyApplied()
+        replica.postponesSnapshots = status.postponesSnapshots
+        if let newIndex { replica.handle(.applied(newIndex), into: &effects) }
         for input in inputs { try take(input, at: now, into: &outbox) }
         if areClaimsDue { sendClaims(into: &outbox) }
         try act(at: now, into: &outbox)
