@@ -21,7 +21,7 @@ GROUPS = {
     "wear": ("What the disk of three quiet members sees.", disks.wear),
     "slow-disk": ("Three members on disks of 500 write requests a second.", disks.slow),
     "away": ("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
-    "replaced": ("A follower that is replaced by an empty one, under the same load.", returning.replaced),
+    "replaced": ("A follower that is replaced under the same load, without etcd.", returning.replaced),
     "a-million": ("What operators wait for with a million keys.", operators.a_million),
     "one-member": ("Requests of one message on one member.", one_member.throughput),
     "tls": ("One member with TLS, beside etcd and beside itself without.", secure.price),

@@ -10,7 +10,7 @@ import grpc
 
 from lasting import LASTING_FLAGS, Load, compacted
 from loads import Report, benchmark, benchmark_text, started
-from rows import Sheet, ours_at_most
+from rows import Sheet, Target, ours_at_most
 from run import Options
 
 # The imports above have put the folder of the acceptance tests on the path.
@@ -22,6 +22,7 @@ from framework.servers import eventually
 AWAY_SECONDS = 8
 # A member that is not back by then counts with this time.
 RETURN_SECONDS_MAX = 600
+LOAD_SECONDS = 2 * RETURN_SECONDS_MAX
 
 
 @dataclasses.dataclass
@@ -77,42 +78,44 @@ def replace(options: Options, cluster: Cluster, member: Member) -> None:
     member.state = "existing"
 
 
-def returns(
-    options: Options, gigabytes: int, leave: Callable[[Options, Cluster, Member], None]
-) -> tuple[dict[str, list[Return]], str]:
-    """What a stopped follower costs that does `leave` before its start, for each program; and the load."""
-    load = Load(1000, 10_000, gigabytes * 100_000, 30).scaled(options)
-    lasting = load.lasting(2 * RETURN_SECONDS_MAX)
+def store_load(options: Options, gigabytes: int) -> Load:
+    return Load(1000, 10_000, gigabytes * 100_000, 30).scaled(options)
 
-    def measure(binary: str) -> Return:
-        with Cluster(*LASTING_FLAGS, binary=binary) as cluster:
-            load.fill(cluster.leader())
-            leader, follower = cluster.leader(), cluster.followers()[0]
-            with compacted(leader, load.period):
-                before = benchmark(leader, *load.lasting(options.seconds(30)))
-                with started(leader, *lasting) as during:
-                    follower.stop(seconds=120)
-                    leave(options, cluster, follower)
-                    seconds = seconds_until_back(follower, leader, load.rate)
-            return Return(seconds, snapshots_received(follower), before, during[0])
 
-    return options.samples(options.binaries(), measure, rounds_max=1), benchmark_text(*lasting)
+def measure(options: Options, binary: str, load: Load, leave: Callable[[Options, Cluster, Member], None]) -> Return:
+    """What a stopped follower costs that does `leave` before its start."""
+    with Cluster(*LASTING_FLAGS, binary=binary) as cluster:
+        load.fill(cluster.leader())
+        leader, follower = cluster.leader(), cluster.followers()[0]
+        with compacted(leader, load.period):
+            before = benchmark(leader, *load.lasting(options.seconds(30)))
+            with started(leader, *load.lasting(LOAD_SECONDS)) as during:
+                follower.stop(seconds=120)
+                leave(options, cluster, follower)
+                seconds = seconds_until_back(follower, leader, load.rate)
+        return Return(seconds, snapshots_received(follower), before, during[0])
 
 
 def away(options: Options, sheet: Sheet) -> None:
-    rounds, command = returns(options, 3, stay_away)
-    title = f"a follower that was away for {AWAY_SECONDS} s, 3 GB"
+    load = store_load(options, 3)
+    rounds = options.samples(options.binaries(), lambda each: measure(options, each, load, stay_away), rounds_max=1)
+    title, command = f"a follower that was away for {AWAY_SECONDS} s, 3 GB", benchmark_text(*load.lasting(LOAD_SECONDS))
     sheet.add(f"{title}: back after", "s", rounds, "seconds", command, ours_at_most(8))
     sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(0))
 
 
 def replaced(options: Options, sheet: Sheet) -> None:
-    for gigabytes in (3, 10):
-        rounds, command = returns(options, gigabytes, replace)
-        title = f"a follower that was replaced, {gigabytes} GB"
-        sheet.add(f"{title}: back after", "s", rounds, "seconds", command)
-        sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(1))
-        sheet.add(f"{title}: p99 meanwhile", "us", rounds, lambda each: each.during.microseconds("99"), command)
-        sheet.add(
-            f"{title}: p99 meanwhile ÷ before", "", rounds,
-            lambda each: each.during.microseconds("99") / each.before.microseconds("99"), command, ours_at_most(3))
+    """etcd takes no part, because 10 GB are more than its makers advise."""
+    loads = {"3 GB": store_load(options, 3), "ours": store_load(options, 10)}
+    rounds = options.samples(loads, lambda each: measure(options, options.ours, each, replace), rounds_max=1)
+    command = benchmark_text(*loads["ours"].lasting(LOAD_SECONDS))
+
+    def add(what: str, unit: str, value: Callable[[Return], float], target: Target | None = None) -> None:
+        sheet.add(f"a follower that was replaced, 10 GB: {what}", unit, rounds, value, command, target, beside="3 GB")
+
+    add("back after", "s", lambda each: each.seconds)
+    add("snapshots", "", lambda each: each.snapshots, ours_at_most(1))
+    add("Puts meanwhile", "requests/s", lambda each: each.during.json["requestsPerSecond"])
+    add("p99 meanwhile", "us", lambda each: each.during.microseconds("99"))
+    add("p99 meanwhile ÷ before", "", lambda each: each.during.microseconds("99") / each.before.microseconds("99"),
+        ours_at_most(3))
