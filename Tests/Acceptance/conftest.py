@@ -29,6 +29,7 @@ MAY_SKIP = {
     "one core has one loop",
     "the disk is too slow for the short way",
     "the judge allows only one learner",
+    "the judge is not static",
     "there is no helm",
     "there is no pwsh",
     "there is no rclone",

@@ -1,5 +1,7 @@
 """Watchers that come and go: what they see from their first revision on, and whom a write wakes."""
 
+import collections
+import contextlib
 import os
 import queue
 import threading
@@ -8,6 +10,9 @@ import time
 import grpc
 import pytest
 
+from framework.automatic import QUICK
+from framework.clusters import Cluster
+from framework.frames import DATA, END_HEADERS, END_STREAM, HEADERS, WINDOW_UPDATE, Connection, frame, request_headers
 from framework.rpc import Client, message
 from framework.servers import OURS, Server
 
@@ -104,3 +109,29 @@ def test_a_write_wakes_no_loop_that_has_nothing_to_show(server):
     idle.remove(max(idle))
     client.close()
     assert max(idle) < 100 + 2 * ticks
+
+
+@pytest.mark.parametrize("count", [100, 5000], ids=["all at each tick", "in turns"])
+def test_every_stream_of_a_loop_is_told_its_progress_and_the_loss_of_the_leader(count):
+    create = message("WatchRequest")(create_request={"key": b"k", "progress_notify": True}).SerializeToString()
+    head = request_headers(b"/etcdserverpb.Watch/Watch", (b"hasleader", b"true"))
+    streams = range(1, 2 * count, 2)
+    with Cluster(*QUICK, "--watch-progress-notify-interval=1s", size=2) as cluster:
+        with contextlib.closing(Connection(cluster.members[0])) as connection:
+            connection.send(frame(WINDOW_UPDATE, payload=(1 << 30).to_bytes(4, "big")) + b"".join(
+                frame(HEADERS, END_HEADERS, each, head) + frame(DATA, 0, each, len(create).to_bytes(5, "big") + create)
+                for each in streams))
+            responses, uninformed, unended = collections.Counter(), set(streams), set(streams)
+            for kind, flags, stream, payload in connection.frames():
+                responses[stream] += kind == DATA
+                assert responses[stream] < 30, (len(uninformed), len(unended))
+                if kind == DATA and responses[stream] == 2:
+                    uninformed.remove(stream)
+                    if not uninformed:
+                        cluster.members[1].kill()
+                if kind == HEADERS and flags & END_STREAM:
+                    assert b"no leader" in payload and not uninformed
+                    unended.remove(stream)
+                    if not unended:
+                        break
+            assert not unended

@@ -1,4 +1,4 @@
-"""The programs for arm64 on Debian's kernel with pages of 16 KiB, in an emulated machine.
+"""The programs for arm64 on kernels with pages of 16 and 64 KiB, in an emulated machine.
 
 qemu-user can only pretend such pages, and then maps files wrongly.
 """
@@ -40,26 +40,45 @@ grep -m 1 KernelPageSize /proc/self/smaps
 {WORK}
 poweroff -f
 """
+# Debian has no kernel with pages of 64 KiB, as RHEL 8 has. So the smallest one that runs the programs is built.
+KERNEL_OPTIONS = """ARM64_64K_PAGES ARM64_VA_BITS_48 PRINTK TTY SERIAL_AMBA_PL011 SERIAL_AMBA_PL011_CONSOLE
+BLK_DEV_INITRD BINFMT_ELF BINFMT_SCRIPT DEVTMPFS PROC_FS PROC_PAGE_MONITOR SHMEM TMPFS MULTIUSER FUTEX EPOLL EVENTFD
+SIGNALFD TIMERFD POSIX_TIMERS ADVISE_SYSCALLS FILE_LOCKING NET INET UNIX""".split()
+KERNELS = {
+    16: """
+name=$(apt-cache --config-file apt/apt.conf depends linux-image-arm64-16k | sed -n 's/.*Depends: //p')
+apt-get -qq --config-file apt/apt.conf download "$name"
+dpkg-deb --extract linux-*.deb linux
+mv linux/boot/vmlinuz-* kernel
+""",
+    64: f"""
+apt-get -qq --config-file apt/apt.conf download linux-source-6.12
+dpkg-deb --extract linux-*.deb linux
+tar --extract --strip-components=1 --directory linux --file linux/usr/src/linux-source-*.tar.xz
+(cat linux/kernel/configs/tiny-base.config; printf 'CONFIG_%s=y\\n' {" ".join(KERNEL_OPTIONS)}) >linux/chosen.config
+make --silent --directory linux --jobs "$(nproc)" ARCH=arm64 CROSS_COMPILE=aarch64-linux-gnu- \\
+  KCONFIG_ALLCONFIG=chosen.config allnoconfig Image
+mv linux/arch/arm64/boot/Image kernel
+"""}
 MACHINE = f"""
-{REPOSITORY}/tools/apt-view apt trixie arm64
-kernel=$(apt-cache --config-file apt/apt.conf depends linux-image-arm64-16k | sed -n 's/.*Depends: //p')
-apt-get -qq --config-file apt/apt.conf download "$kernel" busybox-static
-dpkg-deb --extract linux-*.deb kernel
+apt-get -qq --config-file apt/apt.conf download busybox-static
 dpkg-deb --extract busybox-*.deb root
 mkdir root/{{proc,dev}}
 install init root
 cp {REPOSITORY}/.build-arm64/package/{{etcd,etcdctl,benchmark}} root/usr/bin
 (cd root && find . | cpio --create --format=newc) >files
 timeout 600 qemu-system-aarch64 -machine virt -cpu neoverse-n1 -smp 2 -m 2G -nographic -nic none -no-reboot \\
-  -kernel kernel/boot/vmlinuz-* -initrd files -append 'quiet panic=-1'
+  -kernel kernel -initrd files -append 'quiet panic=-1'
 """
 
 
-def test_a_database_is_whole_and_no_larger_than_with_pages_of_4_kib(tmp_path):
+@pytest.mark.parametrize("kibibytes", KERNELS)
+def test_a_database_is_whole_and_no_larger_than_with_pages_of_4_kib(kibibytes, tmp_path):
+    shell(f"{REPOSITORY}/tools/apt-view apt trixie arm64\n{KERNELS[kibibytes]}\nrm -r linux*", cwd=tmp_path)
     (tmp_path / "init").write_text(INIT)
     here = shell(f"PATH={PROGRAMS}:$PATH\n{WORK}", "unshare", "--net", cwd=tmp_path)
     there = shell(MACHINE, cwd=tmp_path)
-    assert re.search(r"KernelPageSize: +16 kB", there) and there.count('"Count" : 500') == 2, there
+    assert re.search(f"KernelPageSize: +{kibibytes} kB", there) and there.count('"Count" : 500') == 2, there
     assert '"level":"error"' not in there
     for small, large in zip(*(re.findall(r"database: (\d+)", each) for each in (here, there)), strict=True):
         assert int(large) < 1.03 * int(small)

@@ -66,6 +66,15 @@ def test_without_ipv6_its_wildcard_address_stands_for_that_of_ipv4():
             assert server.start(prefix=[*OLD_HOST, "bare"]).etcdctl("put", "a", "b")[0] == 0
 
 
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_a_server_starts_its_threads_under_an_old_docker(binary):
+    # etcd's own releases are static. Debian's build starts its threads by glibc, which fails there.
+    if binary == REAL and b"INTERP" in subprocess.check_output(["readelf", "--program-headers", binary]):
+        pytest.skip("the judge is not static")
+    with Server(binary).start(prefix=[*OLD_HOST, "old-docker"]) as server:
+        assert server.etcdctl("put", "a", "b")[0] == 0
+
+
 @pytest.mark.parametrize("host", SANDBOXES)
 def test_a_backup_is_saved_and_restored_in_a_sandbox(host, tmp_path):
     with Server(OURS, "--snapshot-count=5").start(prefix=[*OLD_HOST, host]) as server:

@@ -2,15 +2,13 @@
 
 import contextlib
 import socket
+import subprocess
 import urllib.request
 
 import pytest
 
 from framework.clusters import Cluster
-from framework.hanging_disks import HangingCluster, shim
-from framework.servers import OURS, REAL, eventually, free_ports
-
-__all__ = ["shim"]
+from framework.servers import OURS, REAL, Server, eventually, free_ports
 
 # With empty settings behind it, so that the connection is not closed as silent.
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
@@ -34,13 +32,28 @@ def test_leaked_connections_of_a_client_keep_out_neither_peers_nor_probes(binary
         assert other.start().etcdctl("put", "a", "b")[0] == 0
 
 
-def test_a_lone_member_is_not_ready_while_its_disk_hangs(shim):
-    with HangingCluster(shim, size=1) as cluster:
-        (member,) = cluster.members
-        cluster.hang(member)
-        # A small write would be synced by the event loop, whose stall is noticed by itself.
-        assert member.etcdctl("--command-timeout=3s", "put", "a", "b" * 50_000)[0] != 0
-        eventually(lambda: "the disk of the WAL hangs" in member.get("/readyz")[1])
-        assert [member.get(each)[0] for each in ("/readyz", "/health", "/livez")] == [503, 503, 200]
-        cluster.release(member)
+@contextlib.contextmanager
+def hanging_disk(server):
+    """No library can be preloaded into etcd, which makes its system calls itself."""
+    delay = ["-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=60s", "-o", "/dev/null"]
+    with subprocess.Popen(["strace", "-f", *delay, "-p", str(server.process.pid)], stderr=subprocess.PIPE) as tracer:
+        try:
+            assert b"attached" in tracer.stderr.readline()
+            yield
+        finally:
+            tracer.kill()
+
+
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_a_lone_member_is_not_ready_while_its_disk_hangs(binary):
+    with Server(binary).start() as member:
+        with hanging_disk(member):
+            # A small write would be synced by the event loop, whose stall is noticed by itself.
+            assert member.etcdctl("--command-timeout=3s", "put", "a", "b" * 50_000)[0] != 0
+            if binary == OURS:
+                eventually(lambda: "the disk of the WAL hangs" in member.get("/readyz")[1])
+                assert [member.get(each)[0] for each in ("/readyz", "/health", "/livez")] == [503, 503, 200]
+            else:
+                with pytest.raises(TimeoutError):
+                    member.get("/readyz", timeout=1)
         eventually(lambda: member.get("/readyz")[0] == 200)

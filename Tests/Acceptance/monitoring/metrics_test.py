@@ -1,5 +1,6 @@
 """/metrics: the families etcd exports, and that they tell what happens."""
 
+import re
 
 import pytest
 
@@ -124,6 +125,9 @@ def test_families_of_real_etcd_exist_with_the_same_type():
         theirs, mine = Metrics(real), until(ours, lambda m: m[put] >= 10)
         wanted = {name: kind for name, kind in theirs.types.items() if not FOREIGN.match(name)}
         assert {name: mine.types.get(name) for name in wanted} == wanted
+        # Zabbix's template needs series of these two.
+        of_v2 = re.compile(r"^etcd_debugging_store_(?:reads|writes)_total\S*", re.MULTILINE)
+        assert set(of_v2.findall(ours.get("/metrics")[1])) >= set(of_v2.findall(real.get("/metrics")[1])) > set()
         single = ["etcd_server_has_leader", "etcd_server_is_leader", "etcd_server_quota_backend_bytes"]
         assert [mine[name] for name in single] == [theirs[name] for name in single]
 
