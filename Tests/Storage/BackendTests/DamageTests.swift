@@ -55,7 +55,7 @@ import Testing
             return true
         }
         #expect(count == 9)
-        do {
+        do throws {
             try records.forEach(above: revision(160), releasing: .nothing) { _, _, _, _ in true }
             Issue.record("the damaged value was read")
         } catch BackendError.corrupted {}

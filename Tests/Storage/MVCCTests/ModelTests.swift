@@ -66,7 +66,7 @@ extension Model.Pair {
 
 @Suite struct ModelTests {
     private struct World: ~Copyable {
-        let scratch = Scratch()
+        let scratch: Scratch
         var keyspace: Keyspace
         var flusher: Flusher
         var model = Model()
@@ -75,8 +75,14 @@ extension Model.Pair {
         var durable = Model()
 
         init(seed: UInt64) throws {
+            let scratch = Scratch()
+            self.init(try Keyspace(in: scratch), in: scratch, seed: seed)
+        }
+
+        private init(_ keyspace: Keyspace, in scratch: Scratch, seed: UInt64) {
+            self.scratch = scratch
+            self.keyspace = keyspace
             random = Seeded(seed: seed)
-            keyspace = try Keyspace(in: scratch)
             flusher = Flusher(keyspace)
         }
     }

@@ -23,7 +23,7 @@ private struct Extremes {
     mutating func text() -> String { String(repeating: pick(["a", "b", "ü", "\0"]), count: size()) }
     mutating func rangeEnd() -> [UInt8] { pick([[], [], [0], [0x62], bytes()]) }
     mutating func number() -> Int64 {
-        pick([.min, -1, 0, 1, 2, 3, 9_000_000_000, 9_000_000_001, 1 << 32, .max - 1, .max])
+        pick([.min, -1, 0, 1, 2, 3, 9_000_000_000, 9_000_000_001, 1 << 32, .max - 1, .max] as [Int64])
     }
     mutating func lease() -> Int64 { pick([0, 0, 1, -1, .max, .min]) }
 
