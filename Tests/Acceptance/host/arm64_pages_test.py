@@ -43,7 +43,7 @@ poweroff -f
 # Debian has no kernel with pages of 64 KiB, as RHEL 8 has. So the smallest one that runs the programs is built.
 KERNEL_OPTIONS = """ARM64_64K_PAGES ARM64_VA_BITS_48 PRINTK TTY SERIAL_AMBA_PL011 SERIAL_AMBA_PL011_CONSOLE
 BLK_DEV_INITRD BINFMT_ELF BINFMT_SCRIPT DEVTMPFS PROC_FS PROC_PAGE_MONITOR SHMEM TMPFS MULTIUSER FUTEX EPOLL EVENTFD
-SIGNALFD TIMERFD POSIX_TIMERS ADVISE_SYSCALLS FILE_LOCKING NET INET UNIX""".split()
+SIGNALFD TIMERFD POSIX_TIMERS ADVISE_SYSCALLS FILE_LOCKING NET INET UNIX"""
 KERNELS = {
     16: """
 name=$(apt-cache --config-file apt/apt.conf depends linux-image-arm64-16k | sed -n 's/.*Depends: //p')
@@ -55,9 +55,9 @@ mv linux/boot/vmlinuz-* kernel
 apt-get -qq --config-file apt/apt.conf download linux-source-6.12
 dpkg-deb --extract linux-*.deb linux
 tar --extract --strip-components=1 --directory linux --file linux/usr/src/linux-source-*.tar.xz
-(cat linux/kernel/configs/tiny-base.config; printf 'CONFIG_%s=y\\n' {" ".join(KERNEL_OPTIONS)}) >linux/chosen.config
+(cat linux/kernel/configs/tiny-base.config; printf 'CONFIG_%s=y\\n' {" ".join(KERNEL_OPTIONS.split())}) >linux/chosen
 make --silent --directory linux --jobs "$(nproc)" ARCH=arm64 CROSS_COMPILE=aarch64-linux-gnu- \\
-  KCONFIG_ALLCONFIG=chosen.config allnoconfig Image
+  KCONFIG_ALLCONFIG=chosen allnoconfig Image
 mv linux/arch/arm64/boot/Image kernel
 """}
 MACHINE = f"""
