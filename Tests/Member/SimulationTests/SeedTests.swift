@@ -39,7 +39,7 @@ import Testing
     @Test func `the runs take every long path of the services`() throws {
         var missing = Set(LongPath.allCases)
         // Seeds 86 and 134 have a lasting load, and a slow disk on the leader or on all members.
-        for seed in [86, 134] + (4...400 as ClosedRange<UInt64>).filter({ $0 % 4 < 2 }) where !missing.isEmpty
+        for seed in [94, 150] + (4...400 as ClosedRange<UInt64>).filter({ $0 % 4 < 2 }) where !missing.isEmpty
         {
             missing.subtract(try Runs.run(seed: seed).longPaths)
         }
