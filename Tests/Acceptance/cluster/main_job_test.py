@@ -70,12 +70,12 @@ def test_the_dump_tools_show_a_put_in_wal_database_and_snapshot(cluster):
     last = member.status().raftIndex
     assert run("benchmark", "put", "--total=300", "--endpoints", member.endpoint)[0] == 0
     folder = member.data / "d"
-    eventually(lambda: any(int(each.stem[17:], 16) >= last for each in folder.glob("member/snap/*.snap")))
+    eventually(lambda: any(int(each.stem[17:], 16) >= last for each in folder.glob("member/snap/0*.snap")))
     member.stop()
     try:
         assert "in-the-hay" in run("etcd-dump-logs", "--start-index", last - 1, folder)[1]
         assert "in-the-hay" in run("etcd-dump-db", "iterate-bucket", "--decode", folder, "key")[1]
-        assert "in-the-hay" in run("etcd-dump-snap", "--key", "needle", max(folder.glob("member/snap/*.snap")))[1]
+        assert "in-the-hay" in run("etcd-dump-snap", "--key", "needle", max(folder.glob("member/snap/0*.snap")))[1]
     finally:
         member.start()
 
