@@ -14,7 +14,7 @@ import watches
 
 GROUPS = {
     "lasting-full": ("Puts of a Pod's size as fast as they go, for ten minutes, on one member.", lasting.pods),
-    "lasting-values": ("The same with other values, for three minutes each.", lasting.other_values),
+    "lasting-values": ("The same with other values.", lasting.other_values),
     "lasting-three": ("The same on three members.", lasting.three_members),
     "lasting": ("Puts at a fixed rate on one member, for three minutes each.", lasting.paced),
     "ordinary": ("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare),

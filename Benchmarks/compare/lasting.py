@@ -27,6 +27,7 @@ LASTING_FLAGS = [*FLAGS, f"--quota-backend-bytes={32 << 30}", "--snapshot-count=
 PERIODS = 18
 # etcd has no such file.
 PERIODS_OF_ETCD = 9
+SATURATED_SECONDS = 600
 
 
 @dataclasses.dataclass
@@ -167,8 +168,9 @@ def measure(binary: str, load: Load, periods: int) -> Round:
         return Round(report, sizes, cpu, written, busiest if is_ours else whole)
 
 
-def compare(options: Options, sheet: Sheet, whole: Load, periods: int = PERIODS) -> None:
+def compare(options: Options, sheet: Sheet, whole: Load) -> None:
     load = whole.scaled(options)
+    periods = PERIODS if whole.rate else SATURATED_SECONDS // whole.period
     rounds = options.samples(options.binaries(), lambda binary: measure(binary, load, periods), rounds_max=1)
     command = benchmark_text(*load.lasting(periods * load.period))
     command += f"; a compaction every {load.period} s; etcd for {PERIODS_OF_ETCD * load.period} s"
@@ -194,7 +196,7 @@ def paced(options: Options, sheet: Sheet) -> None:
 
 
 def pods(options: Options, sheet: Sheet) -> None:
-    compare(options, sheet, Load(0, 10_000, 20_000, 15), periods=40)
+    compare(options, sheet, Load(0, 10_000, 20_000, 15))
 
 
 def other_values(options: Options, sheet: Sheet) -> None:
