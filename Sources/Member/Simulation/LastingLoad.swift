@@ -62,6 +62,7 @@ final class LastingLoad: ScriptedClient {
                 let heir = cluster.members.first(where: { $0 !== leader && $0 !== victim })
             else { break }
             leader.tell(.transferLeadership(to: heir.id), in: running)
+        case (.stalls, ..<400) where turn.isMultiple(of: 90): leader.hangs[.apply] = cluster.now + 2_000_000
         default: break
         }
         turn += 1

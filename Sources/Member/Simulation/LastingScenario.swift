@@ -17,8 +17,12 @@ struct LastingScenario {
         case hangingArchive
         /// After such a transfer the follower's database hangs for long, and the leader changes twice.
         case replay
+        /// Whoever leads stalls now and then, and has long recovered when its turn would come again.
+        case stalls
 
         var needsSnapshot: Bool { self == .transfer || self == .replay }
+        /// In microseconds.
+        var time: UInt64 { self == .replay || self == .stalls ? 45_000_000 : 22_000_000 }
     }
 
     enum Victims { case follower, leader, all }
@@ -44,9 +48,7 @@ extension Scenario {
         lasting = LastingScenario(
             bottleneck: all[place], victims: victims[isAway ? 0 : round % victims.count])
         (voters, clients, watchers, keys, changeInterval, hangsLeader) = (3, 4, 0, 10, 0, false)
-        (wildTime, calmTime, thinkTime) = (
-            all[place] == .replay ? 45_000_000 : 22_000_000, 10_000_000, 100_000
-        )
+        (wildTime, calmTime, thinkTime) = (all[place].time, 10_000_000, 100_000)
         (delayMax, syncTime, applyTime, turnTime) = (chance.pick([500, 2_000]), 1_000, 200, 100)
         (flushInterval, snapshotTime, snapshotCounts, isPreVoting) = (20_000, 20_000, [100], true)
         let unit = LastingScenario.unit

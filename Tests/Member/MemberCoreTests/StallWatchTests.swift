@@ -46,17 +46,28 @@ import Testing
         #expect(watch.look(state(pass: 10), at: start) == .some(.expiry))
     }
 
-    @Test func `a stall is told to the others for fifteen election timeouts`() {
+    @Test func `a follower's stall is told to the others for fifteen election timeouts`() {
         var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
         let told = (0..<200 as Range<UInt64>).map { tick in
-            _ = watch.look(state(behind: tick <= 30, pass: tick), at: start)
+            _ = watch.look(state(behind: tick <= 30, pass: tick, leads: false), at: start)
             return watch.recentTicks
         }
         #expect([4, 5, 30, 180, 181].map { told[$0] } == [0, 5, 30, 30, 0])
     }
 
+    @Test(arguments: [(9, 0), (10, 10), (30, 30), (90, 40)] as [(UInt64, UInt64)])
+    func `a stall that costs the leadership is told for ten minutes`(length: UInt64, expected: UInt64) {
+        var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
+        let told = (0..<6_100 as Range<UInt64>).map { tick in
+            _ = watch.look(state(behind: tick <= length, pass: tick, leads: tick <= 10), at: start)
+            return watch.recentTicks
+        }
+        #expect([100, 300, 6_000, 6_099].map { told[$0] } == [length, expected, expected, 0])
+    }
+
     @Test(arguments: [(1, true), (2, true), (3, false)] as [(UInt64, Bool)])
-    func `entries that wait for more than a third of the time are an overload`(every: UInt64, expected: Bool) {
+    func `entries that wait for more than a third of the time are an overload`(every: UInt64, expected: Bool)
+    {
         var watch = StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: lines.logger)
         for tick in 0..<200 as Range<UInt64> {
             var state = state(pass: tick)

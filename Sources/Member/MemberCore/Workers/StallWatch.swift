@@ -29,9 +29,30 @@ struct StallWatch {
         var isReported = false
     }
 
+    /// The longest of some stalls. It is forgotten when none of half its length has come for a while.
+    private struct Longest {
+        private(set) var ticks: UInt64 = 0
+        private var ticksLeft: UInt64 = 0
+
+        mutating func tick(present: UInt64, memory: UInt64) {
+            if 2 * present > ticks {
+                (ticks, ticksLeft) = (max(ticks, present), memory)
+            } else if ticksLeft > 0 {
+                ticksLeft -= 1
+            } else {
+                ticks = present
+            }
+        }
+    }
+
     /// The election timeouts for which a stall is remembered, and after which pauses count as an overload.
     private static let memory: UInt64 = 15
     private static let overloadMin: UInt64 = 3
+    /// A stall that the member had as the leader is remembered for longer, because the next compaction may
+    /// bring it again, and Kubernetes compacts every five minutes. It counts as `leaderStallMax` election
+    /// timeouts at most, so that a later leader which hangs for good does not wait long.
+    private static let leaderMemory: UInt64 = 600
+    private static let leaderStallMax: UInt64 = 4
 
     private let electionTicks: UInt64
     /// The ticks of five searches for expired leases. These have their own pace, so that a short election
@@ -43,11 +64,14 @@ struct StallWatch {
     private var told: Impediment?
     /// Rises by two with each tick at which entries wait for a backlog, and falls by one with any other.
     private var overload: UInt64 = 0
-    /// The longest stall or overload. It is forgotten when none of half its length has come for `memory`.
-    private var worst: (ticks: UInt64, ticksLeft: UInt64) = (0, 0)
+    /// Both count an overload as a stall.
+    private var worst = Longest()
+    private var worstAsLeader = Longest()
+    /// Whether the present stall was long enough for a hand-over while the member led.
+    private var isLeaderStall = false
 
     /// For `Remarks.stallTicks`.
-    var recentTicks: UInt64 { worst.ticks }
+    var recentTicks: UInt64 { max(worst.ticks, worstAsLeader.ticks) }
 
     init(electionTicks: UInt64, tick: Duration, logger: Logger) {
         expiryTicks = UInt64((MemberSettings.expiryInterval * 5 / tick).rounded(.up))
@@ -73,7 +97,7 @@ struct StallWatch {
             count(mark, at: place, kind, state.isLeading, now)
             if impediment == nil, waits[place].ticks >= patience(with: kind, limit) { impediment = kind }
         }
-        remember(isApplyPaused: state.isApplyPaused)
+        remember(state)
         if impediment == told { return nil }
         told = impediment
         return .some(impediment)
@@ -86,18 +110,18 @@ struct StallWatch {
         return true
     }
 
-    private mutating func remember(isApplyPaused: Bool) {
-        overload = isApplyPaused ? overload + 2 : overload - min(overload, 1)
+    private mutating func remember(_ state: State) {
+        overload = state.isApplyPaused ? overload + 2 : overload - min(overload, 1)
         let least = max(1, electionTicks / 2)
         var ticks = overload / 2 >= least ? overload / 2 : 0
         for (kind, wait) in zip(Impediment.allCases, waits) where wait.ticks >= patience(with: kind, least) {
             ticks = max(ticks, wait.ticks)
         }
-        if 2 * ticks > worst.ticks {
-            worst = (max(worst.ticks, ticks), Self.memory * electionTicks)
-        } else {
-            worst = worst.ticksLeft > 0 ? (worst.ticks, worst.ticksLeft - 1) : (ticks, 0)
-        }
+        worst.tick(present: ticks, memory: Self.memory * electionTicks)
+        isLeaderStall = ticks >= electionTicks && (state.isLeading || isLeaderStall)
+        worstAsLeader.tick(
+            present: isLeaderStall ? min(ticks, Self.leaderStallMax * electionTicks) : 0,
+            memory: Self.leaderMemory * electionTicks)
     }
 
     private func patience(with kind: Impediment, _ ticks: UInt64) -> UInt64 {
