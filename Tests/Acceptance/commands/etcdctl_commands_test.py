@@ -63,6 +63,7 @@ class Session:
         text = text.replace(self.server.endpoint, "ENDPOINT").replace(f":{self.server.peer_port}", ":PEER")
         text = text.replace(str(self.server.data), "FOLDER")
         text = re.sub(r"\b([0-9a-f]{12,16}|\d{12,20})\b", "ID", text)
+        text = re.sub(r" +ID\b", " ID", text)  # a short id is padded
         text = re.sub(r"\b(\d+m)?\d+(\.\d+)?[mµ]?s\b", "T", text)
         text = re.sub(r"\d+(\.\d+)? [kMG]?B\b", "SIZE", text)
         text = re.sub(r'"(raft_term|raftTerm|raftIndex|dbSize|dbSizeInUse|raftAppliedIndex|hash)":\d+', r'"\1":N', text)
