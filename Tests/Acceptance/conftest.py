@@ -1,5 +1,6 @@
 """What holds for all acceptance tests: their markers, their order, and which of them CI may skip."""
 
+import collections
 import os
 import pathlib
 import sys
@@ -12,14 +13,12 @@ pytest.register_assert_rewrite("framework")
 
 # The files that take longest, by `--durations`. They begin first, so that no worker is left with one at the end.
 LONGEST = [
-    "archive_bad_day", "migrate_page", "write_once", "thresholds", "flow_control", "differential",
-    "etcdctl_commands", "membership", "operations_members",
-    "divergence", "names", "etcd_snapshots", "revert", "versions",
-    "last_copy", "own_files", "same_result", "other_history", "archive_history", "doctor_ways",
-    "peer_healing", "archive", "moving_metrics", "crash", "snapshot", "operations_backup", "ends", "doctor",
-    "benchmark_watch", "failover", "takeover", "benchmark", "cluster_etcdctl", "advice", "auth", "round_trip",
-    "bad_input", "lifecycle", "proxy", "damaged_files", "operations_space", "operations_page", "tls_cluster",
-    "memory_cap", "undo", "console", "automatic", "suggested_commands", "tls_renewal", "tracing", "surroundings",
+    "thresholds", "differential", "console", "takeover", "membership", "etcdctl_commands", "after_disaster",
+    "catch_up", "beside_etcd", "supervision", "other_history", "archive", "undo", "proxy", "cluster_etcdctl",
+    "doctor_ways", "own_files", "flow_control", "console_tasks", "auth", "advice", "access", "names", "peer_healing",
+    "damaged_files", "memory_cap", "last_copy", "careless_clients", "certificate_forms", "automatic", "doctor",
+    "backlog", "etcd_snapshots", "suggested_commands", "lifecycle", "disaster_page", "revert", "old_kernel", "waits",
+    "benchmark_watch", "moving_metrics", "benchmark", "archive_history", "undo_safety", "crash",
 ]
 
 # With CI=true a test that is skipped for any other reason fails.
@@ -39,9 +38,24 @@ MAY_SKIP = {
 def pytest_configure(config):
     config.addinivalue_line("markers", "timed: fails on a busy machine, and so runs alone after the others")
     config.addinivalue_line("markers", "release: needs a long build or large downloads, so it runs before a release")
+    config.addinivalue_line("markers", "slow(keep=0): takes too long for CI, which keeps so many of its cases")
+    config.addinivalue_line("markers", "postponed: a case of a slow test that is left to `tools/test slow`")
+
+
+def postpone_slow_cases(items):
+    """The cases that are kept are the first one, and others at even distances."""
+    cases_by_test = collections.defaultdict(list)
+    for item in items:
+        if item.get_closest_marker("slow") and not item.get_closest_marker("release"):
+            cases_by_test[item.path, item.originalname].append(item)
+    for cases in cases_by_test.values():
+        count = cases[0].get_closest_marker("slow").kwargs.get("keep", 0)
+        for case in set(cases) - {cases[place * len(cases) // count] for place in range(count)}:
+            case.add_marker("postponed")
 
 
 def pytest_collection_modifyitems(items):
+    postpone_slow_cases(items)
     places = {f"{name}_test.py": place for place, name in enumerate(LONGEST)}
     items.sort(key=lambda item: places.get(item.path.name, len(places)))
 

@@ -72,6 +72,7 @@ def pair():
         yield ours, real
 
 
+@pytest.mark.slow
 def test_a_session_with_users_prints_the_same(pair):
     for arguments in SETTING_UP:
         same(pair, *arguments)
@@ -210,6 +211,7 @@ def openssl(*arguments):
 
 
 @pytest.mark.parametrize("method,making", KINDS, ids=[kind[0] for kind in KINDS])
+@pytest.mark.slow(keep=1)
 def test_each_takes_the_web_tokens_of_the_other(tmp_path, method, making):
     private, public = tmp_path / "private.pem", tmp_path / "public.pem"
     private.write_bytes(openssl(*making))
@@ -355,6 +357,7 @@ class Generator:
         return "etcdserverpb.KV", "Txn", txn
 
 
+@pytest.mark.slow
 def test_random_requests_are_answered_alike(pair):
     generator = Generator(SEED)
     r = generator.random

@@ -43,6 +43,7 @@ def test_a_flipped_bit_in_the_log_is_named_with_file_and_offset():
 
 
 @pytest.mark.parametrize("damage", ["delete", "truncate", "zero the meta pages", "unknown"])
+@pytest.mark.slow(keep=1)
 def test_a_lost_or_damaged_database_is_rebuilt_from_snapshot_and_log(damage):
     with Server(OURS, "--snapshot-count=100") as server:
         server.start()

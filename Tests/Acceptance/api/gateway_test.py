@@ -312,6 +312,7 @@ def test_a_websocket_may_send_large_values_one_after_the_other(server):
 
 
 @pytest.mark.parametrize("version", ["--http2", "--http1.1"])
+@pytest.mark.slow(keep=1)
 def test_it_speaks_both_versions_of_http_over_tls_but_for_nobody_with_a_name(tmp_path, version):
     authority = make(tmp_path, "ca")
     own = make(tmp_path, "server", authority, LOCAL)

@@ -115,6 +115,7 @@ def test_old_revisions_are_compacted_by_themselves(binary):
         assert server.etcdctl("get", "a")[1] == "a\n4\n"
 
 
+@pytest.mark.slow
 def test_a_large_range_costs_no_memory_of_its_size():
     with Server(OURS) as server:
         server.start()

@@ -157,6 +157,7 @@ def test_keys_around_a_count(ways, name):
     check_keys(ways, [COUNTS[name] - 1, COUNTS[name], COUNTS[name] + 1])
 
 
+@pytest.mark.slow(keep=1)
 def test_far_above_all_of_them(ways):
     check_values(ways, [1_500_000])
     check_keys(ways, [4000])

@@ -45,6 +45,7 @@ def paused(members):
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_a_lock_that_is_asked_for_again_after_its_deadline_has_one_holder(binary):
     with Cluster("--election-timeout=3000", binary=binary) as cluster, contextlib.ExitStack() as stack:
         followers = cluster.followers()

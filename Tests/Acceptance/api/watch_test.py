@@ -112,6 +112,7 @@ def test_a_write_wakes_no_loop_that_has_nothing_to_show(server):
 
 
 @pytest.mark.parametrize("count", [100, 5000], ids=["all at each tick", "in turns"])
+@pytest.mark.slow(keep=1)
 def test_every_stream_of_a_loop_is_told_its_progress_and_the_loss_of_the_leader(count):
     create = message("WatchRequest")(create_request={"key": b"k", "progress_notify": True}).SerializeToString()
     head = request_headers(b"/etcdserverpb.Watch/Watch", (b"hasleader", b"true"))

@@ -24,6 +24,7 @@ def verify(site):
     return status, output + errors
 
 
+@pytest.mark.slow
 def test_a_volume_that_is_rolled_back_takes_nothing_from_the_copy(tmp_path, monkeypatch):
     with Site(tmp_path, monkeypatch, "debian", "plain") as site:
         write(site.server, 1)
@@ -45,6 +46,7 @@ def test_a_volume_that_is_rolled_back_takes_nothing_from_the_copy(tmp_path, monk
 
 @pytest.mark.parametrize("rclone, remote", [
     *(pytest.param(*each, marks=pytest.mark.release) for each in KINDS), ("debian", "encrypted")])
+@pytest.mark.slow
 def test_an_upload_that_is_killed_harms_no_restore_and_is_made_again(tmp_path, monkeypatch, rclone, remote):
     with Site(tmp_path, monkeypatch, rclone, remote) as site:
         safe = write(site.server, 1)
@@ -79,6 +81,7 @@ def test_fetch_fails_only_if_the_newest_writes_cannot_be_read_and_verify_names_t
     assert verify(site)[0] == 1
 
 
+@pytest.mark.slow
 def test_a_store_that_refuses_deletes_has_a_good_copy_and_the_member_tells_its_revision(tmp_path, monkeypatch):
     with Site(tmp_path, monkeypatch, "debian", "plain") as site:
         site.refusal.touch()
@@ -94,6 +97,7 @@ def test_a_store_that_refuses_deletes_has_a_good_copy_and_the_member_tells_its_r
     assert restored(site.fetch(), tmp_path) == safe
 
 
+@pytest.mark.slow
 def test_the_copy_expires_by_its_own_bases_and_not_by_what_the_member_lacks(tmp_path, monkeypatch):
     with Site(tmp_path, monkeypatch, "debian", "plain", SMALL) as site:
         first = write(site.server, 1)
@@ -119,6 +123,7 @@ def test_a_cluster_that_is_restored_on_other_addresses_continues_the_copy(tmp_pa
     assert restored(site.fetch(), tmp_path) == newest
 
 
+@pytest.mark.slow
 def test_a_rehearsal_waits_for_a_slow_round_and_both_are_told_if_it_gets_in_later(tmp_path, monkeypatch):
     with Site(tmp_path, monkeypatch, "debian", "plain") as site:
         write(site.server, 1)

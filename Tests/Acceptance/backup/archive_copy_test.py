@@ -29,6 +29,7 @@ def names(folder):
     return {each.relative_to(folder) for each in folder.glob("*/*/*.*")}
 
 
+@pytest.mark.slow
 def test_an_encrypted_copy_in_s3_begins_after_a_failure_tells_its_age_and_restores(tmp_path):
     own, store, log = tmp_path / "archive", tmp_path / "s3", tmp_path / "log"
     store.mkdir()

@@ -29,6 +29,7 @@ def unnamed_files(server):
     return [name for name in listed(server, "fd/*", os.readlink) if "/snap/#" in name]
 
 
+@pytest.mark.slow
 def test_a_client_that_pauses_holds_up_nothing_and_gets_the_state_of_its_call(server):
     late, other = Client(server.endpoint), Client(server.endpoint)
     paused = begin(late)

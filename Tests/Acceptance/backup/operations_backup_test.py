@@ -28,6 +28,7 @@ def lose_everything(cluster):
 @pytest.mark.parametrize("size", [1, 3])
 @pytest.mark.parametrize("tool", ["etcdutl"])
 @both_ways
+@pytest.mark.slow(keep=1)
 def test_a_backup_is_restored_with_all_that_was_acknowledged_before(flags, size, tool):
     with Cluster(*flags, size=size) as cluster:
         with served(cluster) as writers:

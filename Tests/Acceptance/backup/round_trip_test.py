@@ -72,6 +72,7 @@ def state(server):
 
 
 @pytest.mark.parametrize("source", ["snapshot", "data directory"])
+@pytest.mark.slow
 def test_real_ours_real_with_passwords_in_force(tmp_path, source):
     with Server(REAL) as server:
         server.start()

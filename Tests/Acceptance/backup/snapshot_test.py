@@ -86,6 +86,7 @@ def real(tmp_path_factory):
 
 
 @pytest.mark.parametrize("source", ["snapshot.db", "d"])
+@pytest.mark.slow(keep=1)
 def test_a_real_etcd_comes_in_and_goes_out_again(real, tmp_path, source):
     folder, expected, users = real
     with Server(OURS, data=tmp_path / "in") as ours:
@@ -194,6 +195,7 @@ def test_the_revision_is_bumped_and_what_was_before_is_compacted(tmp_path):
     assert run("etcdutl", "snapshot", "restore", BOLT_SNAPSHOT, "--mark-compacted")[0] == 2
 
 
+@pytest.mark.slow
 def test_a_stopped_member_is_defragmented_hashed_migrated_and_saved(tmp_path):
     with Server(OURS) as server:
         server.start()

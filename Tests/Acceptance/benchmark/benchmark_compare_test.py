@@ -105,6 +105,7 @@ def test_an_interrupted_comparison_says_so():
 
 
 @pytest.mark.parametrize("load", ["kubernetes", "lease-keepalive"])
+@pytest.mark.slow(keep=1)
 def test_a_server_is_compared_with_itself(load):
     with Server(OURS) as server:
         server.start()

@@ -13,6 +13,7 @@ from framework.tools import PROGRAMS, run
 
 
 @pytest.mark.parametrize("program", [OURS, REAL], ids=["ours", "etcd"])
+@pytest.mark.slow(keep=1)
 def test_each_resource_is_written_at_its_rate_and_the_sizes_are_reported(program, tmp_path):
     with Server(program).start() as server:
         code, text, errors = run(

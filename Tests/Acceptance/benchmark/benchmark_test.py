@@ -211,6 +211,7 @@ COMPARED = {
 
 
 @pytest.mark.parametrize("load", COMPARED)
+@pytest.mark.slow(keep=1)
 def test_every_load_can_be_compared(load):
     with Server(OURS) as ours, Server(REAL) as real:
         ours.start()

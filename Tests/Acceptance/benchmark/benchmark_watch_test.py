@@ -48,6 +48,7 @@ def distribution(output):
 
 
 @pytest.mark.parametrize("command", ["watch", "watch-latency"])
+@pytest.mark.slow
 def test_a_server_that_dies_leaves_a_report_with_the_errors(server, command):
     load = Load(server, command, "--streams", "2", "--put-rate", "100", "--put-total", "240")
     eventually(lambda: revision(server) > 20)
@@ -88,6 +89,7 @@ def test_puts_that_fail_bring_no_event_and_that_is_no_success(server):
         "rpc error: code = PermissionDenied desc = etcdserver: permission denied": 20}
 
 
+@pytest.mark.slow(keep=1)
 def test_a_lease_that_is_gone_is_an_error(server):
     load = Load(server, "lease-keepalive", "--clients", "2", "--rate", "100", "--duration", "6s")
     leases = []
@@ -112,6 +114,7 @@ def test_a_lease_that_is_gone_is_an_error(server):
     (["watch-latency", "--streams", "2", "--put-total", "20"], {"watch creation", "watch event", "put"}),
     (["watch-get", "--watchers", "20"], {"range"}),
 ], ids=lambda each: each[0] if isinstance(each, list) else "")
+@pytest.mark.slow(keep=2)
 def test_json_on_standard_output_is_alone_there(server, arguments, kinds):
     status, output, _ = benchmark(server, *arguments, "--json", "-")
     assert status == 0
@@ -138,6 +141,7 @@ def test_the_seconds_of_watch_are_those_of_the_events(server, tmp_path):
     ["watch-get", "--watchers", "50000", "--events", "100"], ["watch", "--put-rate", "20", "--put-total", "1000"],
     ["watch-latency", "--duration", "60s"],
 ], ids=lambda each: each[0])
+@pytest.mark.slow(keep=1)
 def test_ctrl_c_ends_a_load_of_watchers_with_its_report(server, arguments):
     before = revision(server)
     load = Load(server, *arguments)

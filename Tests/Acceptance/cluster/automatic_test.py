@@ -80,6 +80,7 @@ def test_an_empty_majority_waits_until_the_last_copy_is_forced():
         assert not any(FOUNDED in each.log_text() for each in others)
 
 
+@pytest.mark.slow
 def test_the_members_follow_their_file_from_three_to_five_to_three_and_up_again():
     with unstarted(ListedCluster(*QUICK, size=5)) as cluster:
         three, (kept, emptied) = cluster.members[:3], cluster.members[3:]
@@ -136,6 +137,7 @@ def test_a_leader_that_stops_hands_over_to_a_member_whose_new_address_it_does_no
         moved.logged(f"became candidate at term {term + 1}")
 
 
+@pytest.mark.slow
 def test_an_archive_is_restored_once_when_all_are_empty_and_agree(tmp_path):
     with Server(OURS, f"--archive-dir={tmp_path}/archive") as source:
         source.start()

@@ -34,6 +34,7 @@ def put_at_once(member, count):
 
 
 @EITHER
+@pytest.mark.slow(keep=1)
 def test_a_follower_that_was_away_gets_entries_from_the_wal_and_no_snapshot(program):
     with Cluster("--snapshot-count=500", binary=program) as cluster:
         eventually(lambda: all(cluster_version(each) not in ("not_decided", "3.0.0") for each in cluster.members))
@@ -55,6 +56,7 @@ def test_a_follower_that_was_away_gets_entries_from_the_wal_and_no_snapshot(prog
 
 
 @EITHER
+@pytest.mark.slow(keep=1)
 def test_one_snapshot_is_enough_however_much_is_written_while_it_is_on_its_way(program):
     with RelayedCluster("--snapshot-count=20", "--strict-reconfig-check=false", size=1) as cluster:
         leader = cluster.members[0]
@@ -110,6 +112,7 @@ def test_a_transfer_says_how_far_it_is_and_outlasts_a_change_of_leader(transfer)
 
 
 @pytest.mark.parametrize("megabytes", [16, 80])
+@pytest.mark.slow(keep=1)
 def test_a_member_catches_up_before_its_own_snapshot_unless_it_lacks_more_than_its_store(transfer, megabytes):
     cluster, leader, _, member = transfer
     client, put = leader.client(), message("PutRequest")(key=b"large", value=bytes(100_000))

@@ -3,6 +3,8 @@
 import signal
 import socket
 
+import pytest
+
 from framework.automatic import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
 from framework.servers import eventually
 
@@ -84,6 +86,7 @@ def test_three_become_one_although_all_are_told_to_stop_and_only_one_gets_the_li
         assert values(first) == [b"kept"]
 
 
+@pytest.mark.slow
 def test_the_wait_ends_with_its_timeout_and_without_a_leader():
     with AutomaticCluster(*QUICK, WAITING) as cluster:
         first, second, third = cluster.members

@@ -29,6 +29,7 @@ class FoundCluster(Cluster):
 
 
 @pytest.mark.parametrize("registry", [OURS, REAL])
+@pytest.mark.slow(keep=1)
 def test_a_token_and_another_etcd_are_enough(registry):
     with Server(registry) as server:
         server.start()
@@ -96,6 +97,7 @@ def secured(cluster, directory):
 
 @in_own_network
 @pytest.mark.parametrize("service", ["_etcd-server-one", "_etcd-server-ssl-one"])
+@pytest.mark.slow(keep=1)
 def test_the_domain_knows_the_founders(service, tmp_path):
     cluster = NamedCluster("--discovery-srv=example.test", "--discovery-srv-name=one")
     if "ssl" in service:

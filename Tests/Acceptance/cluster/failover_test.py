@@ -82,6 +82,7 @@ def test_all_members_restart_at_once():
 
 @in_own_network
 @pytest.mark.parametrize("kind", ["isolated", "muted", "deafened"])
+@pytest.mark.slow(keep=1)
 def test_a_leader_cut_off_from_its_followers_is_replaced(kind):
     """Both ways, only what it sends, only what it receives."""
     with NamespaceCluster(*FLAGS) as cluster, watched(cluster) as writers:

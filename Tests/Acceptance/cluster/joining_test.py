@@ -47,6 +47,7 @@ def contents(member):
 
 
 @pytest.mark.parametrize("learner", [False, True], ids=["voter", "learner"])
+@pytest.mark.slow(keep=1)
 def test_a_second_member_joins_one_that_was_restarted(learner):
     with Cluster(*FLAGS, size=1) as cluster:
         fill(cluster.members[0])
@@ -61,6 +62,7 @@ def test_a_second_member_joins_one_that_was_restarted(learner):
         assert (status, "rpc not supported for learner" in errors) == ((1, True) if learner else (0, False)), errors
 
 
+@pytest.mark.slow
 def test_a_second_member_joins_one_that_has_long_been_running():
     with Cluster(*FLAGS, size=1) as cluster:
         # The log in memory holds a thousand entries more than it must.
@@ -88,6 +90,7 @@ def test_a_second_member_joins_one_that_was_restored(tmp_path):
         assert_joined(cluster, added)
 
 
+@pytest.mark.slow
 def test_a_fourth_and_a_fifth_member_join_three_that_were_restarted():
     with Cluster(*FLAGS) as cluster:
         cluster.leader()

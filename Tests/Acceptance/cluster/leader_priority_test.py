@@ -13,6 +13,7 @@ ASKING = "asking for the leadership"
 
 
 @pytest.mark.parametrize("binary", [pytest.param(OURS, marks=pytest.mark.release), REAL], ids=["ours", "etcd"])
+@pytest.mark.slow
 def test_the_preferred_voter_takes_the_leadership_and_does_not_undo_move_leader(binary):
     with unstarted(Cluster(*QUICK, binary=binary)) as cluster:
         preferred, *others = cluster.members

@@ -45,6 +45,7 @@ def remove(cluster, member):
     retried(once)
 
 
+@pytest.mark.slow
 def test_a_voter_is_added_and_another_removed(cluster, settled):
     with Writers(cluster.members) as writers:
         writers.wait_for_more(1500)
@@ -140,6 +141,7 @@ def test_a_dead_member_is_replaced_by_an_empty_one(cluster, settled):
     assert list((replacement.data / "d/member/snap").glob("0*.snap")), "no snapshot was sent"
 
 
+@pytest.mark.slow
 def test_a_member_that_was_down_for_long_catches_up(cluster):
     with Writers(cluster.members) as writers:
         victim = cluster.followers()[0]

@@ -10,6 +10,7 @@ from framework.servers import free_ports
 
 
 @both_ways
+@pytest.mark.slow
 def test_a_cluster_grows_from_one_to_five_and_shrinks_again(flags):
     with Cluster(*flags, size=1) as cluster:
         with served(cluster) as writers:
@@ -25,6 +26,7 @@ def test_a_cluster_grows_from_one_to_five_and_shrinks_again(flags):
 
 @pytest.mark.parametrize("address", ["the same address", "a new address"])
 @both_ways
+@pytest.mark.slow(keep=1)
 def test_a_member_that_lost_its_disk_is_replaced(flags, address):
     with Cluster(*flags) as cluster:
         with served(cluster) as writers:
@@ -50,6 +52,7 @@ def test_members_are_restarted_one_after_the_other(flags):
 
 
 @both_ways
+@pytest.mark.slow
 def test_members_move_with_their_data_to_other_machines(flags):
     with Cluster(*flags) as cluster:
         with served(cluster) as writers:
@@ -65,6 +68,7 @@ def test_members_move_with_their_data_to_other_machines(flags):
 
 
 @both_ways
+@pytest.mark.slow
 def test_the_last_of_three_members_goes_on_alone_and_becomes_three_again(flags):
     with Cluster(*flags) as cluster:
         with served(cluster) as writers:

@@ -2,6 +2,8 @@
 
 import shutil
 
+import pytest
+
 from framework.automatic import QUICK, AutomaticCluster, put, start, values, voters
 from framework.clusters import Cluster
 from framework.doctor import findings
@@ -38,6 +40,7 @@ def test_a_successor_does_not_wait_for_a_voter_that_is_down():
         assert values(victim.start()) == [b"kept"] and len(voters(victim)) == 5
 
 
+@pytest.mark.slow
 def test_a_closed_peer_port_is_named_and_a_restart_of_all_forgets_no_replacement():
     with AutomaticCluster(*QUICK) as cluster:
         leader, victim = cluster.leader(), cluster.followers()[0]
@@ -56,6 +59,7 @@ def test_a_closed_peer_port_is_named_and_a_restart_of_all_forgets_no_replacement
         assert values(victim) == [b"kept"]
 
 
+@pytest.mark.slow
 def test_doctor_does_not_take_members_without_data_for_overloaded_ones():
     with AutomaticCluster(*QUICK) as cluster:
         holder, *others = cluster.members

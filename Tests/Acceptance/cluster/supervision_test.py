@@ -29,6 +29,7 @@ def told_origin(member):
 
 
 @pytest.mark.parametrize("role", ["follower", "leader"])
+@pytest.mark.slow(keep=1)
 def test_the_old_process_of_a_member_is_shut_out_before_its_successor_votes(role):
     with AutomaticCluster(*QUICK) as cluster:
         old, *others = cluster.members
@@ -49,6 +50,7 @@ def test_the_old_process_of_a_member_is_shut_out_before_its_successor_votes(role
         assert new.status().header.member_id == voters(others[0])[old.name] != before[old.name]
 
 
+@pytest.mark.slow
 def test_new_machines_in_place_of_all_old_ones_join_their_cluster():
     with unstarted(ListedCluster(*QUICK, size=6)) as cluster:
         old, new = cluster.members[:3], cluster.members[3:]
@@ -100,6 +102,7 @@ def test_members_that_a_force_removes_come_back_if_the_forced_one_has_all():
 
 
 @pytest.mark.parametrize("etcdutl, flags", [(f"{PROGRAMS}/etcdutl", BUMP), (ETCDUTL, [])], ids=["ours", "etcd"])
+@pytest.mark.slow(keep=1)
 def test_a_machine_with_data_of_etcd_from_before_a_restore_is_kept_out(tmp_path, etcdutl, flags):
     with Cluster(*QUICK, binary=REAL) as cluster:
         absent, *restored = cluster.members
@@ -219,6 +222,7 @@ def test_a_machine_that_was_started_once_without_its_settings_is_named_everywher
 
 
 @pytest.mark.parametrize("state", ["new", "auto"])
+@pytest.mark.slow(keep=1)
 def test_the_first_of_three_says_to_its_log_to_systemd_and_to_doctor_for_whom_it_waits(tmp_path, state):
     with unstarted(Cluster(*QUICK)) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind(str(tmp_path / "notify"))

@@ -57,6 +57,7 @@ SCRIPT = [
 
 
 @pytest.mark.parametrize("through", [0, 1, 2])
+@pytest.mark.slow(keep=1)
 def test_every_member_prints_the_same(pair, through):
     for cluster in pair:
         cluster.etcdctl("del", "", "--prefix")
@@ -222,6 +223,7 @@ def await_corrupt_alarm(cluster):
     return listed
 
 
+@pytest.mark.slow
 def test_corruption_is_found_at_a_compaction():
     """The leader's check of CompactHashCheck raises the alarm for the one that differs from the majority."""
     flags = ["--experimental-compact-hash-check-enabled=true", "--experimental-compact-hash-check-time=1s"]

@@ -156,6 +156,7 @@ def test_a_record_that_is_being_written_is_no_damage(tmp_path, mode):
         assert dump.returncode == 0, output
 
 
+@pytest.mark.slow
 def test_each_flipped_bit_is_named_by_its_byte(log):
     seed = 4
     chance = random.Random(seed)

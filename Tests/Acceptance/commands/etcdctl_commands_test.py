@@ -82,6 +82,7 @@ def pieces(answer):
 
 
 @each_pair
+@pytest.mark.slow(keep=1)
 def test_every_command_says_what_that_of_etcd_says(kind, name):
     with Server(SERVERS[kind]) as first, Server(SERVERS[kind]) as second:
         ours = Session(str(PROGRAMS / "etcdctl"), first.start())
@@ -106,6 +107,7 @@ def test_every_command_says_what_that_of_etcd_says(kind, name):
 
 @pytest.mark.timed
 @each_pair
+@pytest.mark.slow(keep=1)
 def test_what_takes_a_shell_goes_as_with_that_of_etcd(kind, name):
     with Server(SERVERS[kind]) as first, Server(SERVERS[kind]) as second:
         sessions = [Session(str(PROGRAMS / "etcdctl"), first.start()), Session(TOOLS[name], second.start())]
@@ -119,6 +121,7 @@ def test_what_takes_a_shell_goes_as_with_that_of_etcd(kind, name):
 
 
 @pytest.mark.parametrize("kind", SERVERS)
+@pytest.mark.slow(keep=1)
 def test_a_backup_of_many_messages_arrives_whole(kind, tmp_path):
     with Server(SERVERS[kind]) as server:
         client = Client(server.start().endpoint)

@@ -48,6 +48,7 @@ SCRIPT = [
 
 
 @pytest.mark.parametrize("form", FORMATS)
+@pytest.mark.slow(keep=1)
 def test_a_session_prints_the_same(pair, form):
     for server in pair:
         server.etcdctl("del", "", "--prefix")

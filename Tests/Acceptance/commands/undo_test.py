@@ -140,6 +140,7 @@ def test_keys_that_the_user_may_not_write_are_named_before_anything_is_written(b
         assert store.pairs() == old
 
 
+@pytest.mark.slow(keep=1)
 def test_a_backup_gives_what_is_compacted(store, tmp_path):
     # Enough for several sorted runs, of which the later ones change and delete keys of the first.
     early, oldest = store.fill(1000, bytes(10_000)), store.pairs()

@@ -6,6 +6,8 @@ import subprocess
 
 from playwright.sync_api import expect
 
+import pytest
+
 from framework.browsing import Gateway, encoded
 from framework.certificates import SecureCluster
 from framework.clusters import Cluster
@@ -261,6 +263,7 @@ def test_an_ended_login_is_told_and_the_draft_outlasts_it(page, guarded):
     expect(value(page)).to_have_text("unsaved")
 
 
+@pytest.mark.slow
 def test_a_new_leader_no_leader_and_a_silent_member_are_told(page):
     with Cluster("--enable-ui") as cluster:
         old = cluster.leader()

@@ -8,6 +8,8 @@ import socket
 import subprocess
 import threading
 
+import pytest
+
 from framework.certificates import LOCAL, SecureServer, make
 from framework.clusters import in_own_network
 from framework.servers import ETCDCTL, OURS, Server
@@ -50,6 +52,7 @@ def run(*command, **variables):
 
 
 @in_own_network
+@pytest.mark.slow
 def test_the_same_endpoints_go_through_the_proxy_as_with_etcd():
     with Server(OURS).start() as server, proxy_to(server) as url:
         for host, exempt, is_proxied in CASES:

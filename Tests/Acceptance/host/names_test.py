@@ -183,6 +183,7 @@ def test_a_founder_finds_itself(tmp_path, stack):
 
 
 @in_own_network
+@pytest.mark.slow
 def test_a_joiner_compares_what_the_urls_lead_to(tmp_path, stack):
     names = NameService(tmp_path)
     names.host("one.test", "127.0.0.1")

@@ -38,6 +38,7 @@ def test_the_filter_takes_away_later_calls_and_flags(tmp_path):
         assert error in run(sys.executable, "-c", f"import os; os.{call}").stderr
 
 
+@pytest.mark.slow
 def test_a_member_takes_over_sends_a_slow_backup_and_returns_after_a_kill(tmp_path):
     with Server(REAL) as server:
         server.start().etcdctl("put", "old", "kept")
@@ -76,6 +77,7 @@ def test_a_server_starts_its_threads_under_an_old_docker(binary):
 
 
 @pytest.mark.parametrize("host", SANDBOXES)
+@pytest.mark.slow(keep=6)
 def test_a_backup_is_saved_and_restored_in_a_sandbox(host, tmp_path):
     with Server(OURS, "--snapshot-count=5").start(prefix=[*OLD_HOST, host]) as server:
         for count in (1, 2):

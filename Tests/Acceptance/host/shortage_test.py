@@ -15,6 +15,7 @@ HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0
 
 
 @pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+@pytest.mark.slow(keep=1)
 def test_leaked_connections_of_a_client_keep_out_neither_peers_nor_probes(binary):
     cluster = Cluster(size=2, binary=binary)
     flooded, other = cluster.members
@@ -45,6 +46,7 @@ def hanging_disk(server):
 
 
 @pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+@pytest.mark.slow(keep=1)
 def test_a_lone_member_is_not_ready_while_its_disk_hangs(binary):
     with Server(binary).start() as member:
         with hanging_disk(member):

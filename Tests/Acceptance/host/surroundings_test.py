@@ -122,6 +122,7 @@ def faults(shim):
         yield Faults(shim, pathlib.Path(folder))
 
 
+@pytest.mark.slow
 def test_syncs_that_signals_interrupt_are_made_again(faults):
     with Server(OURS, "--snapshot-count=50", environment=faults.environment) as server:
         server.start()

@@ -1,6 +1,8 @@
 """docs/operating/archive.md, every command as it is written there, on the machines of `operations_page_test`."""
 
 
+import pytest
+
 from framework.pages import MACHINES, PLACES, blocks, run_on_machines
 from framework.rights import needs_namespaces
 
@@ -51,5 +53,6 @@ def script():
 
 
 @needs_namespaces
+@pytest.mark.slow
 def test_a_deletion_is_found_and_undone_as_the_page_says():
     run_on_machines(script())

@@ -24,6 +24,7 @@ def test_a_member_whose_disk_is_lost_is_replaced(mode):
 
 @needs_namespaces
 @in_every_mode
+@pytest.mark.slow
 def test_a_lagging_survivor_goes_on_and_gets_the_others_back_with_or_without_their_old_data(mode):
     *force, add_back = section("members", "Go on without a majority")
     walk(mode, "ETCDCTL_ENDPOINTS=10.0.0.11:2379 etcdctl get early\n", on("etcd1", "systemctl stop etcd\n"),
@@ -45,6 +46,7 @@ def test_a_backup_is_restored_when_all_data_is_gone_and_twice_more_when_it_is_wr
 
 
 @needs_namespaces
+@pytest.mark.slow
 def test_members_that_have_returned_to_a_forced_one_by_their_file_are_left_alone():
     *force, add_back = section("members", "Go on without a majority")
     walk(MEMBERS_FILE, "ETCDCTL_ENDPOINTS=10.0.0.11:2379 etcdctl get early\nlose etcd2 etcd3\n",

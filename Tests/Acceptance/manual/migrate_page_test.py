@@ -53,6 +53,7 @@ etcdctl put changed value
 [ ! -e /var/lib/etcd/default.etcd ]""")
 
 
+@pytest.mark.slow
 def test_debians_etcd_is_taken_over_with_files_of_root_and_may_be_purged(tmp_path, packages):
     run(tmp_path, packages, "".join([
         debian("etcd1", "", "localhost:2379"), on("etcd1", "systemctl stop etcd; chown -R root: /var/lib/etcd/default"),
@@ -81,6 +82,7 @@ def test_a_cluster_comes_over_at_once_and_goes_back_through_a_backup(tmp_path, p
         section("Go back through a backup", machines), check(machines, endpoint, is_ours=False)]))
 
 
+@pytest.mark.slow
 def test_the_pods_of_kubeadm_come_over_and_go_back(tmp_path, packages):
     authority = make(packages, "ca")
     make(packages, "member", authority, "IP:10.0.0.11,IP:10.0.0.12,IP:10.0.0.13,IP:127.0.0.1")
@@ -112,6 +114,7 @@ setsid python3 /media/kubelet.py &>/run/etcd.log &
         runs("go"), on(machines, "cmp /run/first /etc/kubernetes/manifests/etcd.yaml")]))
 
 
+@pytest.mark.slow
 def test_where_debians_etcd_never_ran_the_package_keeps_its_own_settings(tmp_path, packages):
     run(tmp_path, packages, on("etcd1", """apt-get install ./swift-etcd_*.deb
 systemctl enable --now etcd

@@ -1,6 +1,8 @@
 """The pages of docs/operating, every command as it is written there, on machines that are folders of their own."""
 
 
+import pytest
+
 from framework.pages import MACHINES, PLACES, blocks, on, run_on_machines, section, walk
 from framework.rights import needs_namespaces
 
@@ -22,6 +24,7 @@ def script(pages):
 
 
 @needs_namespaces
+@pytest.mark.slow
 def test_every_command_of_the_pages_on_operations_works_in_its_order():
     pages = ["install", "monitoring", "backup", "upgrade", "space", "members"]
     run_on_machines(script(pages))

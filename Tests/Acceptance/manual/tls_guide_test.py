@@ -4,6 +4,8 @@ import re
 import shutil
 import subprocess
 
+import pytest
+
 from framework.certificates import Secure, flags
 from framework.clusters import Cluster, Member
 from framework.pages import on, section, walk
@@ -61,6 +63,7 @@ def test_the_page_makes_the_certificates_of_a_cluster_that_serves(tmp_path):
 
 
 @needs_namespaces
+@pytest.mark.slow
 def test_a_running_cluster_gets_tls_and_takes_writes_after_every_step():
     copy = on("on every machine", "install -D -o etcd -t /etc/etcd/pki $(hostname)/{ca.crt,member.crt,member.key}\n")
     # The stand-in for systemctl asks the member with curl.

@@ -2,6 +2,8 @@
 
 import urllib.request
 
+import pytest
+
 from framework.clusters import Cluster
 from framework.mixed import BOTH, PUT, assert_all_serve, cluster_version, enable_auth, lead, mixed, run, swap, token
 from framework.rpc import message, outcome
@@ -10,6 +12,7 @@ from framework.tools import run as run_tool
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_members_are_swapped_one_by_one(real):
     with mixed(real) as cluster:
         ours, second, third = cluster.members
@@ -66,6 +69,7 @@ def test_passwords_set_through_ours_are_those_of_etcd(real):
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_revocations_with_an_old_token_have_the_result_of_etcd(real, tmp_path):
     (tmp_path / "key").write_text("a secret of all members")
     with mixed(real, f"--auth-token=jwt,sign-method=HS256,priv-key={tmp_path / 'key'},ttl=10m") as cluster:
@@ -88,6 +92,7 @@ def test_revocations_with_an_old_token_have_the_result_of_etcd(real, tmp_path):
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_there_is_no_second_learner_until_the_version_is_raised(real):
     with mixed(real) as cluster:
         ours, second, third = cluster.members
@@ -123,6 +128,7 @@ def test_there_is_no_second_learner_until_the_version_is_raised(real):
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_the_check_for_corruption_sees_a_member_of_etcd(real):
     with mixed(real) as cluster:
         ours, other, _ = cluster.members

@@ -60,6 +60,7 @@ def grant_a_reversed_range(member):
     (REAL, put_in_a_nested_txn_without_space, "revision"), (REAL, delete_without_permission_and_space, "revision"),
     (REAL, put_after_one_of_two_alarms, "revision"), (REAL_3_4, grant_a_reversed_range, "auth revision"),
 ])
+@pytest.mark.slow(keep=1)
 def test_what_only_etcd_applies_is_found_in_an_idle_cluster(real, fault, what):
     with mixed(real, *QUICK, size=2) as cluster:
         ours, other = cluster.members
@@ -87,6 +88,7 @@ def test_a_second_learner_that_only_etcd_has_is_found():
         assert ours.get("/readyz")[0] == 503
 
 
+@pytest.mark.slow
 def test_a_follower_finds_under_load_that_etcd_has_parted_from_etcd():
     with mixed(REAL, *QUICK) as cluster:
         ours, asked, third = cluster.members
@@ -121,6 +123,7 @@ def test_a_follower_finds_under_load_that_etcd_has_parted_from_etcd():
         assert list(advice(ours)) == ["m3"]
 
 
+@pytest.mark.slow
 def test_the_advice_of_doctor_mends_a_cluster_in_which_ours_is_the_minority():
     with mixed(REAL, *QUICK, "--strict-reconfig-check=false") as cluster:
         ours, *others = cluster.members
@@ -160,6 +163,7 @@ def test_no_voter_enters_as_a_learner_beside_an_etcd_that_has_not_dialled_yet():
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_learners_leases_alarms_and_tokens_work_whichever_kind_leads(real):
     with mixed(real, *QUICK, "--experimental-corrupt-check-time=300ms", size=2) as cluster:
         ours, other = cluster.members

@@ -48,6 +48,7 @@ def remove(cluster, member):
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_a_state_goes_from_etcd_to_ours_and_back_and_forth(real):
     with founded(real, leader=real) as cluster:
         first = cluster.members[0]
@@ -112,6 +113,7 @@ def test_etcd_does_not_take_a_snapshot_that_was_cut(real):
 
 
 @pytest.mark.parametrize(("leader", "receiver"), [(OURS, REAL), (REAL, OURS)], ids=["to etcd", "from etcd"])
+@pytest.mark.slow(keep=1)
 def test_a_member_is_removed_or_swapped_while_it_receives_a_snapshot(leader, receiver):
     with founded(REAL, leader) as cluster:
         leaver = join(cluster, "m2", receiver, fault="hold")

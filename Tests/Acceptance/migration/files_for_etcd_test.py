@@ -13,6 +13,7 @@ from framework.servers import OURS, REAL, Server
 
 # Three records fill a leaf, and 123 leaves a branch.
 @pytest.mark.parametrize("leaves", [123, 124, 125, 247])
+@pytest.mark.slow(keep=1)
 def test_etcd_compacts_the_last_leaf_of_a_tree(leaves):
     with Server(OURS) as server:
         count = 3 * (leaves - 1)

@@ -39,6 +39,7 @@ def contents(server):
 
 
 @pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "judge"])
+@pytest.mark.slow(keep=1)
 def test_etcd_serves_all_that_was_stored_and_the_member_comes_over_again(real):
     with Server(real, "--snapshot-count=50", "--bcrypt-cost=4") as server:
         lease = run(taken_over(server), "lease grant 600").split()[1]
@@ -60,6 +61,7 @@ def test_etcd_serves_all_that_was_stored_and_the_member_comes_over_again(real):
         assert contents(restart_as(server, OURS)) == before
 
 
+@pytest.mark.slow
 def test_a_crash_at_any_step_leaves_a_directory_of_one_kind(tmp_path):
     with Server(REAL, "--snapshot-count=50", "--heartbeat-interval=10", "--election-timeout=100") as server:
         taken_over(server).stop()

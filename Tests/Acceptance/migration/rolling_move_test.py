@@ -26,6 +26,7 @@ def swap_after_a_long_stop(cluster, member):
 
 
 @pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "judge"])
+@pytest.mark.slow(keep=1)
 def test_three_members_move_over_and_back(tmp_path, real):
     with MovingCluster(tmp_path, real) as cluster, under_load(cluster):
         identities = cluster.ids()
@@ -159,6 +160,7 @@ DECK = ["swap"] * 4 + [
     "expire", "change_users", "change_users"]
 
 
+@pytest.mark.slow
 def test_random_steps_in_a_mixed_cluster(tmp_path):
     count, seed = int(os.environ.get("MIXED_STEPS", len(DECK))), int(os.environ.get("MIXED_SEED", "1"))
     flags = ["--heartbeat-interval=50", "--election-timeout=500", "--strict-reconfig-check=false", "--pre-vote"]

@@ -28,6 +28,7 @@ def delete(key, end=b""):
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_what_etcd_would_apply_otherwise_is_refused(real):
     with mixed(real, *QUICK, size=2) as cluster:
         ours, other = cluster.members

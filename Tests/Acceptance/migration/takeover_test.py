@@ -90,6 +90,7 @@ def server(left):
         yield one
 
 
+@pytest.mark.slow(keep=1)
 def test_a_killed_etcd_is_taken_over_with_everything_it_held(server, left):
     take_over(server)
     assert [*seen(server, *ROOT), server.etcdctl(*ROOT, "member", "list")] == left[2]
@@ -117,6 +118,7 @@ def test_systemd_is_told_that_the_start_goes_on(server, tmp_path):
         assert systemd.recv(100) == b"READY=1"
 
 
+@pytest.mark.slow(keep=1)
 def test_kill_at_any_point_of_a_takeover_loses_nothing(server, left):
     rounds = int(os.environ.get("TAKEOVER_KILLS", "5"))
     chance = random.Random(3)
@@ -158,6 +160,7 @@ def test_a_full_disk_leaves_etcds_database_in_use(server, left, tmp_path):
 
 
 @pytest.mark.parametrize("binary", [REAL, OURS], ids=["of-etcd", "of-ours"])
+@pytest.mark.slow(keep=1)
 def test_what_etcdctl_restores_is_served(binary, tmp_path):
     with Server(binary) as source, Server(OURS) as target:
         source.start()
@@ -183,6 +186,7 @@ def test_what_etcdctl_restores_is_served(binary, tmp_path):
         refused(target, "cannot be used", "it is missing", "etcdutl snapshot restore")
 
 
+@pytest.mark.slow
 def test_an_etcd_that_has_purged_its_old_log_is_taken_over():
     with Server(REAL, "--snapshot-count=20", "--max-wals=1", "--max-snapshots=1") as server:
         server.start()

@@ -44,6 +44,7 @@ def assert_tells(member, minor):
 
 
 @BOTH
+@pytest.mark.slow(keep=1)
 def test_the_version_is_held_until_it_is_raised(real):
     minor = minor_of(real)
     with mixed(real) as cluster:

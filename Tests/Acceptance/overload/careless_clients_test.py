@@ -87,6 +87,7 @@ def test_a_large_deletion_is_one_line_of_json(server):
         assert len(json.loads(next(lines))["result"]["events"]) == len(KEYS)
 
 
+@pytest.mark.slow(keep=1)
 def test_thousands_of_watchers_of_one_key_each_get_every_event_and_end_with_their_client(server, port):
     client = Client(server.endpoint)
     count, put = 2500, message("PutRequest")(key=b"crowd", value=b"v" * 4000)
@@ -137,6 +138,7 @@ def test_the_proxy_holds_large_requests_back_while_its_member_takes_none(server)
 
 
 @pytest.mark.parametrize("is_chunked", [False, True])
+@pytest.mark.slow(keep=1)
 def test_large_requests_in_json_wait_for_memory(is_chunked):
     body = json.dumps({"key": "aw==", "value": base64.b64encode(bytes(1_000_000)).decode(), "lease": "7"}).encode()
 

@@ -117,6 +117,7 @@ def test_top_says_that_etcd_does_not_count():
         assert status == 1 and "does not count it" in errors
 
 
+@pytest.mark.slow
 def test_many_large_puts_at_once_are_all_answered_in_little_memory():
     with Server(OURS, "--max-inflight-bytes=8388608").start() as server:
         before = server.memory()[0]

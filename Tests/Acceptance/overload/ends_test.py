@@ -50,6 +50,7 @@ def test_ends_are_logged_at_debug_and_counted():
         assert (refused["level"], refused["method"]) == ("debug", "/etcdserverpb.KV/Put")
 
 
+@pytest.mark.slow
 def test_what_the_cluster_owes_its_clients_is_a_warning():
     with Cluster() as cluster:
         leader = cluster.leader()

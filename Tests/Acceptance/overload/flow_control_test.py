@@ -52,6 +52,7 @@ def wait_until_idle(server):
 
 
 @pytest.mark.parametrize("way", ["gRPC", "proxy", "JSON"])
+@pytest.mark.slow(keep=1)
 def test_6000_renewals_at_once_at_a_follower_are_answered_in_order(follower, way):
     leases = list(range(1, 6001))
     if way == "JSON":
@@ -83,6 +84,7 @@ def test_6000_renewals_at_once_at_a_follower_are_answered_in_order(follower, way
 
 
 @pytest.mark.parametrize("version", ["--http1.1", "--http2"])
+@pytest.mark.slow(keep=1)
 def test_a_json_stream_of_40_large_values_is_answered(server, version):
     body = b"".join(b'{"ID":%d%s}' % (lease, b" " * 3_000_000) for lease in range(1, 41))
     command = [*server.curl, version, "-X", "POST", "-T", "-", f"{server.secure_url}/v3/lease/keepalive"]
@@ -98,6 +100,7 @@ def test_many_large_json_requests_on_one_connection_of_http_2_are_answered(serve
     assert subprocess.run(command, capture_output=True, check=True).stdout.split() == [b"200"] * 100
 
 
+@pytest.mark.slow
 def test_gets_wait_for_a_slow_link_beyond_the_time_for_a_request():
     with Server(OURS, f"--max-inflight-bytes={4 * MIB}").start() as small:
         fill(small, 1, 30_000)

@@ -181,6 +181,7 @@ def leave_unread(server, begun, are_held=True):
 
 
 @pytest.mark.parametrize(("way", "kind"), CASES)
+@pytest.mark.slow(keep=12)
 def test_answers_that_nobody_reads_stop_neither_the_member_nor_its_other_clients(server, way, kind):
     leave_unread(server, [(way, KINDS[kind])] * WAYS[way])
 
@@ -190,10 +191,12 @@ def test_all_kinds_at_once_by_all_ways_leave_nothing_reserved(server):
     eventually(lambda: held_bytes(server) == 0, 120)
 
 
+@pytest.mark.slow
 def test_small_writes_of_800_connections_at_once_are_held_back(server):
     leave_unread(server, [(over_grpc, kv("Put", {"key": encoded(b"w")}, 500))] * 800, are_held=False)
 
 
+@pytest.mark.slow
 def test_small_events_of_40000_unread_streams_are_held_back(server):
     kinds = [
         KINDS["watch"]._replace(
@@ -221,6 +224,7 @@ def test_a_million_empty_operations_are_refused_without_being_decoded(tmp_path, 
         assert peak_memory(member) < before + 100 * MIB
 
 
+@pytest.mark.slow
 def test_a_database_of_277_mb_is_defragmented_in_128_mib():
     with memory_cap(128) as prefix, Server(OURS) as member:
         fill(member.start(), 277, 1_000_000)

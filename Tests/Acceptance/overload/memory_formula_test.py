@@ -125,6 +125,7 @@ def drawn():
 @pytest.mark.parametrize(("name", "way", "state"), [
     ("128 Gets", "one connection", "sound"), ("large comparison", "one connection", "no leader"),
     ("Leader", "one connection", "no leader"), *drawn()])
+@pytest.mark.slow(keep=1)
 def test_calls_that_nobody_reads_keep_the_member_within_the_formula(name, way, state, shim, tmp_path):
     (method, path, request), (connections, count) = CALLS[name], WAYS[way]
     with member_in(state, shim, tmp_path) as member, contextlib.ExitStack() as stack:

@@ -186,6 +186,7 @@ def bytes_in_use(server):
 @pytest.mark.parametrize(
     ("binary", "name"), [*((OURS, name) for name in READERS), (REAL, "Range"), (REAL, "Watch")],
     ids=lambda value: {OURS: "ours", REAL: "etcd"}.get(value))
+@pytest.mark.slow(keep=2)
 def test_a_slow_reader_and_the_operator_are_both_served(binary, name):
     with filled(binary) as server:
         with slow_reader(server, name):

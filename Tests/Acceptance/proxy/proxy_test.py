@@ -39,6 +39,7 @@ def plain(text, proxy):
 
 
 @pytest.mark.parametrize("space", ["", "ns/"])
+@pytest.mark.slow(keep=1)
 def test_clients_are_answered_as_by_the_proxy_of_etcd(space):
     with Server(REAL) as first, Server(REAL) as second:
         pair = first.start(), second.start()

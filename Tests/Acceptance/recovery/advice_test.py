@@ -48,6 +48,7 @@ def replace(cluster, victim, text):
     (3, cut_log), (3, delete_log), (3, damage_log), (3, damage_log_and_delete_database), (3, empty_disk),
     (2, delete_log), (2, empty_disk),
 ])
+@pytest.mark.slow(keep=1)
 def test_a_member_that_cannot_heal_is_told_to_be_replaced(size, harm):
     with Cluster(*[NO_HEALING] * (size == 3 and harm is not empty_disk), size=size) as cluster:
         put_many(cluster.leader(), KEYS)
@@ -108,6 +109,7 @@ def restore(server, text, backup=None):
 
 @pytest.mark.parametrize("binary, harm", [(OURS, cut_log), (OURS, delete_log), (REAL, delete_log)],
                          ids=["cut", "deleted", "deleted beside etcd's database"])
+@pytest.mark.slow(keep=1)
 def test_a_member_that_is_alone_is_restored_from_what_is_left(tmp_path, binary, harm):
     with Server(binary, data=tmp_path / "it's $(a) folder") as server:
         put_many(server.start(), KEYS)
@@ -174,6 +176,7 @@ def test_the_keys_of_the_v2_api_are_removed_as_the_refusal_says():
     ("etcd", "etcd/default.etcd"), ("etcd/default.etcd", "etcd/default"),
 ])
 @pytest.mark.parametrize("wish, count", [("--data-dir", KEYS), ("mv", 0)])
+@pytest.mark.slow(keep=2)
 def test_no_cluster_is_founded_beside_the_data_of_an_etcd(tmp_path, of_etcd, ours, wish, count):
     with Server(REAL, f"--data-dir={tmp_path / of_etcd}") as server:
         put_many(server.start(), KEYS)

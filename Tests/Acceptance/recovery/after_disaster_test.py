@@ -128,6 +128,7 @@ def test_the_hash_of_a_machine_from_before_a_restore_raises_no_alarm_and_refuses
 
 
 @pytest.mark.parametrize("is_reverted", [False, True])
+@pytest.mark.slow(keep=1)
 def test_only_a_member_whose_writes_the_forced_one_has_is_told_to_delete_its_directory(is_reverted):
     with Cluster(*QUICK, size=5) as cluster:
         covered, forced, holder, _ = cluster.followers()
@@ -146,6 +147,7 @@ def test_only_a_member_whose_writes_the_forced_one_has_is_told_to_delete_its_dir
 
 
 @pytest.mark.parametrize("knows", [True, False], ids=["it has applied its removal", "it was down"])
+@pytest.mark.slow(keep=1)
 def test_a_member_that_was_removed_can_be_forced_and_joined(knows):
     with Cluster(*QUICK, "--strict-reconfig-check=false") as cluster:
         removed, others = cluster.leader(), cluster.followers()

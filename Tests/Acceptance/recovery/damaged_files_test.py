@@ -109,6 +109,7 @@ def pages(database, kind):
     (OVERFLOW, 12, 6),  # number of pages
     (OVERFLOW, 16, 2),  # start of the record
 ])
+@pytest.mark.slow(keep=2)
 def test_a_flipped_bit_in_a_page_of_the_database_loses_nothing(server, kind, offset, bit):
     database = server.data / "d/member/snap/db"
     found = pages(database, kind)
@@ -125,6 +126,7 @@ def test_a_flipped_bit_in_a_page_of_the_database_loses_nothing(server, kind, off
     # The bucket's name, and not how the keys begin: LMDB's node of a database in the database.
     (b"key", b"\x02\0\x03\0"),
 ])
+@pytest.mark.slow(keep=1)
 def test_a_flipped_bit_in_what_boot_relies_on_loses_nothing(server, name, before):
     database = server.data / "d/member/snap/db"
     data, at = database.read_bytes(), -1
@@ -138,6 +140,7 @@ def test_a_flipped_bit_in_what_boot_relies_on_loses_nothing(server, name, before
 
 
 @pytest.mark.parametrize("where", ["head", "middle", "foot", "cut", "empty"])
+@pytest.mark.slow(keep=1)
 def test_a_damaged_snapshot_is_passed_over(server, where):
     (server.data / "d/member/snap/db").unlink()
     newest = snapshots(server)[-1]
@@ -262,6 +265,7 @@ class Writer(threading.Thread):
 
 
 @pytest.mark.parametrize("work", ["snapshot", "defragment", "compaction"])
+@pytest.mark.slow(keep=1)
 def test_kill_while_the_database_is_worked_on(work):
     random.seed(2)
     flags = ["--snapshot-count=40"] if work == "snapshot" else []
@@ -296,6 +300,7 @@ def test_kill_while_the_database_is_worked_on(work):
             server.kill()
 
 
+@pytest.mark.slow
 def test_a_full_disk_under_the_database_only_loses_nothing(tmp_path):
     mount = tmp_path / "small"
     mount.mkdir()

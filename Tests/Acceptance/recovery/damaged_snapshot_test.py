@@ -21,6 +21,7 @@ HARMS = {
 
 
 @pytest.mark.parametrize("harm", HARMS)
+@pytest.mark.slow(keep=1)
 def test_a_member_catches_up_although_the_snapshot_of_the_leader_is_harmed(harm):
     with Cluster("--snapshot-count=100", "--experimental-snapshot-catchup-entries=50", ONE_SEGMENT) as cluster:
         behind = cluster.followers()[0]

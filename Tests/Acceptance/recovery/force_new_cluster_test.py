@@ -6,6 +6,7 @@ from framework.servers import OURS, REAL, Server, free_ports
 
 
 @pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+@pytest.mark.slow(keep=1)
 def test_a_member_without_its_majority_is_forced_into_a_cluster_of_its_own(binary):
     # With the check ours would make the member that is not started a learner.
     with Server(binary, "--strict-reconfig-check=false") as server:

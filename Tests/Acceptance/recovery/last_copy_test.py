@@ -65,6 +65,7 @@ def test_a_learner_is_forced():
 
 
 @pytest.mark.parametrize("late", ["wal/synced", "snap/db"])
+@pytest.mark.slow(keep=1)
 def test_directories_that_were_copied_file_by_file_under_load_serve_again(late):
     with Cluster(*QUICK) as cluster:
         fill(cluster)
@@ -87,6 +88,7 @@ def test_directories_that_were_copied_file_by_file_under_load_serve_again(late):
         eventually(lambda: any("goes on with the furthest" in each.log_text() for each in cluster.members))
 
 
+@pytest.mark.slow
 def test_members_that_return_before_the_disks_of_their_logs_go_on_when_these_are_mounted():
     def mount(member):
         member.stop()
@@ -139,6 +141,7 @@ def test_a_hole_in_what_the_database_covers_costs_no_vote():
             assert count_keys(each) == 200
 
 
+@pytest.mark.slow
 def test_doctor_and_etcdutl_name_the_member_that_is_furthest_and_it_keeps_all_before_its_hole():
     with Cluster(*QUICK, LAZY) as cluster:
         nearer, furthest = crash_beside_a_laggard(cluster)
@@ -176,6 +179,7 @@ def test_a_sole_voter_with_a_hole_that_nothing_covers_changes_nothing_until_it_i
 
 
 @needs_namespaces
+@pytest.mark.slow
 def test_a_log_on_a_mount_point_or_behind_a_link_heals_where_it_is():
     with Cluster(*QUICK) as cluster:
         fill(cluster)

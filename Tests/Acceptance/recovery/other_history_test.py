@@ -16,6 +16,7 @@ from framework.tools import PROGRAMS, run
 
 
 @pytest.mark.parametrize("count", [10, 100], ids=["behind", "ahead"])
+@pytest.mark.slow(keep=1)
 def test_a_member_does_not_heal_on_the_database_of_an_earlier_cluster(count):
     with Cluster(*QUICK) as cluster:
         victim = cluster.followers()[0]
@@ -44,6 +45,7 @@ def test_a_member_does_not_heal_on_the_database_of_an_earlier_cluster(count):
 
 
 @pytest.mark.parametrize("count", [10, 100], ids=["behind", "ahead"])
+@pytest.mark.slow(keep=1)
 def test_a_whole_directory_of_an_earlier_cluster_is_kept_out(count):
     with Cluster(*QUICK) as cluster:
         victim = cluster.followers()[0]

@@ -55,6 +55,7 @@ def zero_from(path, offset):
 
 
 @pytest.mark.parametrize("harm", [os.truncate, zero_from])
+@pytest.mark.slow(keep=1)
 def test_a_member_whose_log_has_lost_what_no_database_has_elects_nobody(harm):
     with Cluster(*QUICK, "--backend-batch-interval=60s") as cluster:
         ids, holder, (victim, laggard) = cluster.ids(), cluster.leader(), cluster.followers()
@@ -93,6 +94,7 @@ def test_a_sole_voter_goes_on_with_a_log_that_has_lost_its_end_and_ours_says_so(
             assert len(server.start().logged("goes on with what is left")) == 1
 
 
+@pytest.mark.slow
 def test_members_heal_from_different_damages_at_once(tmp_path):
     with Cluster(*QUICK, f"--archive-dir={tmp_path}/archive") as cluster:
         fill(cluster)

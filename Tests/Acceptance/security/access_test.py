@@ -68,6 +68,7 @@ def watch(address, token):
     "user revoke-role alice r", "role revoke-permission r k", "user passwd alice --interactive=false",
     "user delete alice", "auth enable",
 ])
+@pytest.mark.slow(keep=2)
 def test_the_cluster_judges_a_watch_that_equals_an_open_one(binary, change):
     with Server(binary, *FLAGS) as server, Proxy(server.start().endpoint) as proxy:
         add_users(server)
@@ -263,6 +264,7 @@ class PlainPeers(SecureCluster):
 
 
 @pytest.mark.parametrize("kind", [SecureCluster, PlainPeers])
+@pytest.mark.slow(keep=1)
 def test_root_known_by_its_certificate_changes_the_members_through_a_follower(tmp_path, kind):
     with kind(tmp_path, size=2) as cluster:
         do(cluster.members[0], "user add client --no-password", "user grant-role client root", "user add root:secret",

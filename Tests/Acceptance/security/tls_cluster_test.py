@@ -1,5 +1,7 @@
 """Clusters of three whose members, and clients, know each other by certificates."""
 
+import pytest
+
 from framework.certificates import SecureCluster, SecureNamespaceCluster
 from framework.clusters import in_own_network
 from framework.rpc import message
@@ -27,12 +29,14 @@ def lose_the_leader_and_gain_a_member(cluster):
         assert "x509: " not in each.log_text()
 
 
+@pytest.mark.slow
 def test_a_leader_is_killed_and_a_member_added_that_gets_a_snapshot(tmp_path):
     with SecureCluster(tmp_path, *FLAGS) as cluster:
         lose_the_leader_and_gain_a_member(cluster)
 
 
 @in_own_network
+@pytest.mark.slow
 def test_the_same_holds_where_each_member_has_an_address_of_its_own(tmp_path):
     """Each calls from the address its certificate is for, which the others check."""
     with SecureNamespaceCluster(tmp_path, *FLAGS) as cluster:

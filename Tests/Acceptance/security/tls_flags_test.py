@@ -134,6 +134,7 @@ def test_a_certificate_that_is_over_is_named_at_start(pki, tmp_path):
 
 
 @pytest.mark.timed
+@pytest.mark.slow
 def test_who_does_not_finish_his_greeting_is_let_go(pki):
     with SecureServer(pki["authority"], pki["server"]) as server:
         server.start()

@@ -53,6 +53,7 @@ def serves(member, authority):
     return member.curl("-o/dev/null", f"https://{member.endpoint}/health", credentials=trusting).returncode == 0
 
 
+@pytest.mark.slow
 def test_the_authority_of_a_running_cluster_is_replaced_under_load(tmp_path):
     with SecureCluster(tmp_path) as cluster:
         old, new = cluster.authority, make(tmp_path, "successor")

@@ -105,6 +105,7 @@ def fill_until_reuse(member):
     raise AssertionError("no segment was used again")
 
 
+@pytest.mark.slow
 def test_a_segment_is_used_again_and_is_read_after_a_crash_and_by_etcd():
     with Cluster("--max-wals=3", "--snapshot-count=10", size=1) as cluster:
         member = settled(cluster.members[0]).downgrade()

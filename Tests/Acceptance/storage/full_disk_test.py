@@ -74,6 +74,7 @@ def test_a_member_without_a_byte_for_its_log_says_what_it_needs(tmp_path):
 
 
 @pytest.mark.parametrize("count, size", [(20, 200_000), (900, 1400), (600, 2100)])
+@pytest.mark.slow(keep=1)
 def test_the_space_that_a_takeover_asks_for_is_enough(tmp_path, count, size):
     with on_small_disk(tmp_path, 300, "--unsafe-no-fsync", binary=REAL) as server:
         put_many(server.start(), count, size)

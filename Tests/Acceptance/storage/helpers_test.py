@@ -52,12 +52,14 @@ def test_a_quiet_member_writes_its_snapshot_on_one_thread_and_loads_it_on_severa
         assert sum(count > 4 for count in turns(server).values()) >= 3
 
 
+@pytest.mark.slow
 def test_a_snapshot_that_falls_behind_gets_all_threads(large_machine):
     with Server(OURS, "--snapshot-count=100", environment=large_machine) as server:
         before = turns(server.start(prefix=delaying("sync_file_range", 300)))
         eventually(lambda: write(server, 10) and len(working(server, before)) == 7, seconds=120)
 
 
+@pytest.mark.slow
 def test_an_archive_that_falls_behind_gets_all_threads(large_machine, tmp_path):
     with Server(OURS, f"--archive-dir={tmp_path}", environment=large_machine) as server:
         before = turns(server.start(prefix=delaying("/^rename", 1000)))

@@ -19,6 +19,7 @@ from framework.tools import run
 KEYS, SIZE, ROUNDS = 200, 100_000, 15
 
 
+@pytest.mark.slow
 def test_database_and_wal_do_not_grow_with_time():
     with Cluster("--snapshot-count=50", "--max-wals=2", "--max-snapshots=2", size=1) as cluster:
         member = cluster.members[0]
@@ -41,6 +42,7 @@ def test_database_and_wal_do_not_grow_with_time():
 
 
 @pytest.mark.parametrize("is_bumped", [False, True])
+@pytest.mark.slow(keep=1)
 def test_a_start_after_an_orderly_stop_takes_the_index_that_it_has_left(is_bumped, tmp_path):
     with Cluster(size=1) as cluster:
         member = cluster.members[0]

@@ -5,6 +5,8 @@ import shutil
 import subprocess
 import time
 
+import pytest
+
 from framework.clusters import Cluster
 from framework.operations import both_ways, served, start_together
 from framework.rights import needs_namespaces
@@ -21,6 +23,7 @@ def write_until_refused(cluster, size=100_000):
 
 
 @both_ways
+@pytest.mark.slow
 def test_a_cluster_whose_quota_is_used_up_is_compacted_defragmented_and_goes_on(flags):
     with Cluster(*flags, "--quota-backend-bytes=8000000") as cluster:
         with served(cluster, stall_max=60) as writers:
@@ -38,6 +41,7 @@ def test_a_cluster_whose_quota_is_used_up_is_compacted_defragmented_and_goes_on(
 
 @needs_namespaces
 @both_ways
+@pytest.mark.slow
 def test_a_member_whose_disk_is_full_goes_on_from_a_larger_one(flags):
     cluster = Cluster(*flags, size=1)
     member = cluster.members[0]

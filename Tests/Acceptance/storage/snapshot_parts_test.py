@@ -146,6 +146,7 @@ def test_a_copy_that_was_cut_short_does_not_pass_for_an_earlier_snapshot(stopped
     assert status != 0 and f"{cut} is damaged at offset {cut.stat().st_size}" in errors
 
 
+@pytest.mark.slow
 def test_a_member_gets_one_whole_file_although_the_file_of_the_leader_is_damaged():
     with Cluster(*FLAGS, ONE_SEGMENT) as cluster:
         behind = cluster.followers()[0]
