@@ -4,9 +4,8 @@ import json
 import re
 import subprocess
 
-from playwright.sync_api import expect
-
 import pytest
+from playwright.sync_api import expect
 
 from framework.browsing import Gateway, encoded
 from framework.certificates import SecureCluster
