@@ -16,7 +16,7 @@ GROUPS = {
     "lasting-full": ("Puts of a Pod's size as fast as they go, for ten minutes, on one member.", lasting.pods),
     "lasting-values": ("The same with other values.", lasting.other_values),
     "lasting-three": ("The same on three members.", lasting.three_members),
-    "lasting": ("Puts at a fixed rate on one member, for three minutes each.", lasting.paced),
+    "lasting": ("Puts of a Pod's size at a rate that both carry, for three minutes, on one member.", lasting.paced),
     "ordinary": ("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare),
     "wear": ("What the disk of three quiet members sees.", disks.wear),
     "slow-disk": ("Three members on disks of 500 write requests a second.", disks.slow),

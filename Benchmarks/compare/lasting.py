@@ -191,8 +191,7 @@ def compare(options: Options, sheet: Sheet, whole: Load) -> None:
 
 
 def paced(options: Options, sheet: Sheet) -> None:
-    for load in (Load(2_500, 10_000, 20_000, 10), Load(300, 100_000, 2_000, 10)):
-        compare(options, sheet, load)
+    compare(options, sheet, Load(2_500, 10_000, 20_000, 10))
 
 
 def pods(options: Options, sheet: Sheet) -> None:
