@@ -52,5 +52,7 @@ def test_the_wal_of_a_follower_with_slow_snapshots_is_bounded_and_the_others_go_
         write_and_compact(cluster.leader().client(), 12, 100, random.randbytes(1 << 20))
         assert len(segments(slow)) <= 14
         slow.kill()
+        # At the very revision of a compaction, HashKV depends on whether the member has finished it, as in etcd.
+        put(cluster.leader().client(), b"after the compaction")
         slow.start()
         cluster.assert_equal_hashes()
