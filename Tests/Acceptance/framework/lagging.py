@@ -16,9 +16,9 @@ def fill_segment(member, client):
     return full
 
 
-def drop_segment(member, client):
-    """Writes until a member with ONE_SEGMENT has made a snapshot, and has removed its present segment."""
-    full = fill_segment(member, client)
+def drop_segment(member, client, segment=None):
+    """Writes until a member with ONE_SEGMENT has made a snapshot, and has removed that segment or its present one."""
+    full = fill_segment(member, client) if segment in (None, segments(member)[-1]) else segment
     put = client.channel.unary_unary("/etcdserverpb.KV/Put")
     request = message("PutRequest")(key=b"filler").SerializeToString()
 

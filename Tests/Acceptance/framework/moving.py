@@ -12,6 +12,7 @@ import time
 import grpc
 
 from framework.certificates import SecureCluster, SecureMember
+from framework.damage import segments
 from framework.lagging import ONE_SEGMENT, drop_segment
 from framework.load import Watcher, Writers, assert_nothing_lost
 from framework.rpc import Client, message
@@ -152,14 +153,16 @@ class MovingCluster(SecureCluster):
                 self.call("Maintenance", "MoveLeader", through=leader, targetID=target)
 
     def outrun(self):
-        """Writes so much that the leader cannot bring a member that is down up to date from its log."""
-        leader = self.leader()
-        with contextlib.closing(leader.client()) as client:
-            if leader.is_ours:
-                drop_segment(leader, client)
+        """Writes so much that a member that is down needs a snapshot, whichever member leads when it returns."""
+        present = {each: segments(each)[-1] for each in self.running if each.is_ours}
+        kept = max(OUR_CATCH_UP if each.is_ours else ETCD_CATCH_UP for each in self.running)
+        with contextlib.closing(self.leader().client()) as client:
+            for member, segment in present.items():
+                drop_segment(member, client, segment)
             put = client.channel.unary_unary("/etcdserverpb.KV/Put")
             request = message("PutRequest")(key=b"filler").SerializeToString()
-            for _ in range(((OUR_CATCH_UP if leader.is_ours else ETCD_CATCH_UP) + 500) // 100):
+            # etcd forgets entries in the background, once the next snapshot is synced.
+            for _ in range((kept + 1000) // 100):
                 for answer in [put.future(request, timeout=30) for _ in range(100)]:
                     answer.result()
 

@@ -19,8 +19,9 @@ pytestmark = pytest.mark.timed
 
 def swap_after_a_long_stop(cluster, member):
     member.stop()
-    cluster.outrun()
+    # This may start the member for a moment, in which it would catch up.
     member.change_program()
+    cluster.outrun()
     member.start()
     eventually(member.snapshots_received)
 
