@@ -171,8 +171,9 @@ def test_probes_fail_while_one_loop_hangs():
         os.waitpid(thread, all_children)
         try:
             eventually(lambda: server.get("/livez")[0] == 503)
+            # Each loop counts its own ticks, so the one that answers next may notice it a moment later.
             for page in "/livez", "/readyz", "/health", "/health?serializable=true":
-                assert re.search(r"event loop \d hangs", server.get(page)[1])
+                eventually(lambda page=page: re.search(r"event loop \d hangs", server.get(page)[1]))
         finally:
             ptrace(detach, thread, None, None)
         eventually(lambda: server.get("/livez")[0] == 200)
