@@ -84,9 +84,9 @@ package struct SegmentClaims {
 
     /// Returns the indexes from which members need the WAL, unless they are the same as before.
     package mutating func changed(by progress: [Node.MemberProgress]) -> [LogIndex]? {
-        let present = (progress.map(claim(of:)) + [inherited?.index]).compactMap(\.self).filter {
-            $0 < recorded
-        }
+        // A leader that has stepped down inherits its own claim only at its next tick.
+        let own = progress.isEmpty ? [announced] : progress.map(claim(of:))
+        let present = (own + [inherited?.index]).compactMap(\.self).filter { $0 < recorded }
         guard present != indexes else { return nil }
         indexes = present
         return present

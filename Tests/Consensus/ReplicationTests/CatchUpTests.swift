@@ -165,4 +165,18 @@ import Testing
             #expect(count == ticks && claims.indexes.isEmpty)
         }
     }
+
+    @Test func `a leader that steps down between two ticks keeps the entries behind a snapshot`() throws {
+        let replica = try leader().replica
+        let node = Node.Settings(id: Pair.id, seed: 1)
+        var claims = SegmentClaims(.init(node: node, snapshotCount: 10, lastSnapshot: LogIndex(90)))
+        claims.sendsSnapshot(at: LogIndex(40), to: third)
+        claims.tick(replica.progress, first: replica.status.first)
+        #expect(claims.changed(by: replica.progress) == [LogIndex(40)])
+        #expect(claims.changed(by: []) == nil)
+        for _ in 0..<100 { claims.tick([], first: replica.status.first) }
+        #expect(claims.changed(by: []) == nil)
+        claims.tick([], first: replica.status.first)
+        #expect(claims.changed(by: []) == [])
+    }
 }
