@@ -158,6 +158,9 @@ package struct ReplicaWorker: ~Copyable {
     /// Whether this worker leaves the log to the journal worker, so that no turn waits for a disk.
     package var hasJournal: Bool { journaler == nil }
 
+    /// What kept this member from the work of a leader at its last tick.
+    package var impediment: Impediment? { stalls.told }
+
     /// Whether this worker owns the log and has something to write. It takes no other call until it has.
     package var isWriteDue: Bool { journaler != nil && hasWrite }
 

@@ -61,7 +61,7 @@ struct StallWatch {
     private let logger: Logger
     private var waits = Impediment.allCases.map { _ in Wait() }
     /// The impediment that the replica was told last.
-    private var told: Impediment?
+    private(set) var told: Impediment?
     /// Rises by two with each tick at which entries wait for a backlog, and falls by one with any other.
     private var overload: UInt64 = 0
     /// Both count an overload as a stall.

@@ -62,8 +62,9 @@ struct BacklogChecker {
     func checkProgress() {
         let lately = (revisions.last ?? 0) - (revisions.suffix(50).first ?? 0)
         let isSlowed = scenario.victims == .all && scenario.bottleneck != .hangingArchive
+        // The slow compressor reads 11 values in that time. Writes get half of that, in uneven steps.
         cluster.referee.expect(
-            lately >= (isSlowed ? 5 : 400), "only \(lately) writes are made in five seconds")
+            lately >= (isSlowed ? 2 : 400), "only \(lately) writes are made in five seconds")
         cluster.referee.expect(cluster.referee.elections <= 4, "the leadership goes back and forth")
     }
 

@@ -34,7 +34,13 @@ extension Member {
     /// A turn of the replica worker, unless that is writing the log.
     func decide(_ running: Running) {
         guard running.ownWriteBegan == nil else { return }
-        if let due = running.tickDue.take() { running.replicaWorker.tick(late: now - due, at: now) }
+        if let due = running.tickDue.take() {
+            running.replicaWorker.tick(late: now - due, at: now)
+            let wasDisturbed = cluster.now < disturbedUntil + 2 * tickInterval
+            cluster.referee.expect(
+                running.replicaWorker.impediment != .expiry || wasDisturbed,
+                "member \(place) finds the expiry of leases stalled, although its event loop runs")
+        }
         let inputs = running.inbox
         running.inbox.removeAll(keepingCapacity: true)
         drive(running) { () throws(MemberFailure) in
