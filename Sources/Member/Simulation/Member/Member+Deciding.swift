@@ -25,6 +25,7 @@ extension Member {
     func tick(_ running: Running) {
         plan(.tick(running.boot), in: tickInterval)
         running.loop.tick()
+        repeatOvertakenSnapshot(running)
         supervise(running)
         guard self.running != nil else { return }
         running.tickDue = running.tickDue ?? now
@@ -68,6 +69,9 @@ extension Member {
         let (before, voters) = (running.replica.status, running.replica.configuration.voters)
         do { try call() } catch { return end(for: error) }
         if before.role == .leader { checkCommit(of: running.replica, since: before, by: voters) }
+        if before.role == .candidate, running.replica.status.role == .leader {
+            running.leaderChecker = LeaderChecker(candidate: before)
+        }
         if isHealing { observeStalemate(running) }
         observeLeadership(running)
         deliver(running)

@@ -64,6 +64,7 @@ extension Member {
 
     private func send(_ messages: [Message], _ running: Running) {
         for message in messages {
+            if let verdict = running.leaderChecker?.verdict(on: message) { cluster.referee.fail(verdict) }
             cluster.send(message, from: self)
             // The other messages of the member are never sent.
             if diesAfter(message) { return plan(.crash(running.boot), in: 0) }

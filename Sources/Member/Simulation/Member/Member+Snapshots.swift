@@ -184,7 +184,19 @@ extension Member {
         if cluster.phase == .wild, !cluster.scenario.isOrderly, chance.happens(150) {
             plan(.crash(running.boot), in: chance.between(0, 20_000))
         }
+        if cluster.scenario.duplicatePermille > 0, !cluster.scenario.isOrderly, !stream.isGivenUp {
+            running.repeated = stream
+        }
         return true
+    }
+
+    /// Lets a snapshot arrive again when the member's memory no longer has its entry. By chance alone, a late
+    /// one seldom comes then and in the same term.
+    func repeatOvertakenSnapshot(_ running: Running) {
+        guard let stream = running.repeated, running.replica.status.first > stream.metadata.id.index + 1
+        else { return }
+        (running.repeated, stream.isGivenUp, stream.isOfCalm) = (nil, true, false)
+        plan(.snapshotArrives(stream), in: 0)
     }
 
     private func store(_ stream: SnapshotStream, _ running: Running) throws(JournalError) {

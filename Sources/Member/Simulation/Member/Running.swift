@@ -31,6 +31,10 @@ final class Running {
     /// The time of the last turn that was planned for what the replica worker holds back.
     var alarm: Instant?
     var leads = false
+    /// For the last term that it has won.
+    var leaderChecker: LeaderChecker?
+    /// A snapshot that it has received, and is going to receive once more.
+    var repeated: SnapshotStream?
     /// The last term in which a client has read here because another member leads a later one.
     var probedTerm: Term?
     var hasAbandoned = false
