@@ -23,8 +23,8 @@ import time
 REPOSITORY = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(REPOSITORY / "Tests/Acceptance"))
 
-from framework.rpc import Client, message
-from framework.servers import Server, eventually
+from framework.clients.rpc import Client, message
+from framework.members.servers import Server, eventually
 
 FLAGS = ["--quota-backend-bytes=8589934592", "--log-level=error"]
 VALUE_SIZE, TXN_SIZE = 1000, 100

@@ -21,13 +21,13 @@ from typing import Any
 
 import grpc
 
-from framework.rpc import Client, message
+from framework.clients.rpc import Client, message
 from keyspace import END, PREFIX, key
 from run import BENCHMARK
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.frames import DATA, END_HEADERS, HEADERS, PREFACE, SETTINGS, call, frame, request_headers
+from framework.clients.frames import DATA, END_HEADERS, HEADERS, PREFACE, SETTINGS, call, frame, request_headers
 
 PATIENCE = 120
 RANGE, PUT, TXN = message("RangeRequest"), message("PutRequest"), message("TxnRequest")

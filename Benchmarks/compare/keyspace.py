@@ -5,7 +5,7 @@ import functools
 import subprocess
 
 from loads import KUBERNETES_VALUES, Call
-from framework.rpc import Client, message
+from framework.clients.rpc import Client, message
 from run import BENCHMARK
 
 VALUE = bytes(range(256))

@@ -16,10 +16,10 @@ from run import FLAGS, Options
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.clusters import Cluster
-from framework.devices import device_counts
-from framework.rpc import Client, message
-from framework.servers import Server
+from framework.members.clusters import Cluster
+from framework.host.devices import device_counts
+from framework.clients.rpc import Client, message
+from framework.members.servers import Server
 
 # The second is as kubeadm sets it.
 LASTING_FLAGS = [*FLAGS, f"--quota-backend-bytes={32 << 30}", "--snapshot-count=10000"]

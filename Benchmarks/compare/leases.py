@@ -4,7 +4,7 @@ import time
 
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, measure
 from rows import at_least, at_most
-from framework.rpc import Client, message
+from framework.clients.rpc import Client, message
 from run import single_members
 
 LEASES = 5000

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 
 import careless
-from framework.clusters import Cluster, Member
+from framework.members.clusters import Cluster, Member
 from keyspace import fill, transactions
 from run import ETCDCTL, FLAGS, ON_LOAD_CORE, PeakMemory, metric, wait_until_idle
 from victim import Victim, login

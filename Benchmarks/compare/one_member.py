@@ -5,7 +5,7 @@ import dataclasses
 from keyspace import GET, PUT, SERIALIZABLE, VALUE, fill, first_put, key, transactions
 from loads import Call, benchmark, benchmark_text, h2load, h2load_text, measure
 from rows import Target, at_least, at_most
-from framework.rpc import Client, message
+from framework.clients.rpc import Client, message
 from run import single_members, wait_until_idle
 
 QUARTER = at_most(0.25)

@@ -3,7 +3,7 @@
 from keyspace import fill, key, transactions
 from loads import Call, h2load, h2load_text
 from rows import ours_at_most
-from framework.rpc import message
+from framework.clients.rpc import message
 from run import PeakMemory, single_members
 
 WHOLE = 100_000

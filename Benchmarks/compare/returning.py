@@ -15,9 +15,9 @@ from run import Options
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.clusters import Cluster, Member
-from framework.rpc import message
-from framework.servers import eventually
+from framework.members.clusters import Cluster, Member
+from framework.clients.rpc import message
+from framework.members.servers import eventually
 
 AWAY_SECONDS = 8
 # A member that is not back by then counts with this time.

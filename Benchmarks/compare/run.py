@@ -15,8 +15,8 @@ import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Acceptance"))
 
-from framework.clusters import Cluster  # noqa: E402
-from framework.servers import REAL_3_4, REPOSITORY, Server  # noqa: E402
+from framework.members.clusters import Cluster  # noqa: E402
+from framework.members.servers import REAL_3_4, REPOSITORY, Server  # noqa: E402
 
 SERVER_CORE, LOAD_CORE = "0", "1"
 BOTH_CORES = f"{SERVER_CORE},{LOAD_CORE}"

@@ -4,7 +4,7 @@ import contextlib
 import pathlib
 import tempfile
 
-from framework.certificates import LOCAL, SecureServer, make
+from framework.security.certificates import LOCAL, SecureServer, make
 from keyspace import GET, PUT, SERIALIZABLE
 from loads import h2load, h2load_text
 from rows import at_least, at_most

@@ -11,7 +11,7 @@ from typing import Any
 
 import grpc
 
-from framework.rpc import Client, message
+from framework.clients.rpc import Client, message
 
 PATIENCE = 12
 LEASES, LEASE_SECONDS = 6, 5

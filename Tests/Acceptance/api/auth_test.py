@@ -7,9 +7,9 @@ import subprocess
 
 import pytest
 
-from framework.outputs import background, plain, same
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server
+from framework.commands.outputs import background, plain, same
+from framework.clients.rpc import Client, message, outcome
+from framework.members.servers import OURS, REAL, Server
 
 SEED = int(os.environ.get("AUTH_SEED", "20261125"))
 OPERATIONS = int(os.environ.get("AUTH_OPERATIONS", "1500"))

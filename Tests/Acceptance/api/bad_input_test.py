@@ -8,9 +8,9 @@ import time
 import grpc
 import pytest
 
-from framework.damage import PUT, count_keys, flip, last_record_end, put_many, refused, segments
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, Server
+from framework.faults.damage import PUT, count_keys, flip, last_record_end, put_many, refused, segments
+from framework.clients.rpc import Client, message, outcome
+from framework.members.servers import OURS, Server
 
 
 def test_a_torn_tail_of_the_log_is_cut_and_everything_before_it_is_there():

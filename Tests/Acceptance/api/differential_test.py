@@ -12,9 +12,9 @@ import threading
 
 import pytest
 
-from framework.random_operations import ENDS, KEYS, Generator
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server, eventually, minor_of
+from framework.clients.random_operations import ENDS, KEYS, Generator
+from framework.clients.rpc import Client, message, outcome
+from framework.members.servers import OURS, REAL, Server, eventually, minor_of
 
 SEED = int(os.environ.get("DIFFERENTIAL_SEED", "20261122"))
 OPERATIONS = int(os.environ.get("DIFFERENTIAL_OPERATIONS", "10000"))

@@ -15,9 +15,9 @@ import time
 import pytest
 import websocket
 
-from framework.certificates import LOCAL, SecureServer, make
-from framework.gateway_requests import REQUESTS, Ask
-from framework.servers import ETCDCTL, OURS, Server
+from framework.security.certificates import LOCAL, SecureServer, make
+from framework.clients.gateway_requests import REQUESTS, Ask
+from framework.members.servers import ETCDCTL, OURS, Server
 
 GOLDEN = pathlib.Path(__file__).parents[1] / "Golden/gateway.txt"
 ORACLE = os.environ.get("GATEWAY_ORACLE")

@@ -2,8 +2,8 @@
 
 import json
 
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
 
 
 def test_answers_have_the_fields_of_later_releases():

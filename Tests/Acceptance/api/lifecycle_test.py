@@ -5,8 +5,8 @@ import re
 import socket
 import time
 
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server
+from framework.clients.rpc import Client, message, outcome
+from framework.members.servers import OURS, REAL, Server
 
 import pytest
 

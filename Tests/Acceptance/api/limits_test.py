@@ -7,13 +7,13 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import PUT
-from framework.frames import Connection, call
-from framework.rights import needs_namespaces
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server
-from framework.tools import PROGRAMS, etcdctl, run
+from framework.members.clusters import Cluster
+from framework.faults.damage import PUT
+from framework.clients.frames import Connection, call
+from framework.host.rights import needs_namespaces
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, REAL, Server
+from framework.commands.tools import PROGRAMS, etcdctl, run
 
 MEBIBYTE = 1 << 20
 RANGE = message("RangeRequest")

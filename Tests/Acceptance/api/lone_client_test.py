@@ -8,8 +8,8 @@ import threading
 import grpc
 import pytest
 
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
 
 
 @pytest.fixture

@@ -7,9 +7,9 @@ import urllib.request
 
 import pytest
 
-from framework.memory import peak_memory
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server
+from framework.clients.rpc import Client, message, outcome
+from framework.members.memory import peak_memory
+from framework.members.servers import OURS, REAL, Server
 
 RANGE, TXN, DELETE = message("RangeRequest"), message("TxnRequest"), message("DeleteRangeRequest")
 KEYS = 4000

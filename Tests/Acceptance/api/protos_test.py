@@ -13,7 +13,7 @@ import pytest
 from google.protobuf.descriptor_pb2 import FileDescriptorProto, FileDescriptorSet
 from google.protobuf.message import DecodeError
 
-from framework.servers import REAL, REPOSITORY
+from framework.members.servers import REAL, REPOSITORY
 
 PROTOS = REPOSITORY / "Sources/Support/EtcdAPI/Protos"
 BY_HAND = {"etcdserverpb.Metadata"}  # Journal writes it without generated code.

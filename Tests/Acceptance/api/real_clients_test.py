@@ -8,10 +8,10 @@ import pytest
 import websocket
 from etcd3gw.watch import Watcher
 
-from framework.go_clients import go_client, writing
-from framework.proxies import Proxy
-from framework.servers import OURS, REAL, Server
-from framework.transports import GRPC, encoded
+from framework.clients.go_clients import go_client, writing
+from framework.clients.transports import GRPC, encoded
+from framework.members.proxies import Proxy
+from framework.members.servers import OURS, REAL, Server
 
 __all__ = ["go_client"]
 

@@ -6,10 +6,10 @@ import subprocess
 
 import pytest
 
-from framework.certificates import LOCAL, SecureServer, flags, make
-from framework.proxies import Proxy
-from framework.servers import OURS, REAL, Server, eventually, free_ports
-from framework.terminal import Terminal
+from framework.commands.terminal import Terminal
+from framework.members.proxies import Proxy
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
+from framework.security.certificates import LOCAL, SecureServer, flags, make
 
 ETCDCTL = str(pathlib.Path(OURS).with_name("etcdctl"))
 

@@ -11,10 +11,10 @@ import socket
 import pytest
 import websocket
 
-from framework.proxies import Proxy
-from framework.rpc import message, outcome
-from framework.servers import OURS, REAL
-from framework.transports import GRPC, HTTP1, HTTP2, TwoPortServer, WebSocket, encoded
+from framework.clients.rpc import message, outcome
+from framework.clients.transports import GRPC, HTTP1, HTTP2, TwoPortServer, WebSocket, encoded
+from framework.members.proxies import Proxy
+from framework.members.servers import OURS, REAL
 
 KIB, MIB = 1 << 10, 1 << 20
 KEY = b"size"

@@ -7,12 +7,12 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import PUT
-from framework.frames import (DATA, END_HEADERS, END_STREAM, HEADERS, PING, RST_STREAM, Connection, call, frame,
+from framework.members.clusters import Cluster
+from framework.faults.damage import PUT
+from framework.clients.frames import (DATA, END_HEADERS, END_STREAM, HEADERS, PING, RST_STREAM, Connection, call, frame,
                     request_headers)
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
 
 RANGE_PATH = b"/etcdserverpb.KV/Range"
 

@@ -12,16 +12,16 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.flood import Flood
-from framework.frames import DATA, RST_STREAM, Connection, call
-from framework.large_responses import ALL, delete, json_messages
-from framework.memory import held_bytes
-from framework.proxies import Proxy
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server, eventually
-from framework.small_disks import on_small_disk
-from framework.windows import MIB, SMALL_WINDOWS, ask, fill, open_windows
+from framework.clients.flood import Flood
+from framework.clients.frames import DATA, RST_STREAM, Connection, call
+from framework.clients.large_responses import ALL, delete, json_messages
+from framework.clients.rpc import Client, message, outcome
+from framework.clients.windows import MIB, SMALL_WINDOWS, ask, fill, open_windows
+from framework.faults.small_disks import on_small_disk
+from framework.members.clusters import Cluster
+from framework.members.memory import held_bytes
+from framework.members.proxies import Proxy
+from framework.members.servers import OURS, REAL, Server, eventually
 
 PUT, RANGE, TXN = message("PutRequest"), message("RangeRequest"), message("TxnRequest")
 BOTH = pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])

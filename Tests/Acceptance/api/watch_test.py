@@ -10,11 +10,12 @@ import time
 import grpc
 import pytest
 
-from framework.automatic import QUICK
-from framework.clusters import Cluster
-from framework.frames import DATA, END_HEADERS, END_STREAM, HEADERS, WINDOW_UPDATE, Connection, frame, request_headers
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.members.automatic import QUICK
+from framework.members.clusters import Cluster
+from framework.clients.frames import (
+    DATA, END_HEADERS, END_STREAM, HEADERS, WINDOW_UPDATE, Connection, frame, request_headers)
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
 
 PREFIX, END = b"w/", b"w0"
 OWN_CONNECTION = ("grpc.use_local_subchannel_pool", 1)

@@ -7,8 +7,8 @@ import json
 import pytest
 import websocket
 
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, REAL, Server
 
 
 @pytest.fixture(scope="module")

@@ -2,8 +2,8 @@
 
 import pytest
 
-from framework.rpc import Client, message, modules, outcome
-from framework.servers import OURS, REAL, Server
+from framework.clients.rpc import Client, message, modules, outcome
+from framework.members.servers import OURS, REAL, Server
 
 LOGGED = {
     "KV": ["Range", "Put", "DeleteRange", "Txn", "Compact"],

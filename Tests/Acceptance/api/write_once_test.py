@@ -14,13 +14,13 @@ import urllib.request
 import grpc
 import pytest
 
-from framework.clusters import Cluster
-from framework.frames import Connection, call
-from framework.go_clients import go_client, writing
-from framework.hanging_disks import HangingCluster, shim
-from framework.proxies import Proxy
-from framework.rpc import Client, message, outcome
-from framework.servers import eventually, free_ports
+from framework.clients.frames import Connection, call
+from framework.clients.go_clients import go_client, writing
+from framework.clients.rpc import Client, message, outcome
+from framework.faults.hanging_disks import HangingCluster, shim
+from framework.members.clusters import Cluster
+from framework.members.proxies import Proxy
+from framework.members.servers import eventually, free_ports
 
 __all__ = ["go_client", "shim"]
 

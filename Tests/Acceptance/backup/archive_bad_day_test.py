@@ -8,11 +8,11 @@ import time
 
 import pytest
 
-from framework.archives import doctor, metric, restored
-from framework.copies import Site, folders, write
-from framework.servers import OURS, Server, eventually
-from framework.shipped import running
-from framework.tools import PROGRAMS, run
+from framework.backup.archives import doctor, metric, restored
+from framework.backup.copies import Site, folders, write
+from framework.commands.tools import PROGRAMS, run
+from framework.deployment.shipped import running
+from framework.members.servers import OURS, Server, eventually
 
 # Files are merged when they reach an eighth of this size, and the oldest go beyond it.
 SMALL = "--archive-max-bytes=800000"

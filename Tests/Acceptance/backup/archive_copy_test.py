@@ -5,12 +5,12 @@ import time
 
 import pytest
 
-from framework.archives import metric, restored
-from framework.copies import clear_settings, write
-from framework.s3 import rclone_conf, serve_command
-from framework.servers import OURS, Server, eventually, free_ports
-from framework.shipped import running, succeeds
-from framework.tools import PROGRAMS, run
+from framework.backup.archives import metric, restored
+from framework.backup.copies import clear_settings, write
+from framework.backup.s3 import rclone_conf, serve_command
+from framework.commands.tools import PROGRAMS, run
+from framework.deployment.shipped import running, succeeds
+from framework.members.servers import OURS, Server, eventually, free_ports
 
 pytestmark = pytest.mark.skipif(not succeeds("rclone serve s3 --auth-key=a,b --help"), reason="there is no rclone")
 

@@ -8,11 +8,11 @@ import time
 
 import pytest
 
-from framework.archives import look, metric, put, restored, spans, wait_until_archived
-from framework.clusters import Cluster
-from framework.rpc import Client
-from framework.servers import OURS, Server, eventually
-from framework.tools import run
+from framework.backup.archives import look, metric, put, restored, spans, wait_until_archived
+from framework.clients.rpc import Client
+from framework.commands.tools import run
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, Server, eventually
 
 # Adds to the time of day as many seconds as the target of the link $CLOCK_OFFSET says.
 SHIM = r"""

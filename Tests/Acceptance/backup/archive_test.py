@@ -13,14 +13,14 @@ import time
 
 import pytest
 
-from framework.archives import doctor, hash_of, look, metric, put, restored, spans, wait_until_archived
-from framework.clusters import Cluster
-from framework.lagging import ONE_SEGMENT, fill_segment
-from framework.load import Writers
-from framework.operations import restore, start_together
-from framework.rpc import Client, message
-from framework.servers import OURS, Server, eventually
-from framework.tools import run
+from framework.backup.archives import doctor, hash_of, look, metric, put, restored, spans, wait_until_archived
+from framework.clients.load import Writers
+from framework.clients.rpc import Client, message
+from framework.commands.tools import run
+from framework.faults.lagging import ONE_SEGMENT, fill_segment
+from framework.members.clusters import Cluster
+from framework.members.operations import restore, start_together
+from framework.members.servers import OURS, Server, eventually
 
 
 def write_history(server):

@@ -6,9 +6,9 @@ import signal
 
 import pytest
 
-from framework.backups import MEGABYTES, begin, complete, listed
-from framework.rpc import Client, message
-from framework.servers import OURS, Server, eventually
+from framework.backup.backups import MEGABYTES, begin, complete, listed
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server, eventually
 
 
 @pytest.fixture

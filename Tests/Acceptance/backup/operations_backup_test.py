@@ -4,9 +4,9 @@ import shutil
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.load import Watcher
-from framework.operations import both_ways, restore, served, start_together
+from framework.members.clusters import Cluster
+from framework.clients.load import Watcher
+from framework.members.operations import both_ways, restore, served, start_together
 
 
 def back_up(cluster, writers):

@@ -9,10 +9,10 @@ import shutil
 
 import pytest
 
-from framework.backups import restore_flags
-from framework.clusters import Cluster
-from framework.servers import OURS, REAL, Server
-from framework.tools import BOLT_SNAPSHOT, etcdctl, run
+from framework.backup.backups import restore_flags
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, Server
+from framework.commands.tools import BOLT_SNAPSHOT, etcdctl, run
 
 KEYS = int(os.environ.get("ROUND_TRIP_KEYS", "2000"))
 ROOT = ["--user", "root:pw", "--command-timeout", "120s"]

@@ -6,9 +6,9 @@ import shutil
 
 import pytest
 
-from framework.damage import flip
-from framework.servers import OURS, REAL, Server
-from framework.tools import BOLT_SNAPSHOT, etcdctl, golden, root_page, run
+from framework.faults.damage import flip
+from framework.members.servers import OURS, REAL, Server
+from framework.commands.tools import BOLT_SNAPSHOT, etcdctl, golden, root_page, run
 
 KEYS = 2000
 

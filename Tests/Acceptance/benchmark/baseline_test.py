@@ -6,7 +6,7 @@ import threading
 
 import pytest
 
-from framework.servers import REPOSITORY
+from framework.members.servers import REPOSITORY
 
 sys.path.append(str(REPOSITORY / "Benchmarks/compare"))
 

@@ -7,10 +7,10 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.rpc import revision
-from framework.servers import OURS, Server, eventually, free_ports
-from framework.tools import PROGRAMS, run
+from framework.members.clusters import Cluster
+from framework.clients.rpc import revision
+from framework.members.servers import OURS, Server, eventually, free_ports
+from framework.commands.tools import PROGRAMS, run
 
 SIDES = ["--a", "127.0.0.1:1", "--b", "127.0.0.1:2"]
 

@@ -5,11 +5,11 @@ import subprocess
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import count_keys
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server, eventually
-from framework.tools import PROGRAMS, run
+from framework.clients.rpc import Client, message, outcome
+from framework.commands.tools import PROGRAMS, run
+from framework.faults.damage import count_keys
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, Server, eventually
 
 
 @pytest.mark.parametrize("program", [OURS, REAL], ids=["ours", "etcd"])

@@ -13,8 +13,8 @@ import time
 
 import pytest
 
-from framework.servers import OURS, REAL, Server
-from framework.tools import PROGRAMS, run
+from framework.members.servers import OURS, REAL, Server
+from framework.commands.tools import PROGRAMS, run
 
 TOTALS = {
     "put": ["--total", "200", "--val-size", "uniform:10-300", "--key-space-size", "50", "--check-hashkv"],

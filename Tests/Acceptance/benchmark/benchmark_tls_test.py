@@ -5,8 +5,8 @@ import time
 
 import pytest
 
-from framework.servers import REAL, Server
-from framework.tools import run
+from framework.members.servers import REAL, Server
+from framework.commands.tools import run
 
 
 def make(directory, name, issuer=None, names=None):

@@ -3,9 +3,9 @@
 import subprocess
 import zlib
 
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
-from framework.tools import PROGRAMS, run
+from framework.clients.rpc import Client, message
+from framework.commands.tools import PROGRAMS, run
+from framework.members.servers import OURS, Server
 
 LIKE_PODS = ["--val-content", "kubernetes", "--val-size", "3840", "--total", "400"]
 

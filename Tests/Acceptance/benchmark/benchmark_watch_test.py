@@ -10,10 +10,10 @@ import urllib.request
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.rpc import revision
-from framework.servers import OURS, REAL, Server, eventually
-from framework.tools import PROGRAMS, run
+from framework.members.clusters import Cluster
+from framework.clients.rpc import revision
+from framework.members.servers import OURS, REAL, Server, eventually
+from framework.commands.tools import PROGRAMS, run
 
 
 @pytest.fixture(params=[OURS, REAL], ids=["ours", "etcd"])

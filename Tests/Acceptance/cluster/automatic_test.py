@@ -9,11 +9,21 @@ import urllib.request
 
 import pytest
 
-from framework.archives import wait_until_archived
-from framework.automatic import FOUNDED, QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
-from framework.clusters import Cluster
-from framework.load import Watcher, Writers, assert_nothing_lost
-from framework.servers import OURS, REAL, Server, eventually, free_ports
+from framework.backup.archives import wait_until_archived
+from framework.clients.load import Watcher, Writers, assert_nothing_lost
+from framework.members.automatic import (
+    FOUNDED,
+    QUICK,
+    AutomaticCluster,
+    ListedCluster,
+    put,
+    start,
+    unstarted,
+    values,
+    voters,
+)
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
 
 HEALED = "the member has healed"
 

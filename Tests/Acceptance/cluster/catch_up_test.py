@@ -8,13 +8,13 @@ import re
 import grpc
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import segments
-from framework.doctor import findings
-from framework.lagging import ONE_SEGMENT, fill_segment
-from framework.relays import RelayedCluster, assert_caught_up, cluster_version, join, lead
-from framework.rpc import message
-from framework.servers import OURS, REAL, eventually
+from framework.clients.rpc import message
+from framework.commands.doctor import findings
+from framework.faults.damage import segments
+from framework.faults.lagging import ONE_SEGMENT, fill_segment
+from framework.faults.relays import RelayedCluster, assert_caught_up, cluster_version, join, lead
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, eventually
 
 EITHER = pytest.mark.parametrize("program", [OURS, REAL], ids=["ours", "etcd"])
 FEW_IN_MEMORY = "--snapshot-catchup-entries=10"

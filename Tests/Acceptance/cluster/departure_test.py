@@ -5,8 +5,8 @@ import socket
 
 import pytest
 
-from framework.automatic import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
-from framework.servers import eventually
+from framework.members.automatic import QUICK, AutomaticCluster, ListedCluster, put, unstarted, values, voters
+from framework.members.servers import eventually
 
 WAITING = "--shutdown-quorum-timeout=1h"
 NEEDED = "not stopping yet"

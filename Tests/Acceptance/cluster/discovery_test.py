@@ -5,11 +5,11 @@ import subprocess
 
 import pytest
 
-from framework.certificates import make
-from framework.clusters import Cluster, Member, NamespaceCluster, in_own_network
-from framework.name_service import NameService
-from framework.servers import ETCDCTL, OURS, REAL, Server
-from framework.tools import PROGRAMS
+from framework.security.certificates import make
+from framework.members.clusters import Cluster, Member, NamespaceCluster, in_own_network
+from framework.host.name_service import NameService
+from framework.members.servers import ETCDCTL, OURS, REAL, Server
+from framework.commands.tools import PROGRAMS
 
 
 class Founder(Member):

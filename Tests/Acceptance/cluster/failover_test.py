@@ -14,10 +14,10 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster, NamespaceCluster, in_own_network
-from framework.load import Watcher, Writers, assert_nothing_lost
-from framework.rights import needs_namespaces
-from framework.servers import eventually
+from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
+from framework.clients.load import Watcher, Writers, assert_nothing_lost
+from framework.host.rights import needs_namespaces
+from framework.members.servers import eventually
 
 ROUNDS = int(os.environ.get("FAILOVER_ROUNDS", "30"))
 OUTAGE_MAX = 2.5

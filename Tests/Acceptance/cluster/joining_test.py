@@ -4,11 +4,11 @@ import shutil
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.load import Writers
-from framework.rpc import message
-from framework.servers import eventually
-from framework.tools import run
+from framework.members.clusters import Cluster
+from framework.clients.load import Writers
+from framework.clients.rpc import message
+from framework.members.servers import eventually
+from framework.commands.tools import run
 
 # A log so short that whoever comes later needs a snapshot.
 FLAGS = ["--snapshot-count=20", "--experimental-snapshot-catchup-entries=5", "--strict-reconfig-check=false"]

@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from framework.automatic import QUICK, put, start, unstarted
-from framework.clusters import Cluster
-from framework.operations import done
-from framework.servers import OURS, REAL
+from framework.members.automatic import QUICK, put, start, unstarted
+from framework.members.clusters import Cluster
+from framework.members.operations import done
+from framework.members.servers import OURS, REAL
 
 ASKING = "asking for the leadership"
 

@@ -8,10 +8,10 @@ import shutil
 
 import pytest
 
-from framework.clusters import Cluster, Member
-from framework.operations import assert_kept, restore, served, start_together
-from framework.servers import REPOSITORY, eventually
-from framework.tools import run
+from framework.commands.tools import run
+from framework.members.clusters import Cluster, Member
+from framework.members.operations import assert_kept, restore, served, start_together
+from framework.members.servers import REPOSITORY, eventually
 
 
 class GuideMember(Member):

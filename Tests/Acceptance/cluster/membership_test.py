@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.load import Writers
-from framework.servers import free_ports
+from framework.members.clusters import Cluster
+from framework.clients.load import Writers
+from framework.members.servers import free_ports
 
 FLAGS = ["--snapshot-count=500", "--experimental-snapshot-catchup-entries=100", "--log-level=warn"]
 

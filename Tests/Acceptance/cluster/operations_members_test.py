@@ -4,9 +4,9 @@ import shutil
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.operations import both_ways, done, join, remove, served
-from framework.servers import free_ports
+from framework.members.clusters import Cluster
+from framework.members.operations import both_ways, done, join, remove, served
+from framework.members.servers import free_ports
 
 
 @both_ways

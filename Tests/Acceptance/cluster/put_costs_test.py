@@ -15,9 +15,9 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.rpc import message
-from framework.servers import eventually
+from framework.clients.rpc import message
+from framework.members.clusters import Cluster
+from framework.members.servers import eventually
 
 SHIM = """
 #define _GNU_SOURCE

@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster, Member
-from framework.load import Writers
-from framework.rpc import message
-from framework.servers import eventually
+from framework.members.clusters import Cluster, Member
+from framework.clients.load import Writers
+from framework.clients.rpc import message
+from framework.members.servers import eventually
 
 
 def member_list(member):

@@ -4,11 +4,11 @@ import shutil
 
 import pytest
 
-from framework.automatic import QUICK, AutomaticCluster, put, start, values, voters
-from framework.clusters import Cluster
-from framework.doctor import findings
-from framework.operations import done
-from framework.servers import OURS, REAL, eventually, free_ports
+from framework.commands.doctor import findings
+from framework.members.automatic import QUICK, AutomaticCluster, put, start, values, voters
+from framework.members.clusters import Cluster
+from framework.members.operations import done
+from framework.members.servers import OURS, REAL, eventually, free_ports
 
 
 def diagnosis(member):

@@ -12,10 +12,10 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.hanging_disks import HangingCluster, shim
-from framework.load import Writers
-from framework.rpc import Client, message
+from framework.members.clusters import Cluster
+from framework.faults.hanging_disks import HangingCluster, shim
+from framework.clients.load import Writers
+from framework.clients.rpc import Client, message
 
 __all__ = ["shim"]
 

@@ -7,17 +7,27 @@ import urllib.request
 
 import pytest
 
-from framework.advice import commands, refusal
-from framework.automatic import FOUNDED, QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
-from framework.clusters import Cluster
-from framework.damage import count_keys, flip, flush, put_many, segments
-from framework.doctor import findings
-from framework.foreign_files import check, put_foreign
-from framework.lost_state import FORCE, LAZY
-from framework.restores import BUMP, MISMATCH, restore, save
-from framework.servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports
-from framework.tools import PROGRAMS
-from framework.tools import run as run_tool
+from framework.backup.restores import BUMP, MISMATCH, restore, save
+from framework.commands.doctor import findings
+from framework.commands.tools import PROGRAMS
+from framework.commands.tools import run as run_tool
+from framework.faults.advice import commands, refusal
+from framework.faults.damage import count_keys, flip, flush, put_many, segments
+from framework.faults.foreign_files import check, put_foreign
+from framework.faults.lost_state import FORCE, LAZY
+from framework.members.automatic import (
+    FOUNDED,
+    QUICK,
+    AutomaticCluster,
+    ListedCluster,
+    put,
+    start,
+    unstarted,
+    values,
+    voters,
+)
+from framework.members.clusters import Cluster
+from framework.members.servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports
 
 FOREIGN = "peers of this member serve another cluster"
 

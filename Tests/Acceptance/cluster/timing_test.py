@@ -10,9 +10,9 @@ import urllib.request
 
 import pytest
 
-from framework.clusters import Cluster, Member
-from framework.rpc import message
-from framework.servers import OURS, REAL, Server, eventually, free_ports
+from framework.clients.rpc import message
+from framework.members.clusters import Cluster, Member
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
 
 both = pytest.mark.parametrize("binary", [REAL, OURS], ids=["etcd", "ours"])
 

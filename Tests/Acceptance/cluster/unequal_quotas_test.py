@@ -1,8 +1,8 @@
 """The smallest quota of a cluster holds, whichever member takes the writes."""
 
-from framework.clusters import Cluster
-from framework.rpc import message
-from framework.servers import eventually
+from framework.clients.rpc import message
+from framework.members.clusters import Cluster
+from framework.members.servers import eventually
 
 
 def test_the_member_that_is_over_its_quota_raises_the_alarm():

@@ -8,11 +8,11 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import forge_log
-from framework.load import Writers
-from framework.outputs import plain
-from framework.servers import ETCDCTL, OURS, REAL
+from framework.members.clusters import Cluster
+from framework.faults.damage import forge_log
+from framework.clients.load import Writers
+from framework.commands.outputs import plain
+from framework.members.servers import ETCDCTL, OURS, REAL
 
 
 @pytest.fixture(scope="module")

@@ -6,10 +6,10 @@ import shutil
 
 import pytest
 
-from framework.damage import PUT, flip, put_many, snapshots
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server, eventually
-from framework.tools import BOLT_SNAPSHOT, FIXTURES, golden, root_page, run
+from framework.faults.damage import PUT, flip, put_many, snapshots
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, REAL, Server, eventually
+from framework.commands.tools import BOLT_SNAPSHOT, FIXTURES, golden, root_page, run
 
 BUCKETS = "alarm auth authRoles authUsers cluster key lease members members_removed meta".split()
 

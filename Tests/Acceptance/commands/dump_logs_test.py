@@ -9,10 +9,10 @@ import subprocess
 
 import pytest
 
-from framework.damage import PUT, flip, last_record_end, put_many
-from framework.rpc import Client
-from framework.servers import OURS, Server
-from framework.tools import PROGRAMS, data_directory_of_fixture, golden, run
+from framework.faults.damage import PUT, flip, last_record_end, put_many
+from framework.clients.rpc import Client
+from framework.members.servers import OURS, Server
+from framework.commands.tools import PROGRAMS, data_directory_of_fixture, golden, run
 
 FIRST = "0000000000000000-0000000000000000.wal"
 

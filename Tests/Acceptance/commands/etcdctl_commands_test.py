@@ -11,10 +11,10 @@ import subprocess
 
 import pytest
 
-from framework.etcdctl_steps import DIFFERS, SCRIPTS, STEPS
-from framework.rpc import Client, message
-from framework.servers import ETCDCTL, ETCDCTL_3_4, OURS, REAL, REAL_3_4, Server
-from framework.tools import PROGRAMS
+from framework.commands.etcdctl_steps import DIFFERS, SCRIPTS, STEPS
+from framework.clients.rpc import Client, message
+from framework.members.servers import ETCDCTL, ETCDCTL_3_4, OURS, REAL, REAL_3_4, Server
+from framework.commands.tools import PROGRAMS
 
 SERVERS = {"ours": OURS, "judge": REAL, "3.4": REAL_3_4}
 TOOLS = {"judge": ETCDCTL, "3.4": ETCDCTL_3_4}

@@ -7,9 +7,9 @@ import subprocess
 
 import pytest
 
-from framework.servers import ETCDCTL, OURS, Server
-from framework.terminal import TOOL, Terminal
-from framework.tools import PROGRAMS
+from framework.members.servers import ETCDCTL, OURS, Server
+from framework.commands.terminal import TOOL, Terminal
+from framework.commands.tools import PROGRAMS
 
 
 def test_passwords_are_asked_for_and_not_shown():

@@ -9,8 +9,8 @@ import time
 
 import pytest
 
-from framework.outputs import background, plain, same
-from framework.servers import OURS, REAL, Server
+from framework.commands.outputs import background, plain, same
+from framework.members.servers import OURS, REAL, Server
 
 
 @pytest.fixture(scope="module")

@@ -8,9 +8,9 @@ import subprocess
 
 import pytest
 
-from framework.rpc import Client, message
-from framework.servers import ETCDCTL, ETCDUTL, OURS, REAL, Server, eventually, free_ports
-from framework.tools import BOLT_SNAPSHOT, PROGRAMS
+from framework.clients.rpc import Client, message
+from framework.commands.tools import BOLT_SNAPSHOT, PROGRAMS
+from framework.members.servers import ETCDCTL, ETCDUTL, OURS, REAL, Server, eventually, free_ports
 
 
 def run(program, *words, cwd=None, **variables):

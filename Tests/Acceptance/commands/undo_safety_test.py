@@ -12,11 +12,11 @@ import time
 
 import pytest
 
-from framework.advice import shell
-from framework.rpc import message
-from framework.servers import OURS, eventually
-from framework.terminal import Terminal
-from framework.undoing import command, empty_store, now, shared_store, started
+from framework.backup.undoing import command, empty_store, now, shared_store, started
+from framework.clients.rpc import message
+from framework.commands.terminal import Terminal
+from framework.faults.advice import shell
+from framework.members.servers import OURS, eventually
 
 __all__ = ["empty_store", "shared_store"]
 

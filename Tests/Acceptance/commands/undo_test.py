@@ -10,9 +10,9 @@ import subprocess
 
 import pytest
 
-from framework.advice import shell
-from framework.servers import OURS, REAL, REAL_3_4, eventually
-from framework.undoing import command, empty_store, now, shared_store, started
+from framework.backup.undoing import command, empty_store, now, shared_store, started
+from framework.faults.advice import shell
+from framework.members.servers import OURS, REAL, REAL_3_4, eventually
 
 __all__ = ["empty_store", "shared_store"]
 

@@ -10,10 +10,8 @@ import types
 import pytest
 from playwright.sync_api import expect
 
-from framework.browsing import Gateway, encoded
-from framework.certificates import LOCAL, SecureServer, make
-from framework.clusters import Cluster
-from framework.consoles import (
+from framework.console.browsing import Gateway, encoded
+from framework.console.consoles import (
     REBOUND,
     WRITE,
     ask,
@@ -33,8 +31,10 @@ from framework.consoles import (
     value,
     visit,
 )
-from framework.servers import OURS, REAL, Server, eventually, free_ports
-from framework.shipped import running
+from framework.deployment.shipped import running
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
+from framework.security.certificates import LOCAL, SecureServer, make
 
 __all__ = ["browser", "foreign_url", "guarded", "page", "store"]
 

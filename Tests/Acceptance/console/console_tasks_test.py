@@ -10,8 +10,9 @@ import urllib.error
 import pytest
 from playwright.sync_api import expect
 
-from framework.browsing import Gateway, encoded
-from framework.consoles import (
+from framework.commands.tools import PROGRAMS
+from framework.console.browsing import Gateway, encoded
+from framework.console.consoles import (
     ask,
     browser,
     click,
@@ -28,8 +29,7 @@ from framework.consoles import (
     value,
     visit,
 )
-from framework.servers import OURS, Server, eventually
-from framework.tools import PROGRAMS
+from framework.members.servers import OURS, Server, eventually
 
 __all__ = ["browser", "guarded", "page", "store"]
 

@@ -7,10 +7,8 @@ import subprocess
 import pytest
 from playwright.sync_api import expect
 
-from framework.browsing import Gateway, encoded
-from framework.certificates import SecureCluster
-from framework.clusters import Cluster
-from framework.consoles import (
+from framework.console.browsing import Gateway, encoded
+from framework.console.consoles import (
     REBOUND,
     WRITE,
     ask,
@@ -27,7 +25,9 @@ from framework.consoles import (
     value,
     visit,
 )
-from framework.servers import OURS, REPOSITORY, Server, eventually
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REPOSITORY, Server, eventually
+from framework.security.certificates import SecureCluster
 
 __all__ = ["browser", "foreign_url", "guarded", "page", "store"]
 

@@ -8,9 +8,8 @@ import pytest
 import yaml
 from playwright.sync_api import expect
 
-from framework.browsing import encoded
-from framework.certificates import SecureCluster
-from framework.consoles import (
+from framework.console.browsing import encoded
+from framework.console.consoles import (
     browser,
     click,
     confirm,
@@ -24,8 +23,9 @@ from framework.consoles import (
     value,
     visit,
 )
-from framework.control_plane import ControlPlane
-from framework.servers import eventually
+from framework.deployment.control_plane import ControlPlane
+from framework.members.servers import eventually
+from framework.security.certificates import SecureCluster
 
 __all__ = ["browser", "page", "store"]
 

@@ -6,14 +6,14 @@ import shutil
 
 import pytest
 
-from framework.clusters import in_own_network
-from framework.helm import Service, go_through, kubernetes
-from framework.machine import patiently
-from framework.moving import minor_version
-from framework.node import load_image
-from framework.rpc import message
-from framework.servers import REAL
-from framework.shipped import examples
+from framework.clients.rpc import message
+from framework.deployment.helm import Service, go_through, kubernetes
+from framework.deployment.machine import patiently
+from framework.deployment.node import load_image
+from framework.deployment.shipped import examples
+from framework.members.clusters import in_own_network
+from framework.members.servers import REAL
+from framework.migration.moving import minor_version
 
 pytestmark = pytest.mark.release
 

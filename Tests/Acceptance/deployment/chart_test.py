@@ -10,8 +10,8 @@ import textwrap
 import pytest
 import yaml
 
-from framework.servers import OURS, REPOSITORY, Server, free_ports
-from framework.shipped import examples, shell, succeeds
+from framework.deployment.shipped import examples, shell, succeeds
+from framework.members.servers import OURS, REPOSITORY, Server, free_ports
 
 pytestmark = pytest.mark.skipif(not shutil.which("helm"), reason="there is no helm")
 

@@ -13,7 +13,7 @@ import subprocess
 
 import pytest
 
-from framework.servers import OURS, REPOSITORY, Server
+from framework.members.servers import OURS, REPOSITORY, Server
 
 PACKAGE = REPOSITORY / ".build/client-package"
 

@@ -7,13 +7,13 @@ import time
 import pytest
 import yaml
 
-from framework.clusters import in_own_network
-from framework.helm import Service, apply, credentials, go_through, kubernetes, roll_out
-from framework.machine import patiently
-from framework.node import OUTSIDE, load_image
-from framework.s3 import rclone_conf, serve_command
-from framework.servers import REAL, Server
-from framework.shipped import examples, running
+from framework.backup.s3 import rclone_conf, serve_command
+from framework.deployment.helm import Service, apply, credentials, go_through, kubernetes, roll_out
+from framework.deployment.machine import patiently
+from framework.deployment.node import OUTSIDE, load_image
+from framework.deployment.shipped import examples, running
+from framework.members.clusters import in_own_network
+from framework.members.servers import REAL, Server
 
 pytestmark = pytest.mark.release
 

@@ -12,9 +12,9 @@ import pathlib
 import pytest
 import yaml
 
-from framework.clusters import in_own_network
-from framework.servers import REPOSITORY, eventually
-from framework.shipped import KUBERNETES, PACKAGE, examples, running, shell, succeeds
+from framework.deployment.shipped import KUBERNETES, PACKAGE, examples, running, shell, succeeds
+from framework.members.clusters import in_own_network
+from framework.members.servers import REPOSITORY, eventually
 
 pytestmark = pytest.mark.release
 

@@ -4,12 +4,12 @@ import re
 
 import pytest
 
-from framework.clusters import in_own_network
-from framework.machine import patiently
-from framework.node import initialise, load_image, prepared, versions
-from framework.pages import blocks
-from framework.servers import REAL, minor_of
-from framework.shipped import examples
+from framework.commands.pages import blocks
+from framework.deployment.machine import patiently
+from framework.deployment.node import initialise, load_image, prepared, versions
+from framework.deployment.shipped import examples
+from framework.members.clusters import in_own_network
+from framework.members.servers import REAL, minor_of
 
 pytestmark = pytest.mark.release
 

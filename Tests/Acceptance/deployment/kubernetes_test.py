@@ -10,10 +10,10 @@ import urllib.request
 
 import pytest
 
-from framework.control_plane import ControlPlane
-from framework.moving import MovingCluster
-from framework.servers import OURS, REAL, REPOSITORY, eventually
-from framework.tools import run
+from framework.commands.tools import run
+from framework.deployment.control_plane import ControlPlane
+from framework.members.servers import OURS, REAL, REPOSITORY, eventually
+from framework.migration.moving import MovingCluster
 
 pytestmark = pytest.mark.release
 

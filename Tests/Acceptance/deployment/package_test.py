@@ -6,11 +6,11 @@ import shutil
 
 import pytest
 
-from framework.machine import booted
-from framework.pages import blocks
-from framework.s3 import rclone_conf, serve_command
-from framework.servers import eventually
-from framework.shipped import examples, shell, shipped
+from framework.backup.s3 import rclone_conf, serve_command
+from framework.commands.pages import blocks
+from framework.deployment.machine import booted
+from framework.deployment.shipped import examples, shell, shipped
+from framework.members.servers import eventually
 
 pytestmark = pytest.mark.release
 

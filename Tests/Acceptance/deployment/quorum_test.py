@@ -5,12 +5,12 @@ import pathlib
 
 import pytest
 
-from framework.clusters import in_own_network
-from framework.helm import Service, apply, credentials, go_through, kubernetes, roll_out
-from framework.machine import patiently
-from framework.node import load_image
-from framework.servers import REPOSITORY
-from framework.shipped import KUBERNETES, shell
+from framework.deployment.helm import Service, apply, credentials, go_through, kubernetes, roll_out
+from framework.deployment.machine import patiently
+from framework.deployment.node import load_image
+from framework.deployment.shipped import KUBERNETES, shell
+from framework.members.clusters import in_own_network
+from framework.members.servers import REPOSITORY
 
 pytestmark = pytest.mark.release
 

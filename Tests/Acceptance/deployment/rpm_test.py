@@ -4,10 +4,10 @@ import re
 
 import pytest
 
-from framework.machine import booted
-from framework.moving import minor_version
-from framework.servers import ETCDCTL, REAL, REPOSITORY
-from framework.shipped import examples, shell, shipped
+from framework.deployment.machine import booted
+from framework.deployment.shipped import examples, shell, shipped
+from framework.members.servers import ETCDCTL, REAL, REPOSITORY
+from framework.migration.moving import minor_version
 
 pytestmark = pytest.mark.release
 

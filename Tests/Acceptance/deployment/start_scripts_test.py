@@ -6,9 +6,9 @@ import urllib.request
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.servers import OURS, REAL, Server, free_ports
-from framework.tools import run
+from framework.commands.tools import run
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, Server, free_ports
 
 BOTH = pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
 QUICK = ("--heartbeat-interval=30", "--election-timeout=300")

@@ -7,9 +7,9 @@ import re
 
 import pytest
 
-from framework.servers import REPOSITORY
-from framework.shipped import shell
-from framework.tools import PROGRAMS
+from framework.commands.tools import PROGRAMS
+from framework.deployment.shipped import shell
+from framework.members.servers import REPOSITORY
 
 pytestmark = pytest.mark.release
 

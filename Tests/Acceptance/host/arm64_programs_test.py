@@ -9,12 +9,12 @@ import subprocess
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.lagging import ONE_SEGMENT, drop_segment
-from framework.rpc import Client, message
-from framework.servers import REPOSITORY, Server
-from framework.shipped import shell
-from framework.tools import PROGRAMS
+from framework.clients.rpc import Client, message
+from framework.commands.tools import PROGRAMS
+from framework.deployment.shipped import shell
+from framework.faults.lagging import ONE_SEGMENT, drop_segment
+from framework.members.clusters import Cluster
+from framework.members.servers import REPOSITORY, Server
 
 pytestmark = pytest.mark.release
 

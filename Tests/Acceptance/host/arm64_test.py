@@ -6,7 +6,7 @@ import subprocess
 import google_crc32c
 import pytest
 
-from framework.servers import REPOSITORY
+from framework.members.servers import REPOSITORY
 
 pytestmark = pytest.mark.release
 

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from framework.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server
 
 QUOTA = "quota-backend-bytes"
 

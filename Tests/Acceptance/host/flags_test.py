@@ -9,9 +9,9 @@ import time
 
 import pytest
 
-from framework.clusters import NamespaceCluster, in_own_network
-from framework.rpc import Client, message
-from framework.servers import OURS, REPOSITORY, Server
+from framework.members.clusters import NamespaceCluster, in_own_network
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, REPOSITORY, Server
 
 TABLES = sorted((REPOSITORY / "Sources/Member/DaemonConfiguration").glob("FlagTable*.swift"))
 ENTRY = re.compile(r'(?:Flag|switched)\(\s*"([^"]+)",(?:\s*\.\w+,)?\s*(?:\.\w+\()?\s*\\(\.[\w.]+(?:\[\.\w+\])?)')

@@ -2,7 +2,7 @@
 
 import pytest
 
-from framework.servers import OURS, Server
+from framework.members.servers import OURS, Server
 
 
 @pytest.mark.release

@@ -10,10 +10,10 @@ import threading
 
 import pytest
 
-from framework.certificates import LOCAL, SecureServer, make
-from framework.clusters import in_own_network
-from framework.servers import ETCDCTL, OURS, Server
-from framework.tools import PROGRAMS
+from framework.commands.tools import PROGRAMS
+from framework.members.clusters import in_own_network
+from framework.members.servers import ETCDCTL, OURS, Server
+from framework.security.certificates import LOCAL, SecureServer, make
 
 # The host of the endpoint, NO_PROXY, and whether the proxy is used.
 CASES = [

@@ -11,11 +11,11 @@ import subprocess
 
 import pytest
 
-from framework.certificates import SecureServer, make
-from framework.clusters import in_own_network, ip
-from framework.name_service import REFUSED, SERVFAIL, SILENCE, NameService
-from framework.servers import ETCDCTL, ETCDCTL_3_4, OURS, REAL, Server, eventually, free_ports
-from framework.tools import PROGRAMS
+from framework.commands.tools import PROGRAMS
+from framework.host.name_service import REFUSED, SERVFAIL, SILENCE, NameService
+from framework.members.clusters import in_own_network, ip
+from framework.members.servers import ETCDCTL, ETCDCTL_3_4, OURS, REAL, Server, eventually, free_ports
+from framework.security.certificates import SecureServer, make
 
 QUICK = ["--heartbeat-interval=20", "--election-timeout=200"]
 

@@ -7,12 +7,12 @@ import sys
 
 import pytest
 
-from framework.backups import MEGABYTES, begin, complete, listed
-from framework.clusters import in_own_network
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, TEST_PROGRAMS, Server, eventually
-from framework.tools import PROGRAMS
-from framework.windows import fill
+from framework.backup.backups import MEGABYTES, begin, complete, listed
+from framework.clients.rpc import Client, message
+from framework.clients.windows import fill
+from framework.commands.tools import PROGRAMS
+from framework.members.clusters import in_own_network
+from framework.members.servers import OURS, REAL, TEST_PROGRAMS, Server, eventually
 
 pytestmark = pytest.mark.skipif(platform.machine() != "x86_64", reason="the filters have the numbers of amd64")
 

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from framework.servers import OURS
+from framework.members.servers import OURS
 
 
 @pytest.mark.parametrize("start", [

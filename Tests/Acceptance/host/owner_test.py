@@ -6,11 +6,11 @@ import shutil
 
 import pytest
 
-from framework.checks import check
-from framework.damage import count_keys, put_many, segments, snapshots
-from framework.servers import OURS, REAL, Server, eventually
-from framework.shipped import shell
-from framework.tools import run
+from framework.commands.checks import check
+from framework.commands.tools import run
+from framework.deployment.shipped import shell
+from framework.faults.damage import count_keys, put_many, segments, snapshots
+from framework.members.servers import OURS, REAL, Server, eventually
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="files of another user need root")
 

@@ -4,7 +4,7 @@ import socket
 
 import pytest
 
-from framework.servers import free_ports
+from framework.members.servers import free_ports
 
 
 def test_a_given_port_refuses_connections_and_stays_reserved_between_two_servers():

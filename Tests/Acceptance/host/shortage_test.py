@@ -7,8 +7,8 @@ import urllib.request
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.servers import OURS, REAL, Server, eventually, free_ports
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
 
 # With empty settings behind it, so that the connection is not closed as silent.
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])

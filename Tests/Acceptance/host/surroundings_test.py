@@ -15,10 +15,10 @@ import time
 
 import pytest
 
-from framework.clusters import Member, NamespaceCluster, in_own_network, ip
-from framework.damage import count_keys, flush, put_many, refused
-from framework.rights import needs_namespaces
-from framework.servers import OURS, Server, eventually
+from framework.members.clusters import Member, NamespaceCluster, in_own_network, ip
+from framework.faults.damage import count_keys, flush, put_many, refused
+from framework.host.rights import needs_namespaces
+from framework.members.servers import OURS, Server, eventually
 
 SHIM = r"""
 #define _GNU_SOURCE

@@ -7,12 +7,12 @@ import threading
 
 import pytest
 
-from framework.advice import delete_log
-from framework.clusters import Cluster
-from framework.healing import backup
-from framework.lost_state import HEALED
-from framework.rpc import message, outcome
-from framework.servers import eventually
+from framework.clients.rpc import message, outcome
+from framework.faults.advice import delete_log
+from framework.faults.healing import backup
+from framework.faults.lost_state import HEALED
+from framework.members.clusters import Cluster
+from framework.members.servers import eventually
 
 pytestmark = pytest.mark.release
 

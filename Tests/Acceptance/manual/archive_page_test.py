@@ -3,8 +3,8 @@
 
 import pytest
 
-from framework.pages import MACHINES, PLACES, blocks, run_on_machines
-from framework.rights import needs_namespaces
+from framework.commands.pages import MACHINES, PLACES, blocks, run_on_machines
+from framework.host.rights import needs_namespaces
 
 # What happens before the first block under a heading.
 BEFORE = {

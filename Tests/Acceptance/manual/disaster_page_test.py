@@ -2,8 +2,8 @@
 
 import pytest
 
-from framework.pages import disaster_step, on, section, walk
-from framework.rights import needs_namespaces
+from framework.commands.pages import disaster_step, on, section, walk
+from framework.host.rights import needs_namespaces
 
 AUTO = "sed -i 's/STATE=.*/STATE=auto/' /usr/share/doc/*/three-nodes/*\n"
 MEMBERS_FILE = AUTO + r"""

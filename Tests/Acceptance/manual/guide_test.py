@@ -12,7 +12,7 @@ import time
 
 import pytest
 
-from framework.servers import OURS, REPOSITORY, Server, free_ports
+from framework.members.servers import OURS, REPOSITORY, Server, free_ports
 
 
 def settings(folder):

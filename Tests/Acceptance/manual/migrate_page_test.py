@@ -10,12 +10,12 @@ import subprocess
 
 import pytest
 
-from framework.certificates import make
-from framework.debian_machines import THREE_MEMBERS, debian, on, run, section
-from framework.moving import minor_version
-from framework.rights import needs_namespaces
-from framework.servers import REAL, REPOSITORY, TEST_PROGRAMS
-from framework.tools import PROGRAMS
+from framework.commands.tools import PROGRAMS
+from framework.host.rights import needs_namespaces
+from framework.members.servers import REAL, REPOSITORY, TEST_PROGRAMS
+from framework.migration.debian_machines import THREE_MEMBERS, debian, on, run, section
+from framework.migration.moving import minor_version
+from framework.security.certificates import make
 
 pytestmark = needs_namespaces
 

@@ -3,8 +3,8 @@
 
 import pytest
 
-from framework.pages import MACHINES, PLACES, blocks, on, run_on_machines, section, walk
-from framework.rights import needs_namespaces
+from framework.commands.pages import MACHINES, PLACES, blocks, on, run_on_machines, section, walk
+from framework.host.rights import needs_namespaces
 
 
 def script(pages):

@@ -5,9 +5,9 @@ import os
 import re
 import subprocess
 
-from framework.servers import OURS, REPOSITORY, Server
-from framework.shipped import examples, shell
-from framework.tools import PROGRAMS
+from framework.commands.tools import PROGRAMS
+from framework.deployment.shipped import examples, shell
+from framework.members.servers import OURS, REPOSITORY, Server
 
 FLAGS = REPOSITORY / "docs/operating/flags.md"
 METRICS = REPOSITORY / "docs/operating/metrics.md"

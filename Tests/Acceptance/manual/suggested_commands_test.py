@@ -5,14 +5,14 @@ import re
 
 import pytest
 
-from framework.advice import KEYS, commands, has_keys, refusal, shell
-from framework.certificates import LOCAL, SecureServer, flags, make
-from framework.clusters import Cluster, NamespaceCluster, in_own_network
-from framework.damage import count_keys, put_many
-from framework.doctor import advice, findings
-from framework.rpc import message
-from framework.servers import REPOSITORY, eventually
-from framework.tools import PROGRAMS
+from framework.clients.rpc import message
+from framework.commands.doctor import advice, findings
+from framework.commands.tools import PROGRAMS
+from framework.faults.advice import KEYS, commands, has_keys, refusal, shell
+from framework.faults.damage import count_keys, put_many
+from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
+from framework.members.servers import REPOSITORY, eventually
+from framework.security.certificates import LOCAL, SecureServer, flags, make
 
 
 def inline_commands(page):

@@ -6,11 +6,11 @@ import subprocess
 
 import pytest
 
-from framework.certificates import Secure, flags
-from framework.clusters import Cluster, Member
-from framework.pages import on, section, walk
-from framework.rights import needs_namespaces
-from framework.servers import REPOSITORY
+from framework.security.certificates import Secure, flags
+from framework.members.clusters import Cluster, Member
+from framework.commands.pages import on, section, walk
+from framework.host.rights import needs_namespaces
+from framework.members.servers import REPOSITORY
 
 
 def certificate_commands():

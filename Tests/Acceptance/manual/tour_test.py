@@ -7,8 +7,8 @@ import signal
 import subprocess
 import urllib.request
 
-from framework.servers import REPOSITORY, eventually, free_ports
-from framework.tools import PROGRAMS
+from framework.commands.tools import PROGRAMS
+from framework.members.servers import REPOSITORY, eventually, free_ports
 
 # A reader gets to these only after a while, and may type them again.
 REPEATABLE = ("cat ", "tail ", "etcdctl doctor", "etcdctl endpoint health", "etcdctl get")

@@ -4,11 +4,22 @@ import urllib.request
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.mixed import BOTH, PUT, assert_all_serve, cluster_version, enable_auth, lead, mixed, run, swap, token
-from framework.rpc import message, outcome
-from framework.servers import OURS, REAL_3_4, eventually, free_ports
-from framework.tools import run as run_tool
+from framework.clients.rpc import message, outcome
+from framework.commands.tools import run as run_tool
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL_3_4, eventually, free_ports
+from framework.migration.mixed import (
+    BOTH,
+    PUT,
+    assert_all_serve,
+    cluster_version,
+    enable_auth,
+    lead,
+    mixed,
+    run,
+    swap,
+    token,
+)
 
 
 @BOTH

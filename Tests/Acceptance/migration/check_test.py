@@ -11,13 +11,13 @@ import threading
 
 import pytest
 
-from framework.certificates import LOCAL, SecureCluster, make
-from framework.checks import as_ours, assert_refused_untouched, check, files, wait_for_stored_version
-from framework.clusters import Cluster, in_own_network
-from framework.load import Writers
-from framework.name_service import NameService
-from framework.servers import ETCDCTL, REAL, REAL_3_4, Server, free_ports
-from framework.small_disks import leave_free, on_small_disk
+from framework.clients.load import Writers
+from framework.commands.checks import as_ours, assert_refused_untouched, check, files, wait_for_stored_version
+from framework.faults.small_disks import leave_free, on_small_disk
+from framework.host.name_service import NameService
+from framework.members.clusters import Cluster, in_own_network
+from framework.members.servers import ETCDCTL, REAL, REAL_3_4, Server, free_ports
+from framework.security.certificates import LOCAL, SecureCluster, make
 
 POINTS = ["flags", "addresses", "certificates", "data directory", "disk space", "peers", "releases"]
 QUICK = ("--heartbeat-interval=50", "--election-timeout=500")

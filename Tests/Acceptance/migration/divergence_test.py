@@ -8,12 +8,12 @@ import threading
 
 import pytest
 
-from framework.mixed import BOTH, PUT, enable_auth, lead, mixed, run, swap, token
-from framework.odd_requests import ODD, OP, QUICK, TXN, alarm, member_id
-from framework.rpc import message, outcome
-from framework.servers import OURS, REAL, REAL_3_4, eventually, free_ports
-from framework.tools import PROGRAMS
-from framework.tools import run as run_tool
+from framework.clients.odd_requests import ODD, OP, QUICK, TXN, alarm, member_id
+from framework.clients.rpc import message, outcome
+from framework.commands.tools import PROGRAMS
+from framework.commands.tools import run as run_tool
+from framework.members.servers import OURS, REAL, REAL_3_4, eventually, free_ports
+from framework.migration.mixed import BOTH, PUT, enable_auth, lead, mixed, run, swap, token
 
 
 def to_replace(member):

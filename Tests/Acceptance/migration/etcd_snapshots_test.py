@@ -8,9 +8,17 @@ import urllib.request
 
 import pytest
 
-from framework.relays import RelayedCluster, assert_caught_up, cluster_version, join, lead, restart_after_snapshot, run
-from framework.rpc import message
-from framework.servers import OURS, REAL, REAL_3_4, Server, eventually
+from framework.clients.rpc import message
+from framework.faults.relays import (
+    RelayedCluster,
+    assert_caught_up,
+    cluster_version,
+    join,
+    lead,
+    restart_after_snapshot,
+    run,
+)
+from framework.members.servers import OURS, REAL, REAL_3_4, Server, eventually
 
 BOTH = pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "3.5"])
 FLAGS = ["--snapshot-count=5", "--strict-reconfig-check=false", "--bcrypt-cost=4", "--heartbeat-interval=20",

@@ -4,11 +4,11 @@ import re
 
 import pytest
 
-from framework.damage import PUT, count_keys, put_many
-from framework.moving import minor_version, revert
-from framework.reverting import files, restart_as, run
-from framework.rpc import Client
-from framework.servers import OURS, REAL, Server
+from framework.clients.rpc import Client
+from framework.faults.damage import PUT, count_keys, put_many
+from framework.members.servers import OURS, REAL, Server
+from framework.migration.moving import minor_version, revert
+from framework.migration.reverting import files, restart_as, run
 
 
 # Three records fill a leaf, and 123 leaves a branch.

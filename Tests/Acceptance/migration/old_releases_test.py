@@ -9,23 +9,34 @@ import subprocess
 
 import pytest
 
-from framework.certificates import SecureCluster
-from framework.checks import assert_refused_untouched, check, wait_for_stored_version
-from framework.clusters import Cluster, Member
-from framework.debian_machines import ENDPOINTS, THREE_MEMBERS, debian, on, section
-from framework.debian_machines import run as run_on_machines
-from framework.lagging import ONE_SEGMENT, drop_segment
-from framework.load import Watcher, Writers
-from framework.mixed import PUT, cluster_version, enable_auth, run, swap, token
-from framework.moving import ETCD_CATCH_UP, OWN_CONNECTION, MovingMember, insist, minor_version, revert
-from framework.odd_requests import ODD, QUICK, RANGE, TXN, add_alice, alarm, assert_refused_for, nested, put, txn
-from framework.operations import restore, start_together
-from framework.random_operations import Generator, flat
-from framework.rights import needs_namespaces
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REPOSITORY, eventually, free_ports, minor_of
-from framework.tools import PROGRAMS
-from framework.tools import run as run_tool
+from framework.clients.load import Watcher, Writers
+from framework.clients.odd_requests import (
+    ODD,
+    QUICK,
+    RANGE,
+    TXN,
+    add_alice,
+    alarm,
+    assert_refused_for,
+    nested,
+    put,
+    txn,
+)
+from framework.clients.random_operations import Generator, flat
+from framework.clients.rpc import Client, message, outcome
+from framework.commands.checks import assert_refused_untouched, check, wait_for_stored_version
+from framework.commands.tools import PROGRAMS
+from framework.commands.tools import run as run_tool
+from framework.faults.lagging import ONE_SEGMENT, drop_segment
+from framework.host.rights import needs_namespaces
+from framework.members.clusters import Cluster, Member
+from framework.members.operations import restore, start_together
+from framework.members.servers import OURS, REPOSITORY, eventually, free_ports, minor_of
+from framework.migration.debian_machines import ENDPOINTS, THREE_MEMBERS, debian, on, section
+from framework.migration.debian_machines import run as run_on_machines
+from framework.migration.mixed import PUT, cluster_version, enable_auth, run, swap, token
+from framework.migration.moving import ETCD_CATCH_UP, OWN_CONNECTION, MovingMember, insist, minor_version, revert
+from framework.security.certificates import SecureCluster
 
 pytestmark = pytest.mark.release
 

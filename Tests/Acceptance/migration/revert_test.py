@@ -6,14 +6,14 @@ import subprocess
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import count_keys, put_many, segments
-from framework.moving import minor_version, revert
-from framework.restores import restore, save
-from framework.reverting import files, restart_as, run
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, REAL_3_4, Server, eventually
-from framework.tools import PROGRAMS
+from framework.backup.restores import restore, save
+from framework.clients.rpc import Client, message, outcome
+from framework.commands.tools import PROGRAMS
+from framework.faults.damage import count_keys, put_many, segments
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, REAL_3_4, Server, eventually
+from framework.migration.moving import minor_version, revert
+from framework.migration.reverting import files, restart_as, run
 
 JUDGE = minor_version(REAL)
 

@@ -10,8 +10,8 @@ import random
 import grpc
 import pytest
 
-from framework.moving import MovingCluster, insist, minor_version, under_load
-from framework.servers import OURS, REAL, REAL_3_4, eventually
+from framework.members.servers import OURS, REAL, REAL_3_4, eventually
+from framework.migration.moving import MovingCluster, insist, minor_version, under_load
 
 # No lease of 5 s may end, and no writer may pause for 2 s.
 pytestmark = pytest.mark.timed

@@ -4,9 +4,7 @@ import subprocess
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.mixed import BOTH, assert_all_serve, lead, mixed, run, swap, token
-from framework.odd_requests import (
+from framework.clients.odd_requests import (
     DELETE,
     ODD,
     OP,
@@ -20,7 +18,9 @@ from framework.odd_requests import (
     put,
     txn,
 )
-from framework.servers import OURS, REAL, eventually, minor_of
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, eventually, minor_of
+from framework.migration.mixed import BOTH, assert_all_serve, lead, mixed, run, swap, token
 
 
 def delete(key, end=b""):

@@ -11,12 +11,12 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import refused
-from framework.operations import both_ways, served, start_together
-from framework.rpc import Client, message
-from framework.servers import ETCDCTL, OURS, REAL, REAL_3_4, Server
-from framework.takeovers import FORMATS, database, hash_of, seen
+from framework.members.clusters import Cluster
+from framework.faults.damage import refused
+from framework.members.operations import both_ways, served, start_together
+from framework.clients.rpc import Client, message
+from framework.members.servers import ETCDCTL, OURS, REAL, REAL_3_4, Server
+from framework.migration.takeovers import FORMATS, database, hash_of, seen
 
 ROOT = ["--user", "root:secret"]
 

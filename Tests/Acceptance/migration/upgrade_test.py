@@ -8,8 +8,8 @@ import os
 
 import pytest
 
-from framework.moving import MovingCluster, MovingMember, under_load
-from framework.servers import OURS, eventually
+from framework.members.servers import OURS, eventually
+from framework.migration.moving import MovingCluster, MovingMember, under_load
 
 pytestmark = [pytest.mark.timed, pytest.mark.release]
 

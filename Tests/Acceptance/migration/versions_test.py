@@ -9,13 +9,13 @@ import urllib.request
 
 import pytest
 
-from framework.backups import restore_flags
-from framework.clusters import Cluster
-from framework.mixed import BOTH, assert_all_serve, enable_auth, lead, mixed, run, swap
-from framework.rpc import Client, message, outcome
-from framework.servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports, minor_of
-from framework.tools import PROGRAMS
-from framework.tools import run as run_tool
+from framework.backup.backups import restore_flags
+from framework.clients.rpc import Client, message, outcome
+from framework.commands.tools import PROGRAMS
+from framework.commands.tools import run as run_tool
+from framework.members.clusters import Cluster
+from framework.members.servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports, minor_of
+from framework.migration.mixed import BOTH, assert_all_serve, enable_auth, lead, mixed, run, swap
 
 TOLD = {4: "3.4.45", 5: "3.5.33", 6: "3.6.14", 7: "3.7.1"}
 

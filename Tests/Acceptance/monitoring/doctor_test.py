@@ -6,12 +6,12 @@ import signal
 
 import pytest
 
-from framework.advice import KEYS, has_keys, shell
-from framework.clusters import Cluster
-from framework.damage import PUT, count_keys, put_many
-from framework.doctor import advice, findings
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server, eventually
+from framework.clients.rpc import Client, message, outcome
+from framework.commands.doctor import advice, findings
+from framework.faults.advice import KEYS, has_keys, shell
+from framework.faults.damage import PUT, count_keys, put_many
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, Server, eventually
 
 
 def test_members_that_are_only_slow_are_asked_again_and_not_restored():

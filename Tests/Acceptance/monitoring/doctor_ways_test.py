@@ -10,14 +10,14 @@ import typing
 
 import pytest
 
-from framework.advice import delete_log
-from framework.certificates import SecureCluster, SecureMember, flags, make
-from framework.clusters import Cluster
-from framework.damage import PUT
-from framework.proxies import Gateway, Proxy
-from framework.rpc import Client, outcome
-from framework.servers import OURS, REAL, Server, eventually, free_ports
-from framework.tools import PROGRAMS
+from framework.clients.rpc import Client, outcome
+from framework.commands.tools import PROGRAMS
+from framework.faults.advice import delete_log
+from framework.faults.damage import PUT
+from framework.members.clusters import Cluster
+from framework.members.proxies import Gateway, Proxy
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
+from framework.security.certificates import SecureCluster, SecureMember, flags, make
 
 FLAGS = ["--heartbeat-interval=20", "--election-timeout=500", "--quota-backend-bytes=1000000", "--bcrypt-cost=4"]
 # The findings in each state. A member goes on healing only while another one is down.

@@ -5,10 +5,10 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.load import Writers
-from framework.logs import find, lines, wait_for
-from framework.rpc import message
+from framework.members.clusters import Cluster
+from framework.clients.load import Writers
+from framework.members.logs import find, lines, wait_for
+from framework.clients.rpc import message
 
 
 @pytest.mark.timed

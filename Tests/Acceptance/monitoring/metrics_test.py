@@ -4,9 +4,9 @@ import re
 
 import pytest
 
-from framework.metrics import FOREIGN, Metrics, grpc_name, make_every_call, until
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server
+from framework.members.metrics import FOREIGN, Metrics, grpc_name, make_every_call, until
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, REAL, Server
 
 # Named by etcd's stock alert rules (contrib/mixin) and by older dashboards; labelled ones that need a
 # second member to have a value are left out.

@@ -10,10 +10,10 @@ import time
 import grpc
 import pytest
 
-from framework.clusters import Cluster
-from framework.load import Writers
-from framework.metrics import FOREIGN, Metrics, grpc_name, make_every_call, until
-from framework.rpc import message
+from framework.members.clusters import Cluster
+from framework.clients.load import Writers
+from framework.members.metrics import FOREIGN, Metrics, grpc_name, make_every_call, until
+from framework.clients.rpc import message
 
 SOURCES = pathlib.Path(__file__).resolve().parents[3] / "Sources/Support/Telemetry"
 

@@ -12,11 +12,11 @@ import time
 import grpc
 import pytest
 
-from framework.clusters import Cluster
-from framework.frames import DATA, HEADERS, WINDOW_UPDATE, Connection, call, frame
-from framework.hanging_disks import shim
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.members.clusters import Cluster
+from framework.clients.frames import DATA, HEADERS, WINDOW_UPDATE, Connection, call, frame
+from framework.faults.hanging_disks import shim
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
 
 __all__ = ["shim"]
 

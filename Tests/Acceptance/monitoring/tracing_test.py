@@ -7,11 +7,11 @@ import urllib.request
 import grpc
 import pytest
 
-from framework.certificates import make
-from framework.collector import Collector, attributes
-from framework.metrics import Metrics
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server, free_ports
+from framework.security.certificates import make
+from framework.members.collector import Collector, attributes
+from framework.members.metrics import Metrics
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, REAL, Server, free_ports
 
 TRACE, CALLER = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 KV, STAGES = "etcdserverpb.KV", {"queue", "commit", "apply", "read-point", "read", "work", "send"}

@@ -16,13 +16,13 @@ import urllib.request
 
 import pytest
 
-from framework.certificates import LOCAL, SecureServer, make
-from framework.clusters import Cluster
-from framework.frames import DATA, END_HEADERS, HEADERS, RST_STREAM, Connection, call, frame, request_headers
-from framework.memory import peak_memory
-from framework.proxies import Proxy
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server, eventually
+from framework.clients.frames import DATA, END_HEADERS, HEADERS, RST_STREAM, Connection, call, frame, request_headers
+from framework.clients.rpc import Client, message
+from framework.members.clusters import Cluster
+from framework.members.memory import peak_memory
+from framework.members.proxies import Proxy
+from framework.members.servers import OURS, REAL, Server, eventually
+from framework.security.certificates import LOCAL, SecureServer, make
 
 KEYS = [b"k%05d" % number for number in range(4000)]
 

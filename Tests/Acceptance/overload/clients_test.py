@@ -9,13 +9,13 @@ import re
 
 import pytest
 
-from framework.flood import OWN_CONNECTION, begin
-from framework.frames import Connection, call
-from framework.rights import needs_namespaces
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server, eventually
-from framework.terminal import TOOL, Terminal
-from framework.tools import run
+from framework.clients.flood import OWN_CONNECTION, begin
+from framework.clients.frames import Connection, call
+from framework.clients.rpc import Client, message
+from framework.commands.terminal import TOOL, Terminal
+from framework.commands.tools import run
+from framework.host.rights import needs_namespaces
+from framework.members.servers import OURS, REAL, Server, eventually
 
 PUT, RANGE = message("PutRequest"), message("RangeRequest")
 # A name that would clear a terminal.

@@ -6,10 +6,10 @@ import time
 import grpc
 import pytest
 
-from framework.clusters import Cluster
-from framework.logs import find, wait_for
-from framework.metrics import until
-from framework.rpc import message
+from framework.members.clusters import Cluster
+from framework.members.logs import find, wait_for
+from framework.members.metrics import until
+from framework.clients.rpc import message
 
 
 def ended(what, reason):

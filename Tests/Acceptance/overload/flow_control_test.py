@@ -10,9 +10,8 @@ import time
 import pytest
 import websocket
 
-from framework.clusters import Cluster
-from framework.flood import OWN_CONNECTION, begin
-from framework.frames import (
+from framework.clients.flood import OWN_CONNECTION, begin
+from framework.clients.frames import (
     DATA,
     END_HEADERS,
     END_STREAM,
@@ -22,12 +21,13 @@ from framework.frames import (
     frame,
     request_headers,
 )
-from framework.memory import peak_memory
-from framework.proxies import Proxy
-from framework.rpc import Client, message
-from framework.servers import OURS, Server, eventually
-from framework.transports import HTTP1, TwoPortServer, encoded
-from framework.windows import MIB, PUT, RANGE, SMALL_WINDOWS, TXN, answer_sizes, ask, fill, open_windows
+from framework.clients.rpc import Client, message
+from framework.clients.transports import HTTP1, TwoPortServer, encoded
+from framework.clients.windows import MIB, PUT, RANGE, SMALL_WINDOWS, TXN, answer_sizes, ask, fill, open_windows
+from framework.members.clusters import Cluster
+from framework.members.memory import peak_memory
+from framework.members.proxies import Proxy
+from framework.members.servers import OURS, Server, eventually
 
 
 @pytest.fixture

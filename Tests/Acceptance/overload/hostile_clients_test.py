@@ -5,13 +5,13 @@ import time
 
 import pytest
 
-from framework.certificates import LOCAL, SecureServer, make
-from framework.damage import PUT
-from framework.frames import (
+from framework.security.certificates import LOCAL, SecureServer, make
+from framework.faults.damage import PUT
+from framework.clients.frames import (
     CONTINUATION, END_HEADERS, END_STREAM, GOAWAY, HEADERS, PING, RST_STREAM, Connection, call, field,
     frame, request_headers)
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server
+from framework.clients.rpc import Client, message, outcome
+from framework.members.servers import OURS, REAL, Server
 
 MEBIBYTE = 1 << 20
 PUT_PATH, RANGE_PATH = b"/etcdserverpb.KV/Put", b"/etcdserverpb.KV/Range"

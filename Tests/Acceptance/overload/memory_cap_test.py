@@ -13,12 +13,12 @@ import pytest
 import websocket
 from google.protobuf import json_format
 
-from framework.frames import DATA, END_HEADERS, END_STREAM, HEADERS, Connection, call, field, frame
-from framework.memory import held_bytes, peak_memory
-from framework.rpc import Client, message
-from framework.servers import OURS, Server, eventually
-from framework.transports import HTTP1, HTTP2, TwoPortServer, WebSocket, encoded
-from framework.windows import MIB, answer_sizes, ask, fill
+from framework.clients.frames import DATA, END_HEADERS, END_STREAM, HEADERS, Connection, call, field, frame
+from framework.clients.rpc import Client, message
+from framework.clients.transports import HTTP1, HTTP2, TwoPortServer, WebSocket, encoded
+from framework.clients.windows import MIB, answer_sizes, ask, fill
+from framework.members.memory import held_bytes, peak_memory
+from framework.members.servers import OURS, Server, eventually
 
 
 @contextlib.contextmanager

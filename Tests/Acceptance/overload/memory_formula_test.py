@@ -12,11 +12,11 @@ import socket
 import pytest
 from google.protobuf import json_format
 
-from framework.clusters import Cluster
-from framework.flood import Flood, peak_under
-from framework.hanging_disks import shim
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.clients.flood import Flood, peak_under
+from framework.clients.rpc import Client, message
+from framework.faults.hanging_disks import shim
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, Server
 
 __all__ = ["shim"]
 

@@ -10,11 +10,11 @@ import time
 
 import pytest
 
-from framework.damage import PUT
-from framework.frames import DATA, END_STREAM, HEADERS, WINDOW_UPDATE, Connection, call, frame
-from framework.load import Writers
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.faults.damage import PUT
+from framework.clients.frames import DATA, END_STREAM, HEADERS, WINDOW_UPDATE, Connection, call, frame
+from framework.clients.load import Writers
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
 
 SECONDS = float(os.environ.get("SLOW_READERS_SECONDS", "5"))
 MEBIBYTE = 1 << 20

@@ -10,11 +10,11 @@ import time
 
 import pytest
 
-from framework.frames import DATA, END_STREAM, HEADERS, RST_STREAM, WINDOW_UPDATE, Connection, call, frame
-from framework.large_responses import ALL, delete, json_messages
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server, eventually
-from framework.windows import ask, open_windows
+from framework.clients.frames import DATA, END_STREAM, HEADERS, RST_STREAM, WINDOW_UPDATE, Connection, call, frame
+from framework.clients.large_responses import ALL, delete, json_messages
+from framework.clients.rpc import Client, message
+from framework.clients.windows import ask, open_windows
+from framework.members.servers import OURS, REAL, Server, eventually
 
 RANGE = message("RangeRequest")(**ALL)
 DELETE = message("DeleteRangeRequest")(**ALL, prev_kv=True)

@@ -5,9 +5,9 @@ import subprocess
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.proxies import Gateway
-from framework.servers import ETCDCTL, OURS, free_ports
+from framework.members.clusters import Cluster
+from framework.members.proxies import Gateway
+from framework.members.servers import ETCDCTL, OURS, free_ports
 
 
 def test_clients_reach_whichever_member_is_there():

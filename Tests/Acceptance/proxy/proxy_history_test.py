@@ -11,9 +11,9 @@ import time
 
 import grpc
 
-from framework.proxies import Proxy, creation
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.members.proxies import Proxy, creation
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
 
 SEED = int(os.environ.get("PROXY_SEED", "1"))
 KEYS = [b"k0", b"k1", b"k2"]

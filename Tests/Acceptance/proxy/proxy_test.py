@@ -14,11 +14,11 @@ import time
 import grpc
 import pytest
 
-from framework.certificates import LOCAL, SecureServer, flags, make
-from framework.clusters import Cluster
-from framework.proxies import Proxy, Watch, creation, watchers
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server, eventually, free_ports
+from framework.security.certificates import LOCAL, SecureServer, flags, make
+from framework.members.clusters import Cluster
+from framework.members.proxies import Proxy, Watch, creation, watchers
+from framework.clients.rpc import Client, message, outcome
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
 
 SESSION = [
     "put a 1", "put a 2 --prev-kv", "put b 3", "get a", "get a -w fields", "get a --consistency=s", "get a --prefix",

@@ -6,11 +6,21 @@ import subprocess
 
 import pytest
 
-from framework.advice import KEYS, NO_HEALING, commands, cut_log, damage_log, delete_log, has_keys, refusal, shell
-from framework.clusters import Cluster
-from framework.damage import count_keys, put_many
-from framework.servers import ETCDCTL, OURS, REAL, Server, eventually
-from framework.tools import run
+from framework.commands.tools import run
+from framework.faults.advice import (
+    KEYS,
+    NO_HEALING,
+    commands,
+    cut_log,
+    damage_log,
+    delete_log,
+    has_keys,
+    refusal,
+    shell,
+)
+from framework.faults.damage import count_keys, put_many
+from framework.members.clusters import Cluster
+from framework.members.servers import ETCDCTL, OURS, REAL, Server, eventually
 
 
 def damage_log_and_delete_database(server):

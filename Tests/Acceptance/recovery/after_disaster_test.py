@@ -7,15 +7,15 @@ import urllib.request
 
 import pytest
 
-from framework.automatic import QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
-from framework.clusters import Cluster
-from framework.damage import put_many
-from framework.doctor import findings
-from framework.lost_state import FORCE
-from framework.moving import minor_version, revert
-from framework.operations import done, join
-from framework.restores import BUMP, MISMATCH, restore, save
-from framework.servers import ETCDUTL, OURS, REAL, eventually
+from framework.backup.restores import BUMP, MISMATCH, restore, save
+from framework.commands.doctor import findings
+from framework.faults.damage import put_many
+from framework.faults.lost_state import FORCE
+from framework.members.automatic import QUICK, AutomaticCluster, ListedCluster, put, start, unstarted, values, voters
+from framework.members.clusters import Cluster
+from framework.members.operations import done, join
+from framework.members.servers import ETCDUTL, OURS, REAL, eventually
+from framework.migration.moving import minor_version, revert
 
 DELETE = "data-dir used by this member must be removed"
 

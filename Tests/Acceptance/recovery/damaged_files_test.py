@@ -10,9 +10,9 @@ import time
 import grpc
 import pytest
 
-from framework.damage import PUT, count_keys, flip, put_many, refused, segments, snapshots, wait_until_logged
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, Server
+from framework.faults.damage import PUT, count_keys, flip, put_many, refused, segments, snapshots, wait_until_logged
+from framework.clients.rpc import Client, message, outcome
+from framework.members.servers import OURS, Server
 
 PAGE = 4096
 BRANCH, LEAF, OVERFLOW, META = 1, 2, 4, 8

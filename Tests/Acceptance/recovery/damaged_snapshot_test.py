@@ -5,11 +5,11 @@ import os
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import count_keys, flip, put_many, segments
-from framework.lagging import ONE_SEGMENT, fill_segment
-from framework.operations import start_together
-from framework.servers import eventually
+from framework.faults.damage import count_keys, flip, put_many, segments
+from framework.faults.lagging import ONE_SEGMENT, fill_segment
+from framework.members.clusters import Cluster
+from framework.members.operations import start_together
+from framework.members.servers import eventually
 
 HARMS = {
     "bit in the middle": lambda path: flip(path, path.stat().st_size // 2),

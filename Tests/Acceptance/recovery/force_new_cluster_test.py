@@ -2,7 +2,7 @@
 
 import pytest
 
-from framework.servers import OURS, REAL, Server, free_ports
+from framework.members.servers import OURS, REAL, Server, free_ports
 
 
 @pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])

@@ -6,10 +6,10 @@ from functools import partial
 import grpc
 import pytest
 
-from framework.damage import PUT, count_keys, flip, put_many, segments
-from framework.healing import EVERYTHING, RECONNECTING, VALUE, answer_of, backup, database, flip_all, scrubbed
-from framework.rpc import Client, message
-from framework.servers import OURS, Server, eventually
+from framework.clients.rpc import Client, message
+from framework.faults.damage import PUT, count_keys, flip, put_many, segments
+from framework.faults.healing import EVERYTHING, RECONNECTING, VALUE, answer_of, backup, database, flip_all, scrubbed
+from framework.members.servers import OURS, Server, eventually
 
 QUICK = ["--heartbeat-interval=10", "--election-timeout=100"]
 

@@ -8,12 +8,12 @@ import subprocess
 
 import pytest
 
-from framework.checks import check, files
-from framework.clusters import Cluster
-from framework.damage import count_keys, flip, put_many, snapshots, wait_until_logged
-from framework.doctor import findings
-from framework.servers import ETCDCTL_3_4, ETCDUTL, OURS, REAL, REAL_3_4, Server, eventually
-from framework.tools import PROGRAMS, run
+from framework.commands.checks import check, files
+from framework.commands.doctor import findings
+from framework.commands.tools import PROGRAMS, run
+from framework.faults.damage import count_keys, flip, put_many, snapshots, wait_until_logged
+from framework.members.clusters import Cluster
+from framework.members.servers import ETCDCTL_3_4, ETCDUTL, OURS, REAL, REAL_3_4, Server, eventually
 
 
 def folder(server):

@@ -6,15 +6,15 @@ import shutil
 import grpc
 import pytest
 
-from framework.advice import KEYS, cut_log, damage_log, delete_log
-from framework.clusters import Cluster
-from framework.damage import PUT, count_keys, flush, last_record_end, put_many, segments
-from framework.doctor import findings
-from framework.healing import EVERYTHING, database
-from framework.lost_state import HEALED, QUICK, assert_whole, crash, delete_state, fill
-from framework.moving import insist, revert
-from framework.servers import OURS, REAL, Server, eventually
-from framework.tools import run
+from framework.commands.doctor import findings
+from framework.commands.tools import run
+from framework.faults.advice import KEYS, cut_log, damage_log, delete_log
+from framework.faults.damage import PUT, count_keys, flush, last_record_end, put_many, segments
+from framework.faults.healing import EVERYTHING, database
+from framework.faults.lost_state import HEALED, QUICK, assert_whole, crash, delete_state, fill
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, Server, eventually
+from framework.migration.moving import insist, revert
 
 
 def test_a_member_that_heals_refuses_clients_and_elects_nobody_however_often_it_starts():

@@ -7,11 +7,11 @@ import contextlib
 import os
 import random
 
-from framework.clusters import Cluster
-from framework.damage import flip, last_record_end, segments
-from framework.healing import EVERYTHING, RECONNECTING, answer_of, database
-from framework.rpc import Client, message
-from framework.servers import eventually
+from framework.clients.rpc import Client, message
+from framework.faults.damage import flip, last_record_end, segments
+from framework.faults.healing import EVERYTHING, RECONNECTING, answer_of, database
+from framework.members.clusters import Cluster
+from framework.members.servers import eventually
 
 PAGE = 4096
 FLAGS = ["--snapshot-count=30", "--backend-batch-interval=5ms", "--scrub-interval=50ms", "--heartbeat-interval=20",

@@ -6,11 +6,11 @@ import urllib.request
 
 import pytest
 
-from framework.certificates import SecureCluster, SecureMember
-from framework.clusters import Cluster
-from framework.proxies import Proxy, Watch, creation, watchers
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server, eventually, free_ports
+from framework.clients.rpc import Client, message, outcome
+from framework.members.clusters import Cluster
+from framework.members.proxies import Proxy, Watch, creation, watchers
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
+from framework.security.certificates import SecureCluster, SecureMember
 
 FLAGS = ["--bcrypt-cost=4"]
 ROOT = ["--user", "root:secret"]

@@ -6,11 +6,11 @@ import stat
 import subprocess
 import time
 
-from framework.certificates import LOCAL, SecureServer, make
-from framework.clusters import Cluster
-from framework.logs import wait_for
-from framework.rpc import message
-from framework.servers import eventually
+from framework.security.certificates import LOCAL, SecureServer, make
+from framework.members.clusters import Cluster
+from framework.members.logs import wait_for
+from framework.clients.rpc import message
+from framework.members.servers import eventually
 
 
 def entries(path, count, seconds=10):

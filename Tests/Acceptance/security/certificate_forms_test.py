@@ -13,9 +13,9 @@ import time
 
 import pytest
 
-from framework.certificates import SecureServer
-from framework.servers import ETCDCTL, OURS, REAL, Server
-from framework.x509 import (
+from framework.members.servers import ETCDCTL, OURS, REAL, Server
+from framework.security.certificates import SecureServer
+from framework.security.x509 import (
     ANY_POLICY,
     ANY_PURPOSE,
     CLIENT,

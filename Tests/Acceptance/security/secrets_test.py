@@ -7,9 +7,9 @@ import subprocess
 
 import pytest
 
-from framework.rpc import Client, message, outcome
-from framework.servers import OURS, REAL, Server, free_ports
-from framework.tools import run
+from framework.clients.rpc import Client, message, outcome
+from framework.commands.tools import run
+from framework.members.servers import OURS, REAL, Server, free_ports
 
 
 @pytest.mark.parametrize("flags,environment", [

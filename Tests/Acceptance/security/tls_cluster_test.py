@@ -2,9 +2,9 @@
 
 import pytest
 
-from framework.certificates import SecureCluster, SecureNamespaceCluster
-from framework.clusters import in_own_network
-from framework.rpc import message
+from framework.security.certificates import SecureCluster, SecureNamespaceCluster
+from framework.members.clusters import in_own_network
+from framework.clients.rpc import message
 
 FLAGS = ["--snapshot-count=500", "--snapshot-catchup-entries=100"]
 

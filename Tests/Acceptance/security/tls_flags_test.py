@@ -7,9 +7,9 @@ import time
 
 import pytest
 
-from framework.certificates import LOCAL, SecureCluster, SecureServer, flags, make, revoke
-from framework.logs import rejections
-from framework.servers import OURS, Server, eventually, free_ports
+from framework.security.certificates import LOCAL, SecureCluster, SecureServer, flags, make, revoke
+from framework.members.logs import rejections
+from framework.members.servers import OURS, Server, eventually, free_ports
 
 
 @pytest.fixture(scope="module")

@@ -8,10 +8,10 @@ import threading
 import grpc
 import pytest
 
-from framework.certificates import LOCAL, SecureCluster, SecureServer, bundle, flags, make, revoke
-from framework.logs import rejections
-from framework.rpc import Client, message
-from framework.servers import OURS, Server, eventually
+from framework.security.certificates import LOCAL, SecureCluster, SecureServer, bundle, flags, make, revoke
+from framework.members.logs import rejections
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server, eventually
 
 
 class Load(threading.Thread):

@@ -6,10 +6,10 @@ import subprocess
 
 import pytest
 
-from framework.certificates import LOCAL, SecureServer, bundle, flags, make
-from framework.logs import rejections
-from framework.rpc import Client, message
-from framework.servers import OURS, Server, eventually, free_ports
+from framework.security.certificates import LOCAL, SecureServer, bundle, flags, make
+from framework.members.logs import rejections
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server, eventually, free_ports
 
 
 @pytest.fixture(scope="module")

@@ -4,11 +4,11 @@ import random
 
 import pytest
 
-from framework.archives import metric, put, spans, wait_until_archived
-from framework.clusters import Cluster
-from framework.damage import segments
-from framework.delays import delaying
-from framework.rpc import message
+from framework.backup.archives import metric, put, spans, wait_until_archived
+from framework.clients.rpc import message
+from framework.faults.damage import segments
+from framework.faults.delays import delaying
+from framework.members.clusters import Cluster
 
 
 def write_and_compact(client, rounds, count, value, physical=False):

@@ -14,8 +14,8 @@ import time
 import google_crc32c
 import grpc
 
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
 
 ROUNDS = int(os.environ.get("CRASH_ROUNDS", "50"))
 SEED = int(os.environ.get("CRASH_SEED", "1"))

@@ -9,9 +9,9 @@ import random
 
 import pytest
 
-from framework.damage import flush
-from framework.rpc import Client, message
-from framework.servers import OURS, REAL, Server
+from framework.clients.rpc import Client, message
+from framework.faults.damage import flush
+from framework.members.servers import OURS, REAL, Server
 
 BYTES = int(os.environ.get("SIZE_MEGABYTES", "2")) << 20
 ROUNDS = int(os.environ.get("SIZE_ROUNDS", "4"))

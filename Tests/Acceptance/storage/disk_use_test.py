@@ -7,16 +7,16 @@ from functools import partial
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import PUT, count_keys, flush, put_many, segments
-from framework.devices import device_counts, on_own_device, throttled
-from framework.healing import database, scrubbed
-from framework.load import Writers
-from framework.metrics import Metrics
-from framework.moving import revert
-from framework.rpc import message, outcome
-from framework.servers import OURS, REAL, eventually
-from framework.tools import run
+from framework.clients.load import Writers
+from framework.clients.rpc import message, outcome
+from framework.commands.tools import run
+from framework.faults.damage import PUT, count_keys, flush, put_many, segments
+from framework.faults.healing import database, scrubbed
+from framework.host.devices import device_counts, on_own_device, throttled
+from framework.members.clusters import Cluster
+from framework.members.metrics import Metrics
+from framework.members.servers import OURS, REAL, eventually
+from framework.migration.moving import revert
 
 NEVER = "--backend-batch-interval=1h"
 COMMITS = "etcd_disk_backend_commit_duration_seconds_count"

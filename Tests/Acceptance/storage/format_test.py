@@ -9,12 +9,12 @@ import subprocess
 
 import pytest
 
-from framework.damage import refused
-from framework.rights import needs_namespaces
-from framework.servers import OURS, Server, eventually
-from framework.small_disks import leave_free, on_small_disk, space_asked_for
-from framework.takeovers import FORMATS, database, hash_of, seen
-from framework.tools import run
+from framework.commands.tools import run
+from framework.faults.damage import refused
+from framework.faults.small_disks import leave_free, on_small_disk, space_asked_for
+from framework.host.rights import needs_namespaces
+from framework.members.servers import OURS, Server, eventually
+from framework.migration.takeovers import FORMATS, database, hash_of, seen
 
 
 def unpack(folder):

@@ -6,11 +6,11 @@ import shutil
 
 import pytest
 
-from framework.damage import PUT, count_keys, flip, last_record_end, put_many, segments
-from framework.rights import needs_namespaces
-from framework.rpc import Client, outcome
-from framework.servers import OURS, REAL, eventually
-from framework.small_disks import MB, leave_free, on_small_disk, space_asked_for
+from framework.clients.rpc import Client, outcome
+from framework.faults.damage import PUT, count_keys, flip, last_record_end, put_many, segments
+from framework.faults.small_disks import MB, leave_free, on_small_disk, space_asked_for
+from framework.host.rights import needs_namespaces
+from framework.members.servers import OURS, REAL, eventually
 
 pytestmark = needs_namespaces
 

@@ -7,11 +7,11 @@ import subprocess
 
 import pytest
 
-from framework.archives import put, spans, wait_until_archived
-from framework.delays import delaying
-from framework.rpc import Client
-from framework.servers import OURS, TEST_PROGRAMS, Server, eventually
-from framework.takeovers import hash_of
+from framework.backup.archives import put, spans, wait_until_archived
+from framework.clients.rpc import Client
+from framework.faults.delays import delaying
+from framework.members.servers import OURS, TEST_PROGRAMS, Server, eventually
+from framework.migration.takeovers import hash_of
 
 VALUE = bytes(random.Random(1).choices(b"abcdefgh", k=1 << 20))
 

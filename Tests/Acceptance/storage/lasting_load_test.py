@@ -9,12 +9,12 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import PUT, count_keys, put_many, segments, snapshots
-from framework.metrics import Metrics
-from framework.rpc import message
-from framework.servers import OURS, Server, eventually
-from framework.tools import run
+from framework.clients.rpc import message
+from framework.commands.tools import run
+from framework.faults.damage import PUT, count_keys, put_many, segments, snapshots
+from framework.members.clusters import Cluster
+from framework.members.metrics import Metrics
+from framework.members.servers import OURS, Server, eventually
 
 KEYS, SIZE, ROUNDS = 200, 100_000, 15
 

@@ -7,9 +7,9 @@ import time
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.operations import both_ways, served, start_together
-from framework.rights import needs_namespaces
+from framework.members.clusters import Cluster
+from framework.members.operations import both_ways, served, start_together
+from framework.host.rights import needs_namespaces
 
 
 def write_until_refused(cluster, size=100_000):

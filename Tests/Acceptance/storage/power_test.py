@@ -7,15 +7,15 @@ import random
 
 import pytest
 
-from framework.checks import check
-from framework.clusters import Cluster, in_own_network
-from framework.damage import count_keys, put_many, segments
-from framework.load import Watcher, Writers, assert_nothing_lost
-from framework.operations import start_together
-from framework.rpc import message, outcome
-from framework.servers import OURS, TEST_PROGRAMS, Server, eventually
-from framework.shipped import running, shell, succeeds
-from framework.tools import run
+from framework.clients.load import Watcher, Writers, assert_nothing_lost
+from framework.clients.rpc import message, outcome
+from framework.commands.checks import check
+from framework.commands.tools import run
+from framework.deployment.shipped import running, shell, succeeds
+from framework.faults.damage import count_keys, put_many, segments
+from framework.members.clusters import Cluster, in_own_network
+from framework.members.operations import start_together
+from framework.members.servers import OURS, TEST_PROGRAMS, Server, eventually
 
 pytestmark = pytest.mark.release
 

@@ -7,10 +7,10 @@ import time
 
 import grpc
 
-from framework.clusters import Cluster
-from framework.moving import insist
-from framework.rpc import message
-from framework.servers import OURS, REAL, eventually
+from framework.clients.rpc import message
+from framework.members.clusters import Cluster
+from framework.members.servers import OURS, REAL, eventually
+from framework.migration.moving import insist
 
 QUOTA = 8 << 20
 LIMITED = f"--quota-backend-bytes={QUOTA}"

@@ -6,13 +6,13 @@ import shutil
 
 import pytest
 
-from framework.clusters import Cluster
-from framework.damage import PUT, flip, segments
-from framework.lagging import ONE_SEGMENT, fill_segment
-from framework.operations import start_together
-from framework.rpc import Client, message
-from framework.servers import OURS, Server, eventually
-from framework.tools import run
+from framework.clients.rpc import Client, message
+from framework.commands.tools import run
+from framework.faults.damage import PUT, flip, segments
+from framework.faults.lagging import ONE_SEGMENT, fill_segment
+from framework.members.clusters import Cluster
+from framework.members.operations import start_together
+from framework.members.servers import OURS, Server, eventually
 
 FLAGS = ["--snapshot-count=40", "--experimental-snapshot-catchup-entries=10"]
 SIZE = 24_000

@@ -8,10 +8,10 @@ import subprocess
 
 import pytest
 
-from framework.archives import put
-from framework.rpc import Client, message
-from framework.servers import OURS, Server
-from framework.takeovers import FORMATS
+from framework.backup.archives import put
+from framework.clients.rpc import Client, message
+from framework.members.servers import OURS, Server
+from framework.migration.takeovers import FORMATS
 
 
 def value(number):

@@ -1,0 +1,1 @@
+"""Clients of every kind, and the requests that they send."""

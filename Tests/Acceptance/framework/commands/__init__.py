@@ -1,0 +1,1 @@
+"""Runs the tools and the commands of the manual."""

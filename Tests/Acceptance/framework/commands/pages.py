@@ -1,0 +1,164 @@
+"""Runs the commands of the manual on machines that are folders."""
+
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+
+from framework.members.servers import OURS, REPOSITORY
+
+PAGES = REPOSITORY / "docs/operating"
+# A network, mounts and processes that nobody else sees, and that end with the script. Arguments: folder, our etcd,
+# settings. Every machine is an address of the loopback device, and has a name and an /etc/etcd.
+MACHINES = r"""
+set -euo pipefail
+folder=$1 ours=$2 settings=$3
+ip link set lo up
+for number in 11 12 13 14 15; do ip address add "10.0.0.$number/32" dev lo; done
+mkdir "$folder"/{var,upper,work,bin}
+chown etcd: "$folder/var"
+mount --bind "$folder/var" /var/lib/etcd
+mount -t tmpfs tmpfs "$folder/upper"
+mkdir "$folder"/upper/{upper,work}
+mount -t overlay -o "lowerdir=/etc,upperdir=$folder/upper/upper,workdir=$folder/upper/work" overlay /etc
+mkdir -p /etc/etcd
+mount -t tmpfs tmpfs /var/backups
+# What the package has of the settings. All machines share one loopback device, so none may listen at 127.0.0.1.
+mount -t tmpfs tmpfs /usr/share/doc
+mkdir -p /usr/share/doc/swift-etcd/three-nodes
+for name in etcd1 etcd2 etcd3; do
+  sed 's|,http://127.0.0.1:2379||' "$settings/$name.conf" >"/usr/share/doc/swift-etcd/three-nodes/$name.conf"
+done
+cp "$ours" "$folder/ours"
+export FOLDER=$folder OURS=$(dirname "$ours") PATH=$folder/bin:$(dirname "$ours"):$PATH
+
+cat >"$folder/bin/systemctl" <<'END'
+#!/bin/bash
+# As the unit does: the settings of this machine, the user etcd, ready when it serves.
+set -euo pipefail
+case $1 in
+  stop)
+    [ -e /etc/etcd/pid ] || exit 0
+    kill "$(cat /etc/etcd/pid)" || true
+    tail --pid="$(cat /etc/etcd/pid)" --follow /dev/null
+    rm /etc/etcd/pid ;;
+  start | enable)
+    if [ -e /etc/etcd/pid ] && kill -0 "$(cat /etc/etcd/pid)"; then exit 0; fi
+    set -a
+    . /etc/etcd/etcd.conf
+    program=$FOLDER/ours
+    export ETCD_LOG_LEVEL=warn
+    setpriv --reuid=etcd --regid=etcd --clear-groups "$program" </dev/null &>>"$FOLDER/$ETCD_NAME.log" &
+    echo $! >/etc/etcd/pid
+    [ "$2" != --no-block ] || exit 0
+    until curl --silent --fail --output /dev/null "$ETCD_ADVERTISE_CLIENT_URLS/health"; do
+      kill -0 $! || { tail -5 "$FOLDER/$ETCD_NAME.log"; exit 1; }
+      sleep 0.1
+    done ;;
+  restart) "$0" stop etcd; "$0" start etcd ;;
+esac
+END
+# migrate_page_test.py installs the real package.
+echo '#!/bin/sh' >"$folder/bin/apt-get"
+cat >"$folder/bin/etcdctl" <<'END'
+#!/bin/bash
+# The client of the installed package. It asks again while the cluster wants its members to be connected for 5 s
+# before it changes, as the page says.
+set -o pipefail
+client=$OURS/etcdctl
+for _ in {1..100}; do
+  errors=$("$client" "$@" 2>&1 >&3) && exit 0
+  [[ $errors == *"unhealthy cluster"* ]] || break
+  sleep 0.3
+done 3>&1
+echo "$errors" >&2
+exit 1
+END
+chmod +x "$folder"/bin/*
+
+for name in etcd1 etcd2 etcd3 etcd4; do mkdir "$folder/$name"; done
+
+# Runs a block on one machine, or on several at once.
+on() {
+  local commands machine running=()
+  commands=$(cat)
+  for machine; do
+    unshare --mount --uts bash -euo pipefail -c \
+      'hostname "$0" && mount --bind "$FOLDER/$0" /etc/etcd && cd "$FOLDER" && eval "$1"' "$machine" "$commands" &
+    running+=($!)
+  done
+  for each in "${running[@]}"; do wait "$each"; done
+}
+"""
+HELPERS = r"""
+crash() {
+  pid=$(cat "$1/pid")
+  rm "$1/pid"
+  kill -9 "$pid"
+  while kill -0 "$pid" 2>/dev/null; do sleep 0.05; done
+}
+lose() { for each; do crash "$each"; rm -r "/var/lib/etcd/$each.etcd"; done; }
+is_whole() {
+  until etcdctl doctor >report && grep '^3 members' report && ! etcdctl member list | grep 'true$'; do sleep 0.1; done
+  for number in 11 12 13; do
+    [ "$(ETCDCTL_ENDPOINTS=10.0.0.$number:2379 etcdctl get '' --prefix --keys-only | xargs)" = "$1" ]
+  done
+}
+"""
+PLACES = {
+    "on every machine": ["etcd1 etcd2 etcd3"],
+    "on every machine, one after the other": ["etcd1", "etcd2", "etcd3"],
+}
+
+
+def blocks(page):
+    """What the page runs: (heading, place, commands); the block without a place is for every shell."""
+    heading, everywhere = None, ""
+    text = (PAGES / f"{page}.md").read_text()
+    for found in re.finditer(r"^## ([^\n]*)$|^```sh\n(.*?)^```$", text, re.MULTILINE | re.DOTALL):
+        if found[1]:
+            heading = found[1]
+        elif found[2].startswith("# on "):
+            place, _, commands = found[2][2:].partition("\n")
+            yield heading, place, everywhere + commands
+        else:
+            everywhere = found[2]
+
+
+def run_on_machines(parts):
+    """Runs the parts of a script, which begins with MACHINES and prints `== the end` last."""
+    with tempfile.TemporaryDirectory(prefix="etcd-page-") as folder:
+        os.chmod(folder, 0o755)
+        program = pathlib.Path(folder, "script")
+        program.write_text("".join(parts))
+        done = subprocess.run(
+            ["unshare", "--net", "--mount", "--propagation=private", "--pid", "--fork", "--kill-child", "--mount-proc",
+             "bash", program, folder, OURS, REPOSITORY / "conf/three-nodes"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200,
+            cwd=folder, check=False)
+    assert done.returncode == 0 and done.stdout.endswith("== the end\n"), done.stdout[-4000:]
+
+
+def disaster_step(containing):
+    """A command in the text of the page on disasters."""
+    page = (REPOSITORY / "docs/operating/disaster.md").read_text()
+    return re.search(rf"`([^`\n]*{containing}[^`\n]*)`", page)[1] + "\n"
+
+
+def on(place, commands):
+    return "".join(f"on {machines} <<'BLOCK'\n{commands}BLOCK\n"
+                   for machines in PLACES.get(place, [place.removeprefix("on ")]))
+
+
+def section(page, heading):
+    found = [on(place, commands) for each, place, commands in blocks(page) if each == heading]
+    assert found
+    return found
+
+
+def walk(mode, *parts):
+    """Runs the commands `mode`, installs three members, writes the key `early`, and runs the parts."""
+    script = [MACHINES, HELPERS, mode, *section("install", "Three members"), disaster_step("export ETCDCTL_ENDPOINTS"),
+              "etcdctl put early value\n", *parts, "echo '== the end'\n"]
+    run_on_machines(script)

@@ -1,0 +1,1 @@
+"""The packages, and the machines and Kubernetes that they are installed on."""

@@ -1,0 +1,1 @@
+"""Harms the files, disks and links of members."""

@@ -1,0 +1,1 @@
+"""Starts members and clusters, and reads what they report."""

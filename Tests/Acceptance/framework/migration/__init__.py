@@ -1,0 +1,1 @@
+"""Moves between etcd, earlier releases and this one."""
