@@ -357,7 +357,6 @@ class Generator:
         return "etcdserverpb.KV", "Txn", txn
 
 
-@pytest.mark.slow
 def test_random_requests_are_answered_alike(pair):
     generator = Generator(SEED)
     r = generator.random

@@ -24,7 +24,6 @@ def verify(site):
     return status, output + errors
 
 
-@pytest.mark.slow
 def test_a_volume_that_is_rolled_back_takes_nothing_from_the_copy(tmp_path, monkeypatch):
     with Site(tmp_path, monkeypatch, "debian", "plain") as site:
         write(site.server, 1)
@@ -97,7 +96,6 @@ def test_a_store_that_refuses_deletes_has_a_good_copy_and_the_member_tells_its_r
     assert restored(site.fetch(), tmp_path) == safe
 
 
-@pytest.mark.slow
 def test_the_copy_expires_by_its_own_bases_and_not_by_what_the_member_lacks(tmp_path, monkeypatch):
     with Site(tmp_path, monkeypatch, "debian", "plain", SMALL) as site:
         first = write(site.server, 1)

@@ -53,7 +53,6 @@ etcdctl put changed value
 [ ! -e /var/lib/etcd/default.etcd ]""")
 
 
-@pytest.mark.slow
 def test_debians_etcd_is_taken_over_with_files_of_root_and_may_be_purged(tmp_path, packages):
     run(tmp_path, packages, "".join([
         debian("etcd1", "", "localhost:2379"), on("etcd1", "systemctl stop etcd; chown -R root: /var/lib/etcd/default"),

@@ -61,7 +61,6 @@ def test_etcd_serves_all_that_was_stored_and_the_member_comes_over_again(real):
         assert contents(restart_as(server, OURS)) == before
 
 
-@pytest.mark.slow
 def test_a_crash_at_any_step_leaves_a_directory_of_one_kind(tmp_path):
     with Server(REAL, "--snapshot-count=50", "--heartbeat-interval=10", "--election-timeout=100") as server:
         taken_over(server).stop()

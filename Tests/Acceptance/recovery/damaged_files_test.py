@@ -300,7 +300,6 @@ def test_kill_while_the_database_is_worked_on(work):
             server.kill()
 
 
-@pytest.mark.slow
 def test_a_full_disk_under_the_database_only_loses_nothing(tmp_path):
     mount = tmp_path / "small"
     mount.mkdir()

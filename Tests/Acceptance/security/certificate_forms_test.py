@@ -289,7 +289,6 @@ def compare_as_clients(forms, *flags):
         assert not wrong, "\n".join(wrong)
 
 
-@pytest.mark.slow
 def test_a_member_accepts_and_refuses_the_chains_that_etcd_does(forms):
     for add in (add_issuers, add_fields, add_usages, add_algorithms, add_constraints, add_policies):
         add(forms)

@@ -49,7 +49,6 @@ def survives(server, calls, fault, step):
     return server.process.poll() is None
 
 
-@pytest.mark.slow
 def test_a_crash_or_a_full_disk_at_any_step_of_the_conversion_loses_nothing(tmp_path):
     expected, states = unpack(tmp_path), set()
     faults = [(calls, "signal=KILL") for calls in ("/^rename", "fdatasync", "fsync")]

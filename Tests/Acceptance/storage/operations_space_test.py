@@ -41,7 +41,7 @@ def test_a_cluster_whose_quota_is_used_up_is_compacted_defragmented_and_goes_on(
 
 @needs_namespaces
 @both_ways
-@pytest.mark.slow
+@pytest.mark.slow(keep=1)
 def test_a_member_whose_disk_is_full_goes_on_from_a_larger_one(flags):
     cluster = Cluster(*flags, size=1)
     member = cluster.members[0]
