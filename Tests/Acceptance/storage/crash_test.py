@@ -4,6 +4,7 @@ CRASH_ROUNDS (50) and CRASH_SEED choose the run. After each restart every revisi
 through a watch: they must be dense, hold every acknowledged write, and hash to what HashKV answers.
 """
 
+import collections
 import os
 import queue
 import random
@@ -15,7 +16,7 @@ import google_crc32c
 import grpc
 
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, Server
+from framework.members.servers import OURS, Server, eventually
 
 ROUNDS = int(os.environ.get("CRASH_ROUNDS", "50"))
 SEED = int(os.environ.get("CRASH_SEED", "1"))
@@ -64,15 +65,24 @@ class Replay:
         stream.cancel()
 
 
+def draw(rng):
+    """A method, its request, and the changes that it makes: keys and values, of which a deletion has none."""
+    changes = [(b"k%d" % key, rng.randbytes(rng.choice([10, 100, 1000]))) for key in rng.sample(range(200), 2)]
+    puts = [message("PutRequest")(key=key, value=value) for key, value in changes]
+    return rng.choice([
+        ("Put", puts[0], changes[:1]),
+        ("DeleteRange", message("DeleteRangeRequest")(key=puts[0].key), [(puts[0].key, None)]),
+        ("Txn", message("TxnRequest")(success=[{"request_put": put} for put in puts]), changes)])
+
+
 def load(client, rng, acknowledged, stop):
     """Puts, deletes and two-key transactions, 32 in flight, until stopped or the server is gone."""
     in_flight = []
-    put = client.channel.unary_unary(
-        "/etcdserverpb.KV/Put", request_serializer=lambda m: m.SerializeToString(),
-        response_deserializer=message("PutResponse").FromString)
     while not stop.is_set():
-        key, value = b"k%d" % rng.randrange(200), rng.randbytes(rng.choice([10, 100, 1000]))
-        in_flight.append((key, value, put.future(message("PutRequest")(key=key, value=value), timeout=20)))
+        method, request, changes = draw(rng)
+        call = client.channel.unary_unary(
+            f"/etcdserverpb.KV/{method}", type(request).SerializeToString, message(f"{method}Response").FromString)
+        in_flight.append((method, changes, call.future(request, timeout=20)))
         if len(in_flight) >= 32:
             settle(in_flight.pop(0), acknowledged)
     for each in in_flight:
@@ -80,11 +90,13 @@ def load(client, rng, acknowledged, stop):
 
 
 def settle(item, acknowledged):
-    key, value, future = item
+    method, changes, future = item
     try:
-        acknowledged.append((future.result().header.revision, key, value))
+        response = future.result()
     except grpc.RpcError:
-        pass
+        return
+    if method != "DeleteRange" or response.deleted:
+        acknowledged.append((response.header.revision, method, changes))
 
 
 def test_no_acknowledged_write_is_lost_by_kill_9():
@@ -101,7 +113,8 @@ def test_no_acknowledged_write_is_lost_by_kill_9():
             work = (client, random.Random(rng.random()), acknowledged, stop)
             worker = threading.Thread(target=load, args=work, daemon=True)
             worker.start()
-            time.sleep(rng.uniform(0.02, 0.4))
+            eventually(lambda: len({method for _, method, _ in acknowledged}) == 3)
+            time.sleep(rng.uniform(0, 0.4))
             server.kill()
             stop.set()
             worker.join()
@@ -112,17 +125,17 @@ def test_no_acknowledged_write_is_lost_by_kill_9():
 def verify_acknowledged(server, replay, acknowledged, number):
     server.start()
     client = Client(server.endpoint)
-    history = {}
+    history = collections.defaultdict(list)
     take = replay.take
 
     def remember(event):
         take(event)
-        history[event.kv.mod_revision] = (event.kv.key, event.kv.value)
+        history[event.kv.mod_revision].append((event.kv.key, None if event.type == 1 else event.kv.value))
 
     replay.take = remember
     replay.catch_up(client)
     replay.take = take
-    for revision, key, value in acknowledged:
-        assert history.get(revision) == (key, value), f"seed {SEED} round {number}: revision {revision} was lost"
+    for revision, _, changes in acknowledged:
+        assert history.get(revision) == changes, f"seed {SEED} round {number}: revision {revision} was lost"
     client.close()
     server.kill()

@@ -36,6 +36,7 @@ def test_a_member_whose_disk_ran_full_starts_when_60_mb_are_freed(tmp_path):
         server.logged("o space left")
         server.kill()
         leave_free(server, 60)
+        assert acknowledged > 0
         assert_serves(server, acknowledged)
 
 

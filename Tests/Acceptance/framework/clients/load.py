@@ -44,10 +44,11 @@ class Writers:
             each.start()
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, failure, *_):
         self._stop.set()
         for each in self._threads:
             each.join(timeout=20)
+        assert failure or self.acknowledged, f"no write was acknowledged: {self.failures[-3:]}"
 
     def reset_gap(self):
         with self._lock:

@@ -50,6 +50,7 @@ class Service:
 
     def assert_has(self, acknowledged):
         expected = set(acknowledged.copy().items())
+        assert expected, "no write was acknowledged"
         pairs = self.call("KV", "Range", key=b"load/", range_end=b"load0").kvs
         assert expected and not expected - {(each.mod_revision, (each.key, each.value)) for each in pairs}
 
