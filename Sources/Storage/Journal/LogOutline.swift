@@ -11,6 +11,8 @@ package struct LogOutline: Sendable {
     package private(set) var snapshots: [SnapshotRecord] = []
     /// The lowest index that the oldest segment can contain.
     private let firstIndex: LogIndex
+    /// False if older segments may have been left out.
+    package let isWhole: Bool
     /// The member whose log this is.
     package private(set) var metadata: LogMetadata?
     /// The oldest entry from which on the log has all.
@@ -33,16 +35,18 @@ package struct LogOutline: Sendable {
     /// The snapshots that the leader has sent. They were not made from the entries of this log.
     private var received: [LogIndex] = []
 
-    /// Reads all segments. The log ends at a record that a crash has torn, and `DurableLog.recover` cuts it
-    /// off there.
+    /// Reads the segments from the one that has `start` on. The result is that of a log whose older segments
+    /// were purged. The log ends at a record that a crash has torn, and `DurableLog.recover` cuts it off
+    /// there.
     package init(
-        of directory: String, noting index: LogIndex? = nil, disk: any Disk = SystemDisk()
+        of directory: String, from start: LogIndex = LogIndex(0), noting index: LogIndex? = nil,
+        disk: any Disk = SystemDisk()
     ) throws(JournalError) {
-        self.directory = directory
+        (self.directory, isWhole) = (directory, start == LogIndex(0))
         var audit = LogAudit()
         // The mark is read first, because that of a running member would get ahead.
         let mark = SyncMark.read(in: directory, disk: disk)
-        var reader = try LogReader(in: directory, disk: disk)
+        var reader = try LogReader(in: directory, from: start, disk: disk)
         firstIndex = reader.segments[0].firstIndex
         var lastHead: Int?
         do throws(JournalError) {

@@ -22,7 +22,9 @@ extension DirectoryRecovery {
         }
     }
 
-    func survey(heedsDamageMark: Bool = true, _ read: DatabaseReading) throws(BootError) -> DirectorySurvey {
+    func survey(heedsDamageMark: Bool = true, skipsOldSegments: Bool = false, _ read: DatabaseReading)
+        throws(BootError) -> DirectorySurvey
+    {
         var survey = DirectorySurvey(directory: directory)
         survey.healing = try healingMark.read()
         survey.stopped = try stopMark.read()
@@ -31,16 +33,19 @@ extension DirectoryRecovery {
         let isKeptAside = survey.healing?.isLogKeptAside == true
         let folder = isKeptAside ? DurableLog.brokenPath(of: directory.wal, disk: disk) : directory.wal
         let marked = heedsDamageMark ? DamageMark(in: directory).reason : nil
+        let starts = skipsOldSegments && survey.healing == nil ? survey.snapshotFiles.map(\.index) : []
         var outline: OutlineReading?
         // The database comes first, because that of a running member would get ahead of the log.
         survey.database = try readDatabase(marked: marked) { () throws(DatabaseOpener.Failure) in
             // The log is read while the processors build the index.
-            try read { outline = meanwhile(outlineReading(folder, beside: $0)) }
+            try read { outline = meanwhile(outlineReading(folder, beside: $0, fromOneOf: starts)) }
         }
         survey.log = try readLog(outline ?? outlineReading(folder, beside: survey.ownState))
+        if !starts.isEmpty, survey.outline?.isWhole != true, !survey.isInOrder {
+            survey.log = try readLog(outlineReading(folder, beside: survey.ownState))
+        }
         try readUsualLog(&survey)
-        let isOvertaken = survey.outline?.snapshots.contains { $0.id.index > survey.databaseIndex } ?? true
-        if survey.ownState == nil || isOvertaken || survey.needsNewLog {
+        if !survey.isInOrder {
             try readSnapshots(&survey, log: folder)
             try readEtcd(&survey)
         }
@@ -68,9 +73,14 @@ extension DirectoryRecovery {
         }
     }
 
-    private func outlineReading(_ folder: String, beside state: StoredState?) -> OutlineReading {
-        { [disk, index = state?.lastRequest?.id.index] () throws(JournalError) in
-            try LogOutline(of: folder, noting: index, disk: disk)
+    /// It begins at the newest of `starts` that the state contains, or else with the oldest segment.
+    private func outlineReading(
+        _ folder: String, beside state: StoredState?, fromOneOf starts: [LogIndex] = []
+    ) -> OutlineReading {
+        let noted = state?.lastRequest?.id.index
+        let newest = starts.filter { $0 <= state?.consistentIndex ?? LogIndex(0) }.max() ?? LogIndex(0)
+        return { [disk] () throws(JournalError) in
+            try LogOutline(of: folder, from: min(newest, noted ?? newest), noting: noted, disk: disk)
         }
     }
 
@@ -151,5 +161,13 @@ extension DirectoryRecovery {
             }
         default: break
         }
+    }
+}
+
+extension DirectorySurvey {
+    /// Whether the member can go on with its database and its log as they are.
+    fileprivate var isInOrder: Bool {
+        let isOvertaken = outline?.snapshots.contains { $0.id.index > databaseIndex } ?? true
+        return ownState != nil && !isOvertaken && !needsNewLog
     }
 }

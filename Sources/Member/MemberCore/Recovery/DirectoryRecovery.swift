@@ -39,6 +39,9 @@ package struct DirectoryRecovery {
     var isConverting = true
     /// False refuses a member that is healing, for a caller that would not keep it from voting.
     var isHealable = true
+    /// Whether `run` leaves the segments before the newest snapshot unread, as long as all else is in order.
+    /// The `Scrubber` finds their damage later.
+    package var skipsOldSegments = false
     /// Whether a member that has lost a part of its state may get it back from the others.
     package var mayHeal = false
     /// Is asked when there is such a loss and a remedy, and may wait for other members.
@@ -89,7 +92,8 @@ package struct DirectoryRecovery {
         if isForced { try renewRemovedID() }
         var opened: OpenDatabase?
         let (survey, plan) = try plan { () throws(BootError) in
-            try self.survey { known throws(DatabaseOpener.Failure) in
+            try self.survey(skipsOldSegments: skipsOldSegments && !isForced) {
+                known throws(DatabaseOpener.Failure) in
                 opened = nil
                 let database = try opener.open(known: known)
                 opened = database

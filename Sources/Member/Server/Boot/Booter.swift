@@ -65,6 +65,7 @@ struct Booter {
             let urls = Set(configuration.cluster.advertisePeerURLs.map(\.description))
             return members.first { $0.name == configuration.member.name && Set($0.peerURLs) == urls }?.id
         }
+        recovery.skipsOldSegments = true
         recovery.mayHeal = configuration.mayHeal
         recovery.consent = consentToHealing
         if configuration.cluster.forceNewCluster {

@@ -71,6 +71,7 @@ extension Member {
         recovery.appliedMax = cluster.scenario.replica.catchUpEntries
         recovery.logOptions = LogOptions(segmentSize: cluster.scenario.segmentSize, preparation: .onTheSpot)
         recovery.logOptions.marksSyncs = true
+        recovery.skipsOldSegments = true
         recovery.databaseOptions.isSynced = false
         recovery.databaseOptions.mapSize = 1 << 30
         return recovery
