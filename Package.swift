@@ -180,7 +180,7 @@ subject(
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
         tests("PacingTests", ["Pacing"]),
-        tests("BackendTests", ["Backend", "CLMDB"]),
+        tests("BackendTests", ["Backend", "CLMDB", "Pacing"]),
         tests("BoltTests", ["Bolt"], resources: [.copy("Fixtures")]),
         tests("MVCCTests", ["MVCC", "Backend", "Pacing", "Wire"]),
         tests(

@@ -57,10 +57,13 @@ void platform_futex_wait(const void *word, uint32_t expected, int64_t timeout_ns
 
 void platform_futex_wake(const void *word) { syscall(SYS_futex, word, FUTEX_WAKE_PRIVATE, 1); }
 
-int64_t platform_thread_disk_reads(void) {
+int platform_thread_has_faulted(void) {
+    static _Thread_local long faults;
     struct rusage usage = {0};
     getrusage(RUSAGE_THREAD, &usage);
-    return usage.ru_majflt + usage.ru_inblock;
+    long before = faults;
+    faults = usage.ru_majflt;
+    return faults != before;
 }
 
 void platform_thread_stand_back(int steps) {

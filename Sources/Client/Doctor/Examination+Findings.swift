@@ -55,6 +55,7 @@ extension Examination {
                     name, "is a learner that has caught up, and has no vote",
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
+        findings += memory(etcdctl)
         return findings + disk() + overload(etcdctl) + files() + certificates() + elections()
             + carelessClients(etcdctl) + archive() + damage()
     }
@@ -103,6 +104,17 @@ extension Examination {
         return [
             .warning(name, "has a slow disk: \(delay)", next: "iostat -x 1 5  # on the machine of \(name)")
         ]
+    }
+
+    private func memory(_ etcdctl: SuggestedCommand) -> [Finding] {
+        guard let size = metrics.value("etcd_mvcc_db_total_size_in_use_in_bytes"),
+            let room = metrics.value("etcd_disk_backend_memory_room_bytes"), room > 0, size > room,
+            size < 1e18
+        else { return [] }
+        let text =
+            "has a database of \(Int(size) >> 20) MiB and memory for about \(Int(room) >> 20) MiB of it, "
+            + "so reads wait for the disk. Give it more memory, or keep less data or history"
+        return [.warning(name, text, next: etcdctl("top", at: endpoint))]
     }
 
     private func overload(_ etcdctl: SuggestedCommand) -> [Finding] {

@@ -55,7 +55,7 @@ extension FlagTable {
             "Longest wait while writing to a member (at least 5s).", file: []),
         Flag(
             "memory-mlock", .boolean(\.configuration.storage.memoryLock),
-            "Keep in memory what was read or written once, the database too.", experimental: true),
+            "Load the database into memory, and keep it and the process there.", experimental: true),
         Flag(
             "snapshot-catchup-entries", .unsigned(\.configuration.consensus.snapshotCatchUpEntries),
             "Entries kept in memory behind a snapshot for slow members.", experimental: true),

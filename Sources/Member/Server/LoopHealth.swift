@@ -15,6 +15,7 @@ final class LoopHealth: HealthSource {
     private let healing: HealingProgress?
     private let calls: CallMetrics
     private let wal: BlockingWork
+    private let paging: BlockingWork
     private let loop: EventLoop
     private let loopBells: [Doorbell]
     /// Whether the client ports are open.
@@ -36,6 +37,7 @@ final class LoopHealth: HealthSource {
         loopBells = links.switchboard.loopBells
         self.calls = calls
         self.wal = wal
+        paging = links.paging.step
         self.loop = loop
         self.probe = probe
         self.healing = healing
@@ -75,6 +77,9 @@ final class LoopHealth: HealthSource {
         if status.hasDiverged { return completion("member holds other data than the cluster") }
         if wal.duration(at: loop.now.nanoseconds) >= Self.walCallTimeMax {
             return completion("the disk of the WAL hangs")
+        }
+        if paging.duration(at: loop.now.nanoseconds) >= Self.walCallTimeMax {
+            return completion("the disk of the database hangs")
         }
         probe.readLinearizable(completion)
     }

@@ -109,7 +109,10 @@ struct LoopSetup: Sendable {
         }
         context.audit = telemetry.audit
         if let tracer = telemetry.tracer { context.trace = { tracer.trace($0) } }
-        return LoopServices(context: context, index: index, reader: store.keyspace.makeReader())
+        let cache = DatabaseCache(
+            store.keyspace, links.paging.requests, clock: { MonotonicTime.now().nanoseconds },
+            wake: { [bell = links.switchboard.loopBells[index]] in bell.ring() })
+        return LoopServices(context: context, index: index, reader: store.keyspace.makeReader(cache: cache))
     }
 
     private var httpLimits: HTTPLimits {

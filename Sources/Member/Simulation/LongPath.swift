@@ -17,6 +17,9 @@ package enum LongPath: CaseIterable, Sendable {
     case callIsRefused
     case writeIsAnsweredByTheReader
     case rangeComesInChunks
+    case readWaitsForTheDisk
+    case diskReadIsCancelled
+    case databaseIsDefragmented
     case answerIsSpooled
     case pinLapses
     case answerIsCutOff

@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import MVCC
 import Net
 import Raft
 import Scheduling
@@ -114,8 +115,9 @@ extension LoopServices {
     @discardableResult package func endOfPass() -> Bool {
         if requests.scheduler.isLogPaused { requests.pace(isLarge: true) }
         if requests.scheduler.areSmallEntriesPaused { requests.pace(isLarge: false) }
+        kv.resumeLoadedReads()
         responder.clients.endOfPass(clock: context.clock)
-        if watches.watchers.haveWork {
+        if watches.watchers.haveWork || watches.watchers.hub.hasRecordsArrived {
             responder.refreshTerm()
             watches.advance()
             responder.clients.chargeWatches(until: context.clock())

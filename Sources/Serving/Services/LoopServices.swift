@@ -344,7 +344,7 @@ package final class LoopServices: GRPCApplication {
 
     /// True when no call waits for an answer of the engine.
     package var isDrained: Bool {
-        requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle
+        requests.isEmpty && auth.passwords.count == 0 && maintenance.isIdle && kv.readsAtDisk.isEmpty
     }
 
     /// Ends every open call. The engine sends no answers after this.

@@ -17,8 +17,6 @@ import CPlatform
     private var index = 0
     /// `find` verifies only its record, which is cheaper than the head of the block.
     private var isHeadVerified = false
-    /// A walk that goes on in another transaction takes this along.
-    var readAhead = ReadAhead()
 
     /// A cursor of a read transaction, standing nowhere.
     package init(_ transaction: borrowing ReadTransaction, _ bucket: Bucket) throws(BackendError) {
@@ -50,15 +48,10 @@ import CPlatform
 
     /// The record behind the present one, or the first when it stands nowhere.
     package mutating func next() throws(BackendError) -> StoredRecord? {
-        guard hasBlocks else {
-            guard let node = try unsafe tree.step(MDB_NEXT) else { return nil }
-            unsafe readAhead.stepped(to: node.key.baseAddress)
-            return try unsafe record(of: node)
-        }
+        guard hasBlocks else { return try unsafe record(of: tree.step(MDB_NEXT)) }
         guard unsafe block != nil else { return try unsafe first() }
         index += 1
         guard let record = try unsafe recordOrNext() else { return nil }
-        unsafe readAhead.stepped(to: record.value.baseAddress)
         // Whoever goes from record to record reads them.
         unsafe platform_prefetch_record(record.value.baseAddress, record.value.count)
         return unsafe record
@@ -174,7 +167,6 @@ import CPlatform
     }
 
     @inline(__always) private func verified(_ record: StoredRecord) throws(BackendError) -> StoredRecord {
-        unsafe ReadAhead.found(record.value)
         guard unsafe record.isSound(in: .key) else {
             throw unsafe tree.generation.damage(at: record.value.baseAddress)
         }
@@ -184,7 +176,6 @@ import CPlatform
     /// The record of a node that is no block.
     private func record(of node: Tree.Node?) throws(BackendError) -> StoredRecord? {
         guard let node = unsafe node else { return nil }
-        unsafe ReadAhead.found(node.value)
         if tree.generation.format == .plain {
             return unsafe StoredRecord(key: node.key, value: node.value, checksum: 0)
         }

@@ -27,6 +27,7 @@ package final class Environment: Sendable {
     private let lock: ProcessLock?
     private let current: Mutex<Generation>
     let watch: DamageWatch
+    package let cache = PageCache()
     package let holds = RecordHolds()
     package let removed = RemovedRecords()
     /// What the opening has found, until it is taken.
@@ -56,8 +57,9 @@ package final class Environment: Sendable {
         let size = try FileCheck.check(path: path, readsBlocks: saved == nil)
         let watch = DamageWatch(path: path)
         self.watch = watch
-        current = Mutex(try Environment.openGeneration(path, lock, watch, options, fileSize: size))
+        current = Mutex(try Environment.openGeneration(path, lock, watch, cache, options, fileSize: size))
         indexFile.withLock { $0 = saved }
+        if saved != nil { cache.markCold() }
         measure(generation)
     }
 
@@ -80,7 +82,7 @@ package final class Environment: Sendable {
         self.watch = watch
         current = Mutex(
             try Generation(
-                reading: path, watch: watch, isShared: isShared,
+                reading: path, watch: watch, cache: cache, isShared: isShared,
                 mapSize: Environment.mapSize(wanted: 1 << 40, fileSize: size), mapSizeMin: max(1 << 20, size))
         )
         measure(generation)
@@ -112,10 +114,11 @@ package final class Environment: Sendable {
 
     /// Where the kernel refuses a map, a smaller one is tried, but none below the file or below 64 MiB.
     private static func openGeneration(
-        _ path: String, _ lock: ProcessLock?, _ watch: DamageWatch, _ options: Options, fileSize: Int
+        _ path: String, _ lock: ProcessLock?, _ watch: DamageWatch, _ cache: PageCache, _ options: Options,
+        fileSize: Int
     ) throws(BackendError) -> Generation {
         try Generation(
-            path: path, lock: lock, watch: watch, isSynced: options.isSynced,
+            path: path, lock: lock, watch: watch, cache: cache, isSynced: options.isSynced,
             mapSize: mapSize(wanted: options.mapSize, fileSize: fileSize), mapSizeMin: max(64 << 20, fileSize)
         )
     }
@@ -126,7 +129,8 @@ package final class Environment: Sendable {
         guard unsafe stat(path, &status) == 0 else {
             throw .system(call: "stat", path: path, errno: errno)
         }
-        return try Environment.openGeneration(path, lock, watch, options, fileSize: Int(status.st_size))
+        return try Environment.openGeneration(
+            path, lock, watch, cache, options, fileSize: Int(status.st_size))
     }
 
     var generation: Generation { current.withLock { $0 } }
@@ -187,33 +191,13 @@ package final class Environment: Sendable {
         guard unsafe mdb_stat(transaction, 0, &statistics) == 0 else { return }
         let pageSize = Int(statistics.ms_psize)
         let pages = unsafe information.me_last_pgno + 1
-        var descriptor: mdb_filehandle_t = -1
-        var status = stat()
-        if unsafe mdb_env_get_fd(environment, &descriptor) == 0, unsafe fstat(descriptor, &status) == 0 {
-            fileBytes.store(Int(status.st_size), ordering: .relaxed)
-        }
+        if case let size = generation.fileSize, size > 0 { fileBytes.store(size, ordering: .relaxed) }
         let now = platform_monotonic_ns()
         if statistics.ms_entries > 256, now < recountDue.load(ordering: .relaxed) { return }
         recountDue.store(now + 1_000_000_000, ordering: .relaxed)
-        usedBytes.store((pages - freePages(reader)) * pageSize, ordering: .relaxed)
-    }
-
-    /// The free list is sub-database 0: each record is a count and that many page numbers.
-    private func freePages(_ reader: borrowing ReadTransaction) -> Int {
-        var cursor: OpaquePointer? = nil
-        guard unsafe mdb_cursor_open(reader.handle.transaction, 0, &cursor) == 0 else { return 0 }
-        defer { unsafe mdb_cursor_close(cursor) }
-        var (key, value) = unsafe (MDB_val(), MDB_val())
-        var count = 0
-        while unsafe mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0 {
-            let listed = unsafe value.buffer.count >= 8 ? value.buffer.loadUnaligned(as: Int.self) : -1
-            guard unsafe (0..<value.buffer.count / 8).contains(listed) else {
-                _ = unsafe reader.generation.damage(at: value.buffer.baseAddress)
-                break
-            }
-            count += listed
-        }
-        return count
+        var freePages = 0
+        unsafe reader.forEachFreeList { freePages += $0.count / 8 }
+        usedBytes.store((pages - freePages) * pageSize, ordering: .relaxed)
     }
 
     /// Rewrites the database without its free pages and goes on with the new file, which has the same format.
@@ -256,6 +240,7 @@ package final class Environment: Sendable {
         swap { hasSameRecords ? exchange() : holds.leave(old, by: exchange) }
         MapFaults.follow(new)
         old.retire()
+        cache.markCold()
         recountDue.store(0, ordering: .relaxed)
         measure(new)
     }

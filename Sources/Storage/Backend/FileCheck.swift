@@ -188,6 +188,7 @@ import Glibc
             leafDepth = depth
             entries += UInt64((lower - 16) / 2)
         }
+        if isBranch, !readsBlocks { startReadingChildren(of: start, count: (lower - 16) / 2) }
         for slot in 0..<(lower - 16) / 2 {
             let offset = Int(load(start + 16 + 2 * slot, as: UInt16.self))
             guard offset >= upper, offset + 8 <= pageSize else { throw .corrupted(path: path, offset: start) }
@@ -199,6 +200,19 @@ import Glibc
                 unsafe platform_prefetch(bytes.baseAddress?.advanced(by: start + pageSize + offset))
                 try walkLeafNode(start + offset, pageEnd: start + pageSize)
             }
+        }
+    }
+
+    /// Has the kernel read the children of a branch side by side. The walk refuses wrong numbers later.
+    private func startReadingChildren(of start: Int, count: Int) {
+        for slot in 0..<count {
+            let node = start + min(Int(load(start + 16 + 2 * slot, as: UInt16.self)), pageSize - 8)
+            let child = Int(load(node, as: UInt32.self)) * pageSize
+            guard unsafe child + pageSize <= bytes.count else { return }
+            let extent = (child..<child + pageSize).aligned(to: Extent.kernelPageSize)
+            let address = unsafe UnsafeMutableRawPointer(
+                mutating: bytes.baseAddress?.advanced(by: extent.lowerBound))
+            _ = unsafe madvise(address, extent.count, MADV_WILLNEED)
         }
     }
 

@@ -15,7 +15,10 @@ import Synchronization
     let format: DatabaseFormat
     /// The addresses at which the file is mapped.
     let map: Range<UInt>
+    let pageSize: Int
+    let descriptor: Int32
     let watch: DamageWatch
+    let cache: PageCache
     /// `Ledger.commits` of the last commit of this process.
     let commits = Atomic<UInt64>(0)
     private let buckets: [MDB_dbi]
@@ -43,10 +46,11 @@ import Synchronization
     /// Opens `path`, creating it where it is missing. `mapSize` is the virtual size to try
     /// first; it is halved while the kernel refuses, never below `mapSizeMin`.
     init(
-        path: String, lock: ProcessLock?, watch: DamageWatch, isSynced: Bool, mapSize: Int, mapSizeMin: Int
+        path: String, lock: ProcessLock?, watch: DamageWatch, cache: PageCache, isSynced: Bool, mapSize: Int,
+        mapSizeMin: Int
     ) throws(BackendError) {
         self.lock = lock
-        self.watch = watch
+        (self.watch, self.cache) = (watch, cache)
         isReserving = true
         try BlankFile.create(at: path)
         unsafe environment = try Generation.open(
@@ -57,6 +61,7 @@ import Synchronization
             let reserve = try unsafe Generation.reserve(
                 environment, keys: layout.buckets[Int(Bucket.key.rawValue)])
             (format, map, buckets) = (layout.format, layout.map, layout.buckets)
+            (pageSize, descriptor) = (layout.pageSize, layout.descriptor)
             pool.withLock { $0.reserve = reserve }
         } catch {
             unsafe mdb_env_close(environment)
@@ -66,11 +71,14 @@ import Synchronization
     }
 
     /// Opens `path` to look at it. `isShared`: the member is running, and its reader table is used.
-    init(reading path: String, watch: DamageWatch, isShared: Bool, mapSize: Int, mapSizeMin: Int)
+    init(
+        reading path: String, watch: DamageWatch, cache: PageCache, isShared: Bool, mapSize: Int,
+        mapSizeMin: Int
+    )
         throws(BackendError)
     {
         lock = nil
-        self.watch = watch
+        (self.watch, self.cache) = (watch, cache)
         isReserving = false
         unsafe environment = try Generation.open(
             path: path, flags: MDB_RDONLY | (isShared ? 0 : MDB_NOLOCK), mapSize: mapSize,
@@ -78,6 +86,7 @@ import Synchronization
         do throws(BackendError) {
             let layout = try unsafe Layout(of: environment, path: path, isReading: true)
             (format, map, buckets) = (layout.format, layout.map, layout.buckets)
+            (pageSize, descriptor) = (layout.pageSize, layout.descriptor)
         } catch {
             unsafe mdb_env_close(environment)
             throw error
@@ -117,7 +126,7 @@ import Synchronization
             try Backend.check("mdb_env_set_maxdbs", unsafe mdb_env_set_maxdbs(environment, 16))
             try Backend.check("mdb_env_set_maxreaders", unsafe mdb_env_set_maxreaders(environment, 1024))
             try Backend.check("mdb_env_set_mapsize", unsafe mdb_env_set_mapsize(environment, mapSize))
-            // `ReadAhead` has the reason for the last one.
+            // Generation+Pages.swift has the reason for the last one.
             let flags = MDB_NOSUBDIR | MDB_NOTLS | MDB_NORDAHEAD | flags
             let code = unsafe mdb_env_open(environment, path, UInt32(flags), 0o600)
             if code == MDB_INVALID || code == MDB_VERSION_MISMATCH || code == MDB_CORRUPTED {

@@ -18,7 +18,7 @@ package final class HeldRecords {
         case through([UInt8])
     }
 
-    /// A transaction ends with the record that reaches one of these, or the last block that was asked for.
+    /// A transaction ends with the record that reaches one of these.
     private static let portion = (size: 512 << 10, count: 1024)
 
     private let environment: Environment
@@ -28,8 +28,6 @@ package final class HeldRecords {
     private var released: [UInt8] = []
     /// Nil in format 1.
     private var totals: Ledger.Totals?
-    private var blocksAhead = BlocksAhead()
-    private var readAhead = ReadAhead()
     /// The one transaction of a tool. A member in another process may write, and knows nothing of its holds.
     private var kept: ReadTransaction?
     package private(set) var count = 0
@@ -113,10 +111,9 @@ package final class HeldRecords {
     ) throws(BackendError) {
         // No key lies between the place and this one.
         let first = place + [0]
-        let asked = try blocksAhead.ask(
-            from: first, size: Self.portion.size, hasValues: hasValues, in: transaction)
+        var prefetch = WalkPrefetch(hasValues: hasValues)
+        unsafe first.withUnsafeBytes { unsafe prefetch.reached($0, in: transaction) }
         var cursor = try Cursor(transaction, .key)
-        cursor.readAhead = readAhead
         var next = try unsafe first.withBuffer { (key) throws(BackendError) in try unsafe cursor.seek(key) }
         while let record = unsafe next {
             let order = unsafe end.withUnsafeBytes { unsafe record.key.order(to: $0) }
@@ -124,10 +121,9 @@ package final class HeldRecords {
             unsafe copies.append(key: record.key, value: record.value, checksum: record.checksum)
             unsafe found.add(record.checksum)
             if order == 0 || copies.size >= Self.portion.size || copies.count >= Self.portion.count { break }
-            if let asked, unsafe !record.key.lexicographicallyPrecedes(asked) { break }
+            unsafe prefetch.reached(record.key, in: transaction)
             unsafe next = try unsafe hasValues ? cursor.next() : cursor.skim()
         }
-        readAhead = cursor.readAhead
     }
 }
 

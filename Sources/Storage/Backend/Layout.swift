@@ -16,6 +16,9 @@ struct Layout {
     private(set) var buckets: [MDB_dbi] = []
     /// The addresses at which the file is mapped.
     private(set) var map: Range<UInt> = 0..<0
+    private(set) var pageSize = 0
+    /// LMDB's own descriptor of the file.
+    private(set) var descriptor: mdb_filehandle_t = -1
 
     /// Gives an empty file its buckets and its ledger, unless it `isReading`. Any other names than those of
     /// one of the formats are damage.
@@ -35,7 +38,10 @@ struct Layout {
         try check("mdb_txn_commit", code)
         let transaction = try unsafe Self.begin(environment, path: path, isReading: isReading)
         defer { unsafe mdb_txn_abort(transaction) }
-        map = try unsafe Self.mapping(of: environment, in: transaction)
+        (map, pageSize) = try unsafe Self.mapping(of: environment, in: transaction)
+        try check("mdb_env_get_fd", unsafe mdb_env_get_fd(environment, &descriptor))
+        // `Generation.read` is to read no more than it is asked for.
+        _ = posix_fadvise(descriptor, 0, 0, POSIX_FADV_RANDOM)
     }
 
     private static func begin(
@@ -81,7 +87,7 @@ struct Layout {
     /// LMDB does not tell where the map begins, but a page begins with its own number.
     private static func mapping(
         of environment: OpaquePointer, in transaction: OpaquePointer?
-    ) throws(BackendError) -> Range<UInt> {
+    ) throws(BackendError) -> (Range<UInt>, pageSize: Int) {
         var (information, statistics) = unsafe (MDB_envinfo(), MDB_stat())
         try check("mdb_env_info", unsafe mdb_env_info(environment, &information))
         try check("mdb_env_stat", unsafe mdb_env_stat(environment, &statistics))
@@ -94,6 +100,6 @@ struct Layout {
         // A key lies on a leaf page, whose first 8 bytes are read here.
         let page = unsafe UInt(bitPattern: key.mv_data) & ~(pageSize - 1)
         let start = unsafe page - (UnsafePointer<UInt>(bitPattern: page)?.pointee ?? 0) * pageSize
-        return unsafe start..<start + UInt(information.me_mapsize)
+        return unsafe (start..<start + UInt(information.me_mapsize), Int(pageSize))
     }
 }

@@ -1,4 +1,5 @@
 import CLMDB
+import CPlatform
 import Synchronization
 
 /// A fixed view of every bucket as of one commit; ends with its lifetime.
@@ -10,6 +11,7 @@ import Synchronization
     let handle: ReaderHandle
     /// The commits of this process that had ended before it began.
     let commits: UInt64
+    private let began = platform_monotonic_ns()
 
     init(_ generation: Generation, _ claim: ReaderClaim = .ordinary) throws(BackendError) {
         commits = generation.commits.load(ordering: .acquiring)
@@ -17,7 +19,10 @@ import Synchronization
         self.generation = generation
     }
 
-    deinit { generation.giveBack(handle) }
+    deinit {
+        generation.giveBack(handle)
+        generation.cache.viewEnded(since: began)
+    }
 
     /// The bytes stored under `key`, which is shorter than 511 bytes, valid as long as this transaction; nil
     /// when there are none.
@@ -62,6 +67,23 @@ import Synchronization
         try unsafe generation.ledger(in: handle.transaction, after: commits)
     }
 
+    /// Calls `body` with the page numbers, of 8 bytes each, in each record of the free list. That is
+    /// sub-database 0, and a record of it is a count and that many numbers.
+    borrowing func forEachFreeList(_ body: (UnsafeRawBufferPointer) -> Void) {
+        var cursor: OpaquePointer? = nil
+        guard unsafe mdb_cursor_open(handle.transaction, 0, &cursor) == 0 else { return }
+        defer { unsafe mdb_cursor_close(cursor) }
+        var (key, value) = unsafe (MDB_val(), MDB_val())
+        while unsafe mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0 {
+            let listed = unsafe value.buffer.count >= 8 ? value.buffer.loadUnaligned(as: Int.self) : -1
+            guard unsafe (0..<value.buffer.count / 8).contains(listed) else {
+                _ = unsafe generation.damage(at: value.buffer.baseAddress)
+                return
+            }
+            unsafe body(UnsafeRawBufferPointer(rebasing: value.buffer[8..<8 + 8 * listed]))
+        }
+    }
+
     /// Throws unless these are the totals of all records of the bucket.
     borrowing func verify(_ totals: Ledger.Totals, of bucket: Bucket) throws(BackendError) {
         if generation.format == .checked, try ledger()[bucket] != totals {
@@ -82,8 +104,9 @@ import Synchronization
     ) throws(BackendError) {
         var cursor = try Cursor(self, bucket)
         var record = try unsafe cursor.first()
-        var totals = Ledger.Totals()
+        var (totals, prefetch) = (Ledger.Totals(), WalkPrefetch())
         while let current = unsafe record {
+            if bucket == .key { unsafe prefetch.reached(current.key, in: self) }
             unsafe totals.add(current.checksum)
             // The spans do not outlive the call, the transaction outlives both.
             let key = unsafe RawSpan(_unsafeBytes: current.key)

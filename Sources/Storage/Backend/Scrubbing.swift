@@ -33,12 +33,15 @@ extension Environment {
         from start: [UInt8], through end: [UInt8]
     ) throws(BackendError) -> (size: Int, next: [UInt8]?) {
         let transaction = try read()
+        var prefetch = WalkPrefetch()
+        unsafe start.withUnsafeBytes { unsafe prefetch.reached($0, in: transaction) }
         var cursor = try Cursor(transaction, .key)
         var found = try unsafe start.withBuffer { (key) throws(BackendError) in try unsafe cursor.seek(key) }
         var size = 0
         while let record = unsafe found, unsafe !end.lexicographicallyPrecedes(record.key) {
             if size >= Self.scrubPortion { return unsafe (size, Array(record.key)) }
             size += unsafe record.key.count + record.value.count
+            unsafe prefetch.reached(record.key, in: transaction)
             unsafe found = try cursor.next()
         }
         return (size, nil)

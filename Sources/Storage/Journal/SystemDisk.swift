@@ -12,10 +12,30 @@ package final class SystemDisk: Disk {
     /// Whether root gives new files to the owners of their folders.
     private let isForOwners: Bool
     package let pacer: Pacer?
+    /// Whether bytes leave the page cache soon after they were read or written, so that they do not push out
+    /// the pages of the database.
+    private let sparesCache: Bool
 
-    package convenience init(pacer: Pacer? = nil) { self.init(isForOwners: true, pacer: pacer) }
+    /// They leave it in steps of this size, one step behind, because the last ones may still be written back.
+    private static let evictionStep: UInt64 = 4 << 20
 
-    private init(isForOwners: Bool, pacer: Pacer?) { (self.isForOwners, self.pacer) = (isForOwners, pacer) }
+    package convenience init(pacer: Pacer? = nil, sparesCache: Bool = false) {
+        self.init(isForOwners: true, pacer: pacer, sparesCache: sparesCache)
+    }
+
+    private init(isForOwners: Bool, pacer: Pacer?, sparesCache: Bool = false) {
+        (self.isForOwners, self.pacer, self.sparesCache) = (isForOwners, pacer, sparesCache)
+    }
+
+    /// Drops the first `size` bytes of a file from the page cache; with 0, all.
+    private func evict(_ file: OpenFile, size: UInt64 = 0) {
+        if sparesCache { _ = posix_fadvise(file.descriptor, 0, off_t(size), POSIX_FADV_DONTNEED) }
+    }
+
+    private func evictBehind(_ file: OpenFile, offset: UInt64, size: UInt64) {
+        let (first, last) = (offset / Self.evictionStep, (offset + size) / Self.evictionStep)
+        if first < last, last > 1 { evict(file, size: (last - 1) * Self.evictionStep) }
+    }
 
     package func open(_ path: String, _ access: FileAccess) throws(DiskError) -> OpenFile {
         let result: Int32
@@ -33,6 +53,8 @@ package final class SystemDisk: Disk {
     }
 
     package func close(_ file: OpenFile) {
+        // For a file that was written and not synced, the advice would start to write it.
+        if sparesCache, fcntl(file.descriptor, F_GETFL) & O_ACCMODE == O_RDONLY { evict(file) }
         platform_unlock(file.descriptor)
         unsafe platform_close_file(
             file.descriptor, file.path,
@@ -79,6 +101,7 @@ package final class SystemDisk: Disk {
             }
         }
         guard failure == 0 else { throw DiskError(.read, path: file.path, errno: failure) }
+        evictBehind(file, offset: offset, size: UInt64(count))
     }
 
     package func bypassCache(_ file: OpenFile) { _ = platform_bypass_cache(file.descriptor, true) }
@@ -132,10 +155,12 @@ package final class SystemDisk: Disk {
         while fdatasync(file.descriptor) != 0 {
             guard errno == EINTR else { throw DiskError(.sync, path: file.path, errno: errno) }
         }
+        evict(file)
     }
 
     package func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {
         _ = platform_start_writeback(file.descriptor, offset, size)
+        evictBehind(file, offset: offset, size: size)
     }
 
     package func freeBytes(at path: String) -> UInt64? {

@@ -32,7 +32,6 @@ struct CompactionScan {
     private var bounds: (first: RevisionKey, last: RevisionKey)?
     /// The pages of the database that they lie on.
     var pages = PageCount()
-    var blocksAhead = BlocksAhead()
     /// On the monotonic clock.
     let began: Int64
 
@@ -174,8 +173,7 @@ extension Flusher {
     /// It stops at `pagesMax`; `count` says how many of the items it has read.
     private func look(
         at items: ArraySlice<SupersededRecords.Item>, for scan: inout CompactionScan, pagesMax: Int
-    ) throws(BackendError) -> (keys: [[UInt8]], count: Int)
-    {
+    ) throws(BackendError) -> (keys: [[UInt8]], count: Int) {
         let transaction = try keyspace.environment.read(.vital)
         var cursor = try Cursor(transaction, .key)
         var keys: [[UInt8]] = []
@@ -184,9 +182,12 @@ extension Flusher {
         var count = 0
         for item in items where scan.pages.count < pagesMax {
             if count % Limits.yieldRecords == 0 { platform_thread_yield() }
-            if count % BlocksAhead.count == 0 {
-                let next = items.dropFirst(count).prefix(BlocksAhead.count)
-                try scan.blocksAhead.ask(toDelete: next.lazy.map(\.key.storedBytes), in: transaction)
+            if count % Limits.prefetchedDeletions == 0 {
+                transaction.load { probe in
+                    for next in items.dropFirst(count).prefix(Limits.prefetchedDeletions) {
+                        unsafe next.key.withBytes { unsafe probe.look(toDelete: $0) }
+                    }
+                }
             }
             count += 1
             let key = item.key

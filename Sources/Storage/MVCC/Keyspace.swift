@@ -82,8 +82,8 @@ package final class Keyspace: @unchecked Sendable {
     /// with watchers. One that gets its first watcher later sees by itself what was published before.
     package var hubsToTell: UInt64 { audience.present }
 
-    /// A reader for one thread.
-    package func makeReader() -> KeyspaceReader { KeyspaceReader(self) }
+    /// A reader for one thread. Without a cache it waits for the disk.
+    package func makeReader(cache: (any RecordCache)? = nil) -> KeyspaceReader { KeyspaceReader(self, cache) }
 
     /// Begins a write; apply thread only, one at a time.
     package func beginWrite() -> KeyspaceWrite { KeyspaceWrite(self) }

@@ -8,9 +8,14 @@ package final class KeyspaceReader {
     var records: RecordCursor
     /// The current revision when that view was opened; 0 while it is closed.
     private var viewRevision: Int64 = 0
+    package let cache: (any RecordCache)?
+    /// True during an attempt that does not ask the cache.
+    var mayWaitForDisk = false
+    /// True while a walk of `changes` should end as soon as it can.
+    var isNearMissingRecord = false
 
-    init(_ keyspace: Keyspace) {
-        self.keyspace = keyspace
+    init(_ keyspace: Keyspace, _ cache: (any RecordCache)?) {
+        (self.keyspace, self.cache) = (keyspace, cache)
         records = RecordCursor(keyspace)
     }
 
@@ -21,7 +26,8 @@ package final class KeyspaceReader {
     func openView(for revisions: ClosedRange<Int64>) throws(MVCCError) {
         records.matchedAt = revisions.lowerBound
         if viewRevision >= revisions.upperBound { return }
-        closeView()
+        records.close()
+        viewRevision = 0
         let current = currentRevision
         let view = try keyspace.lock.read { () throws(MVCCError) -> View in try View(keyspace) }
         records.open(view, isForMany: true)
@@ -33,6 +39,7 @@ package final class KeyspaceReader {
     package func closeView() {
         if viewRevision > 0 { records.close() }
         viewRevision = 0
+        cache?.forgetMissing()
     }
 
     /// Returns the matches of a range at a revision (<= 0: the current one). The selection keeps their
@@ -43,7 +50,9 @@ package final class KeyspaceReader {
     package func select(
         _ range: KeyRange, revision: Int64 = 0, options: SelectionOptions = SelectionOptions()
     ) throws(MVCCError) -> Selection {
-        try keyspace.select(range, revision: revision, visible: nil, options: options)
+        let selection = try keyspace.select(range, revision: revision, visible: nil, options: options)
+        try require(options.use, of: selection.matches)
+        return selection
     }
 
     /// Calls `body` with every change of the revisions `from ... through` that is stored, in order, until
@@ -59,35 +68,26 @@ package final class KeyspaceReader {
         try keyspace.changes(from: Revision(main: from), through: through, floor: nil, body)
     }
 
-    /// `changes` for a hub, which may begin within a revision. With a floor everything above it is there; the
-    /// result is then false, and nothing is read, when the state was replaced since the floor was made or
-    /// `rejoin` was called.
-    func changes(
-        from: Revision, through: Int64, above floor: WatchFloor?,
-        _ body: (_ revision: Revision, _ isTombstone: Bool, _ record: borrowing RawSpan) -> Bool
-    ) throws(MVCCError) -> Bool {
-        try keyspace.changes(from: from, through: through, floor: floor, body)
-    }
-
     /// The stored KeyValue that a change of `key` at `revision` replaced, even if that is compacted by now.
     /// The floor must have been at `revision` or below since before the compaction.
     func record(_ key: [UInt8], before revision: Int64, above floor: WatchFloor) throws(MVCCError) -> [UInt8]?
     {
-        var found: Revision?
+        var found: Match?
         let view = try keyspace.lock.read { () throws(MVCCError) -> View in
             guard floor.succession == keyspace.succession.number else { throw .compacted(compactedRevision) }
             // The buffer does not leave the closure.
-            found = unsafe key.withUnsafeBytes { unsafe keyspace.index.match($0, at: revision - 1)?.revision }
-            let isInTail = keyspace.tail.first.map { $0 <= found ?? $0 } ?? false
+            found = unsafe key.withUnsafeBytes { unsafe keyspace.index.match($0, at: revision - 1) }
+            let isInTail = keyspace.tail.first.map { $0 <= found?.revision ?? $0 } ?? false
             return try View(keyspace, isStored: !isInTail)
         }
         guard let found else { return nil }
+        try require(.all, of: CollectionOfOne(found))
         var copy: [UInt8]?
-        try keyspace.log(view, from: found, through: found.main) { revision, _, record in
-            if revision == found { copy = record.copied() }
+        try keyspace.log(view, from: found.revision, through: found.modRevision) { revision, _, record in
+            if revision == found.revision { copy = record.copied() }
             return false
         }
-        guard let copy else { throw .damagedRecord(found) }
+        guard let copy else { throw .damagedRecord(found.revision) }
         return copy
     }
 
@@ -119,12 +119,15 @@ package final class KeyspaceReader {
 
     /// The stored KeyValue of `key` as of `revision`, or nil when it does not live there or the revision is
     /// below the compacted one (then prev_kv of an event is left out).
-    package func record(_ key: borrowing RawSpan, at revision: Int64) throws(MVCCError) -> [UInt8]? {
+    package func record(_ key: borrowing RawSpan, at revision: Int64, use: RecordUse = .none)
+        throws(MVCCError) -> [UInt8]?
+    {
         guard revision > 0 else { return nil }
         do throws(MVCCError) {
             let range = KeyRange(key: unsafe key.withUnsafeBytes { unsafe [UInt8]($0) })
             let selection = try select(range, revision: revision)
             defer { selection.release() }
+            try require(use, of: selection.matches)
             return selection.matches.isEmpty ? nil : try selection.record(0)
         } catch .compacted {
             return nil

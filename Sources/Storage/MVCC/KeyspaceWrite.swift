@@ -159,7 +159,12 @@ package struct KeyspaceWrite: ~Copyable {
     package func select(
         _ range: KeyRange, revision: Int64 = 0, options: SelectionOptions = SelectionOptions()
     ) throws(MVCCError) -> Selection {
-        try keyspace.select(range, revision: revision, visible: self.revision, options: options)
+        let selection = try keyspace.select(
+            range, revision: revision, visible: self.revision, options: options)
+        if options.use != .none, keyspace.environment.cache.isCold {
+            keyspace.load(selection.matches.filter(options.use.includes).map(\.revision))
+        }
+        return selection
     }
 
     /// Publishes the changes: reads and watches that start now see them all.

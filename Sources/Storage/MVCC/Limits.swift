@@ -4,6 +4,10 @@ enum Limits {
     static let compactionRunMax = 1 << 15
     /// Found records from which a compaction waits for a flush: those of 100 ms at the pace of etcd.
     static let compactionDoomedMax = 10_000
+    /// Records of a compaction that are read from the disk together.
+    static let prefetchedDeletions = 32
+    /// The same for the previous pairs of watch events.
+    static let prefetchedPreviousPairs = 256
     /// Keys the index prunes under one hold of the write lock: some 100 us.
     static let pruneKeysMax = 128
     /// Records after which the flush thread lets others run: some 100 us.

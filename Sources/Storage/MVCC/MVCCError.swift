@@ -6,6 +6,8 @@ package enum MVCCError: Error, Equatable {
     case compacted(Int64)
     /// The revision asked for is above the current one.
     case futureRevision
+    /// A reader with a `RecordCache` would have to wait for the disk. `DiskWait` repeats the read later.
+    case notInMemory
     /// The database failed.
     case backend(BackendError)
     /// A record of bucket `key` cannot be read: a key of wrong length or form, a value that is no KeyValue,

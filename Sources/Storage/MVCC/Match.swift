@@ -51,6 +51,8 @@ package struct SelectionOptions: Sendable {
     /// If false, no view of the database is kept, and the records of the matches cannot be read. That is
     /// enough for whoever needs only the revisions.
     package var wantsRecords = true
+    /// A reader throws `notInMemory` if one of these is missing, and a write waits for them all at once.
+    package var use = RecordUse.none
     /// If false, `createRevision` and `version` of the listed matches are 0, and the list takes half the
     /// memory. The bounds above hold in any case, and the records have both values.
     package var wantsVersions = true

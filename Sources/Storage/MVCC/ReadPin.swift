@@ -44,12 +44,13 @@ package final class ReadPin: @unchecked Sendable {
     package func select(
         _ range: KeyRange, revision: Int64, changes: Int64 = 0, options: SelectionOptions,
         through reader: KeyspaceReader
-    ) -> Selection {
+    ) throws(MVCCError) -> Selection {
         invariant(
             revision >= oldest && revision + changes.signum() <= currentRevision,
             "Revision \(revision) was read through a pin that does not cover it.")
         var walk = RangeWalk(range: range, revision: revision, changes: changes, options: options)
         keyspace.lock.read { index.step(&walk, range, keysMax: options.keysMax) }
+        try reader.require(options.use, of: walk.matches)
         return Selection(walk, currentRevision: currentRevision, RecordCursor(keyspace), sharing: reader)
     }
 
@@ -60,7 +61,10 @@ package final class ReadPin: @unchecked Sendable {
     ) throws(MVCCError) -> Selection {
         var walk = RangeWalk(range: .all, revision: oldest, options: options)
         walk.isDone = true
-        if options.wantsKeys { try reader.openView(for: oldest...currentRevision) }
+        if options.wantsKeys {
+            try reader.require(matches)
+            try reader.openView(for: oldest...currentRevision)
+        }
         for match in matches where walk.keys.count < options.keyBytesMax {
             walk.add(match)
             guard options.wantsKeys else { continue }

@@ -67,6 +67,13 @@ package final class Selection {
         (index == 0 ? 0 : keyEnds[index - 1])..<keyEnds[index]
     }
 
+    /// Whether the records at these positions can be read at once. It is for a selection of a `ReadPin` that
+    /// is read later than it is made. After false, throwing `notInMemory` has the missing ones read.
+    package func isInMemory(_ positions: Range<Int>) -> Bool {
+        do { try reader?.require(.all, of: matches[positions]) } catch { return false }
+        return true
+    }
+
     /// Calls `body` with the stored KeyValue of a match: `Match.size` bytes, which may be spliced into an
     /// answer as they are. The bytes are the database's own and must not be kept.
     package func withRecord<R>(_ index: Int, _ body: (borrowing RawSpan) -> R) throws(MVCCError) -> R {

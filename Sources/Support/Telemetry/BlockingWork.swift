@@ -6,6 +6,8 @@ package final class BlockingWork: Sendable {
     /// Nanoseconds of the monotonic clock. Between calls it lies in the future.
     private let began = Atomic(Int64.max)
 
+    package init() {}
+
     package func begin(at nanoseconds: Int64) { began.store(nanoseconds, ordering: .relaxed) }
 
     package func end() { began.store(.max, ordering: .relaxed) }

@@ -13,6 +13,10 @@ package struct DiskMetrics: Sendable {
     package let databaseBytes: ComputedGauge
     package let databaseBytesInUse: ComputedGauge
     package let openReadTransactions: ComputedGauge
+    package let databaseReads: Counter
+    package let databaseReadBytes: Counter
+    package let isDatabaseCold: ComputedGauge
+    package let databaseMemory: ComputedGauge
     package let snapshotBacklog: ComputedGauge
     package let compactionBacklog: ComputedGauge
     package let writesSlowed: ComputedGauge
@@ -47,6 +51,15 @@ package struct DiskMetrics: Sendable {
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of the database that hold data.")
         openReadTransactions = r.computed(
             "etcd_mvcc_db_open_read_transactions", "Read transactions that are open.")
+        databaseReads = r.counter(
+            "etcd_disk_backend_reads_total",
+            "Reads of the disk for pages of the database that were not in memory.")
+        databaseReadBytes = r.counter("etcd_disk_backend_read_bytes_total", "Bytes of those reads.")
+        isDatabaseCold = r.computed(
+            "etcd_disk_backend_cold", "1 while pages of the database are known to be missing from memory.")
+        databaseMemory = r.computed(
+            "etcd_disk_backend_memory_room_bytes",
+            "Memory that the machine and the cgroup leave to the database.")
         snapshotBacklog = r.computed(
             "etcd_disk_snapshot_backlog_bytes", "Bytes of the WAL by which snapshots are behind the writes.")
         compactionBacklog = r.computed(

@@ -4,7 +4,6 @@ import contextlib
 import json
 import pathlib
 import socket
-import tempfile
 import time
 import types
 import typing
@@ -17,24 +16,9 @@ from framework.clients.frames import DATA, END_HEADERS, END_STREAM, HEADERS, Con
 from framework.clients.rpc import Client, message
 from framework.clients.transports import HTTP1, HTTP2, TwoPortServer, WebSocket, encoded
 from framework.clients.windows import MIB, answer_sizes, ask, fill
+from framework.host.control_groups import memory_cap
 from framework.members.memory import held_bytes, peak_memory
 from framework.members.servers import OURS, Server, eventually
-
-
-@contextlib.contextmanager
-def memory_cap(mebibytes):
-    """The prefix of a command that runs in a new cgroup below that of this process."""
-    groups = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
-    parent, limit = (
-        (f"/memory{groups['memory']}", "memory.limit_in_bytes") if "memory" in groups else (groups[""], "memory.max"))
-    with contextlib.ExitStack() as stack:
-        try:
-            group = pathlib.Path(tempfile.mkdtemp(prefix="etcd-test-", dir=f"/sys/fs/cgroup{parent}"))
-            stack.callback(group.rmdir)
-            (group / limit).write_text(str(mebibytes * MIB))
-        except OSError:
-            pytest.skip("no memory cgroup can be made")
-        yield ["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(group / "cgroup.procs")]
 
 
 def get(key):

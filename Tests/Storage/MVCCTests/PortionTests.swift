@@ -120,7 +120,7 @@ import Testing
         var options = SelectionOptions()
         options.keysMax = 100
         for changes in 0...2 {
-            let portion = pin.select(
+            let portion = try pin.select(
                 .all, revision: 2, changes: Int64(changes), options: options, through: keyspace.makeReader())
             #expect(portion.count == 3 - changes)
             #expect(try Model.Pair(portion.record(0))?.key == Self.key(changes))

@@ -98,8 +98,8 @@ const char *platform_resolution_text(int error);
 /// Starts a joinable thread of 8 MiB stack; answers 0 and its handle.
 int platform_thread_start(const char *name, void (*body)(void *), void *context, uint64_t *handle);
 void platform_thread_join(uint64_t handle);
-/// A number that grows whenever the calling thread has the kernel read from a disk.
-int64_t platform_thread_disk_reads(void);
+/// 1 if the calling thread has waited for the disk in a page fault since its last call, else 0.
+int platform_thread_has_faulted(void);
 /// Makes the calling thread nicer than the main thread by `steps`. Beside a thread that is always busy, five
 /// steps leave it a quarter of a processor. Alone it still gets all of it.
 void platform_thread_stand_back(int steps);

@@ -11,7 +11,7 @@ import Replication
 /// The event loop reads no sockets while it syncs the log and applies the entry. So it does this only
 ///
 /// 1. in a pass that served one connection and did nothing else (`LoopThread`),
-/// 2. for a single proposal that is small and quickly applied (`Engine.propose`),
+/// 2. for a single proposal that is small and quickly applied (`Engine.propose`), and reads no cold database,
 /// 3. on a member that decides alone, with a disk that syncs within a millisecond (`writeTimeMax`),
 /// 4. when no other thread uses or waits for the log or the state, and no backlog is at its bound.
 ///

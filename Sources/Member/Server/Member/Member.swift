@@ -101,7 +101,10 @@ final class Member: Sendable {
             configuration: configuration, store: store, links: links, telemetry: telemetry,
             security: security, sockets: sockets, budget: budget,
             healing: progress.isUnderWay ? progress : nil,
-            spool: SpoolFiles(in: directory.snapshots, on: links.disk, logger: telemetry.logger))
+            spool: SpoolFiles(in: directory.snapshots, on: links.cachedDisk, logger: telemetry.logger))
+        try threads.start("paging") { [store, links, locksPages = configuration.storage.memoryLock] in
+            links.paging.run(store.keyspace.environment, pacer: links.backlogs.pacer, locksPages: locksPages)
+        }
         for index in 0..<loopCount { try threads.start("loop-\(index)") { setup.runLoop(index) } }
     }
 
@@ -193,7 +196,7 @@ final class Member: Sendable {
     private func startWorkers() throws {
         try threads.start("maintenance") { [store, directory, links, telemetry] in
             var thread = MaintenanceThread(
-                keyspace: store.keyspace, directory: directory, on: links.disk,
+                keyspace: store.keyspace, directory: directory, on: links.cachedDisk,
                 switchboard: links.switchboard, metrics: telemetry.metrics)
             thread.run()
         }
@@ -299,7 +302,8 @@ final class Member: Sendable {
             ApplyDriver(
                 ApplyWorker(
                     settings, machine: machine, status: links.status, backlogs: links.backlogs,
-                    snapshots: SnapshotDirectory(directory.snapshots), loaded: links.loadedSnapshot),
+                    snapshots: SnapshotDirectory(directory.snapshots, disk: SystemDisk(sparesCache: true)),
+                    loaded: links.loadedSnapshot),
                 switchboard: links.switchboard, status: links.status, fail: fail,
                 metrics: ApplyMetrics(
                     telemetry.metrics, telemetry.applied,
@@ -345,8 +349,9 @@ final class Member: Sendable {
         links.switchboard.deliver(.stop, to: links.switchboard.snapshot)
         endOfRenewal.send()
         scrubber.stop()
+        links.paging.stop()
         for pool in links.switchboard.pools { pool.queue.stop() }
-        for name in ["replica", "maintenance", "scrub", "snapshot", "renewal"] {
+        for name in ["replica", "maintenance", "scrub", "paging", "snapshot", "renewal"] {
             threads.join(name)
         }
         links.switchboard.deliver(.stop, to: links.switchboard.peers)

@@ -12,8 +12,11 @@ struct MemberLinks: Sendable {
     let guests: GuestTurns
     let status = MemberStatus()
     let backlogs: Backlogs
-    /// The file system, for work that shares it with the WAL.
+    /// The file system, for work that shares it with the WAL. Its files do not stay in the page cache.
     let disk: SystemDisk
+    /// The same for files that an event loop reads, which has to find them in memory.
+    let cachedDisk: SystemDisk
+    let paging: PagingThread
     let sizes: BackendSizes
     let loadedSnapshot = LoadedSnapshot()
     let engine: EngineLink
@@ -27,7 +30,8 @@ struct MemberLinks: Sendable {
             loopCount: loopCount, passwordThreads: Processors.passwordThreads, keyspace: store.keyspace,
             flushing: flushing)
         backlogs = Backlogs(pacer, keyspace: store.keyspace, status: status)
-        disk = SystemDisk(pacer: pacer)
+        (disk, cachedDisk) = (SystemDisk(pacer: pacer, sparesCache: true), SystemDisk(pacer: pacer))
+        paging = try PagingThread()
         sizes = BackendSizes(backlogs)
         boot = RequestIDs.Boot(member: store.membership.localID, microseconds: WallTime.microseconds())
         guests = GuestTurns(switchboard: switchboard, backlogs: backlogs, boot: boot)

@@ -53,6 +53,10 @@ final class MemberFeed: Sendable {
         disk.databaseBytes.compute { Double(sizes.current.total) }
         disk.databaseBytesInUse.compute { Double(sizes.current.inUse) }
         disk.openReadTransactions.compute { Double(keyspace.environment.openReads) }
+        disk.isDatabaseCold.compute { keyspace.environment.cache.isCold ? 1 : 0 }
+        disk.databaseMemory.compute { [locksPages = configuration.storage.memoryLock] in
+            Double(DatabaseMemory.room(locksPages: locksPages) ?? 0)
+        }
         disk.snapshotBacklog.compute { Double(pacer.backlog(of: .snapshot)) }
         disk.compactionBacklog.compute { Double(pacer.backlog(of: .compaction)) }
         disk.writesSlowed.compute { pacer.slowedShare }
@@ -78,6 +82,9 @@ final class MemberFeed: Sendable {
         metrics.member.leaderChanges.raise(to: links.status.leaderChanges)
         metrics.proposals.committed.set(Double(now.committed.rawValue))
         metrics.proposals.applied.set(Double(now.applied.rawValue))
+        let (reads, bytes) = store.keyspace.environment.cache.totals
+        metrics.disk.databaseReads.raise(to: reads)
+        metrics.disk.databaseReadBytes.raise(to: bytes)
         metrics.member.isVersionHeld.set(store.membership.isVersionHeld)
         let version = store.membership.clusterVersion
         if version != shown.clusterVersion {

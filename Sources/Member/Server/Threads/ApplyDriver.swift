@@ -1,4 +1,6 @@
+import Backend
 import Logging
+import MVCC
 import MemberCore
 import Net
 import Raft
@@ -65,6 +67,7 @@ struct ApplyDriver: ~Copyable {
 
     private mutating func take(_ input: ApplyInput) {
         if case .restore(let metadata) = input { announce(metadata) }
+        worker.machine.isDatabaseCold = worker.machine.keyspace.environment.cache.isCold
         let began = Instant.now()
         do throws(MemberFailure) { try worker.take(input, at: began, into: &outbox) } catch { fail(error) }
         switchboard.deliver(&outbox)

@@ -1,3 +1,5 @@
+import Backend
+import MVCC
 import MemberCore
 import Net
 import Pacing
@@ -22,6 +24,7 @@ import Synchronization
 ///    its own thread does it, so that under heavy load the threads work side by side.
 /// 3. No guest waits for a disk while it holds the replica or the peers' loop, and the peers thread applies
 ///    nothing, because an entry may read the database. So heartbeats wait for no disk.
+/// 4. While the database is cold, only the apply thread applies entries that read records.
 final class GuestTurns: Sendable {
     enum Guest {
         case loop, journal
@@ -96,12 +99,14 @@ final class GuestTurns: Sendable {
 
     /// The doorbell of a thread that runs for these entries in any case and is free to apply them. Nil if
     /// they are for the apply thread.
-    private func applier(of entries: [Entry], beside letters: [Letter], _ guest: Guest) -> Doorbell? {
+    func applier(of entries: [Entry], beside letters: [Letter], _ guest: Guest) -> Doorbell? {
         guard entries.count <= Self.countMax, backlogs.awaited == nil else { return nil }
+        let isCold = backlogs.keyspace.environment.cache.isCold
         var (waiter, bytes): (Doorbell?, Int) = (nil, 0)
         for entry in entries {
             bytes += entry.data.count
             guard bytes <= Self.bytesMax, let id = entry.idIfFewKeys else { return nil }
+            if isCold, entry.readsRecords { return nil }
             let loop = RequestIDs.loop(of: id)
             if boot.issued(id), loop < switchboard.loopBells.count { waiter = switchboard.loopBells[loop] }
         }

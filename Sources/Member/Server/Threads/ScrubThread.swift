@@ -45,6 +45,7 @@ final class ScrubThread: Sendable {
     /// Runs until `stop` is called. It begins with a pause, in which the member has other work to do.
     func run() {
         Thread.standBack(by: Self.niceness)
+        evictSegments()
         let pacer = links.backlogs.pacer
         var (unpaid, work) = (0, PacedWork(pacer))
         var scrubber = Scrubber(directory: directory, environment: environment, disk: links.disk) {
@@ -66,6 +67,13 @@ final class ScrubThread: Sendable {
     func stop() {
         isStopping.store(true, ordering: .releasing)
         bell.ring()
+    }
+
+    /// Drops what the start has read of the WAL from the page cache, which this disk does when a file closes.
+    private func evictSegments() {
+        for name in (try? links.disk.list(directory.wal)) ?? [] where name.hasSuffix(".wal") {
+            if let file = try? links.disk.open("\(directory.wal)/\(name)", .read) { links.disk.close(file) }
+        }
     }
 
     /// Returns false when the member stops.

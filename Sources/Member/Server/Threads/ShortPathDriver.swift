@@ -1,6 +1,10 @@
+import Backend
+import MVCC
 import MemberCore
 import Net
+import Raft
 import Replication
+import Store
 
 /// Takes the locks of both workers for an event loop that goes the `ShortPath`, and never waits for them.
 final class ShortPathDriver: Sendable {
@@ -26,6 +30,8 @@ final class ShortPathDriver: Sendable {
     /// apply thread is busy: that thread then applies the entry, and sends the answer.
     func take(_ proposals: [ProposedEntry], for loop: Int) -> AppliedBatch? {
         guard ShortPath.suits(proposals, backlogs) else { return nil }
+        let isCold = backlogs.keyspace.environment.cache.isCold
+        if isCold, Entry(id: .zero, kind: .normal, data: proposals[0].data).readsRecords { return nil }
         let taken: AppliedBatch?? = replica.workIfFree { driver in
             let isMailWaiting = !switchboard.replica.isEmpty || !switchboard.apply.isEmpty
             guard driver.beginShortPath(proposals, isMailWaiting: isMailWaiting) else { return nil }

@@ -22,6 +22,10 @@ extension Member {
     func stepFlush(_ running: Running) {
         running.nextFlush = nil
         do {
+            if running.loop.records.drawsDefragmentation() {
+                cluster.count(.databaseIsDefragmented)
+                try running.flushWorker.defragment()
+            }
             if case .flushed(let report) = try running.flushWorker.step() {
                 let isSlow = cluster.lasting?.suffers(self, from: .disk) == true
                 let time = UInt64(isSlow ? 40 * report.bytes : report.bytes / 2)

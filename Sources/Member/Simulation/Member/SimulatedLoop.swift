@@ -19,6 +19,7 @@ final class SimulatedLoop {
     let services: LoopServices
     let scheduler: Scheduler
     let spool: SimulatedSpoolSpace
+    let records: SimulatedRecordCache
     var connections: [ClientConnection] = []
     private unowned let member: Member
     private let boot: BootID
@@ -48,7 +49,8 @@ final class SimulatedLoop {
         spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes)
         context.spoolSpace = spool
         context.entryPause = backlogs.entryPause(loop: 0, of: 1)
-        services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader())
+        records = SimulatedRecordCache(member, boot)
+        services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader(cache: records))
         guard let clients = services.clients else { fatalError("The services count no clients.") }
         scheduler = clients.scheduler
         services.onMoreWork { [weak self] in self?.wake() }
@@ -79,6 +81,8 @@ final class SimulatedLoop {
         engine.now = now
         // What is asked for before the end of the pass needs no further one.
         isPassPlanned = true
+        records.advance()
+        running.applyWorker.machine.isDatabaseCold = records.isCold
         for input in exchange(&inbox, with: []) { deliver(input) }
         for connection in connections { connection.serveInput(at: now) }
         if sinceTick >= Self.tickInterval {

@@ -9,16 +9,20 @@ package struct HealthProbe {
     let loops: LoopWatchdog
 
     /// Reads from the data of this member. Returns the text of an error, or nil. It is an error if another
-    /// event loop hangs, because that loop's clients cannot read.
+    /// event loop hangs, because that loop's clients cannot read. A record that is not in memory is left
+    /// on the disk.
     package func readSerializable() -> String? {
         if let loop = loops.hanging { return "event loop \(loop) hangs" }
         do throws(MVCCError) {
             var options = SelectionOptions()
             options.limit = 1
             options.wantsTotal = false
+            options.use = .all
             let selection = try reader.select(.all, options: options)
             defer { selection.release() }
             if !selection.matches.isEmpty { _ = try selection.record(0) }
+            return nil
+        } catch .notInMemory {
             return nil
         } catch {
             return "\(error)"

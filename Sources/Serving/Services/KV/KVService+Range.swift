@@ -31,6 +31,16 @@ extension KVService {
         reader.closeView()
     }
 
+    /// Gives a turn to the reads whose records have arrived from the disk.
+    func resumeLoadedReads() {
+        guard !readsAtDisk.isEmpty else { return }
+        readsAtDisk.removeAll { read in
+            if read.disk.isPending { return false }
+            read.recordsArrived()
+            return true
+        }
+    }
+
     /// Takes the memory from reads whose clients have closed their windows, if other calls wait for it.
     func releaseIdleReads() {
         let scheduler = requests.scheduler

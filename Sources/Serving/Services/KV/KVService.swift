@@ -18,6 +18,8 @@ final class KVService {
     var pausedReads: [UInt64: ReadTask] = [:]
     /// Those of them that may have to give their memory back.
     var idleReads: [UInt64: ReadTask] = [:]
+    /// The reads that wait for their records.
+    var readsAtDisk: [ReadTask] = []
     /// The units that reads have taken in this pass without waiting for turns.
     var workOfPass = 0
 
@@ -193,6 +195,7 @@ final class KVService {
     }
 
     func endAll(_ status: GRPCStatus) {
+        for read in exchange(&readsAtDisk, with: []) { read.drop(isStopping: true) }
         for call in compactions.removeAll() { responder.finish(call, .compact, status) }
     }
 }

@@ -7,7 +7,8 @@ import Scheduling
 import Store
 
 /// Drives the `MessageReader` of one call. Its first steps run at once, and most reads end there. The others
-/// take turns in the `Scheduler`, and pause whenever their client has not taken what is ready.
+/// take turns in the `Scheduler`, and pause whenever their client has not taken what is ready, or their next
+/// records have to be read from the disk.
 ///
 /// It reserves all its working memory before the first step. While its client has closed the window of its
 /// stream, it gives that memory to calls that wait, because the client may need their answers first. When a
@@ -41,6 +42,7 @@ final class ReadTask: ScheduledTask, MessageSource {
     /// True while the task neither runs nor is queued.
     private var isPaused = false
     private var isSpooling = false
+    private(set) var disk = DiskWait()
     /// When its client last took bytes. It is nil while the client waits for the member.
     private var stalledSince: MonotonicTime?
     /// True while the call holds this task as its message.
@@ -88,6 +90,9 @@ final class ReadTask: ScheduledTask, MessageSource {
         return !pauseIfBlocked()
     }
 
+    /// Has to be called when `disk` is no longer pending.
+    func recordsArrived() { if reader != nil { call.schedule(self) } }
+
     func drop(isStopping: Bool) {
         // An answer that is partly sent goes on for as long as its connection does.
         if isSending { return call.schedule(self) }
@@ -106,8 +111,11 @@ final class ReadTask: ScheduledTask, MessageSource {
         guard let reader, reader.canAdvance else { return 0 }
         defer { if readyBytes > 0 { becameReady.take()?() } }
         do throws(MVCCError) {
-            let work = try reader.advance(workMax: workMax)
+            let work = try disk.attempt(through: service.reader) { () throws(MVCCError) in
+                try reader.advance(workMax: workMax)
+            }
             memory?.resize(to: requestBytes + reader.workingBytes)
+            guard let work else { return 1 }
             if !isSending, let size = reader.messageSize { try deliver(size, from: reader) }
             return work
         } catch {
@@ -116,9 +124,13 @@ final class ReadTask: ScheduledTask, MessageSource {
         }
     }
 
-    /// Returns true if it has ended, or has to wait for its client.
+    /// Returns true if it has ended, or has to wait for its client or for the disk.
     private func pauseIfBlocked() -> Bool {
         guard let reader else { return true }
+        if disk.isPending {
+            service.readsAtDisk.append(self)
+            return true
+        }
         if reader.canAdvance { return false }
         invariant(isSending, "A read waits for a client that has been sent nothing.")
         service.pausedReads[call.id] = self
@@ -254,6 +266,7 @@ final class ReadTask: ScheduledTask, MessageSource {
         reader.take()?.pin.release()
         memory = nil
         if isPaused { endPause() }
+        disk.cancel()
     }
 
     /// After a failure `fill` is to be called, which tells of it.

@@ -134,6 +134,10 @@ package final class SnapshotCopy: Sendable {
                 initialized += result
             }
         }
+        // What was sent is not read again, and must not push the database out of the page cache.
+        if offset > 0, offset % (4 << 20) < count {
+            _ = posix_fadvise(descriptor, 0, offset, POSIX_FADV_DONTNEED)
+        }
         return bytes.count == count ? .blob(bytes) : .failed("reading the snapshot failed")
     }
 }

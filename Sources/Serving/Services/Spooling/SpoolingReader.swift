@@ -42,11 +42,14 @@ final class SpoolingReader: MessageReader {
     func advance(workMax: Int) throws(MVCCError) -> Int {
         var work = 1
         if canMake {
-            work = try source.advance(workMax: workMax)
-            if unmoved == 0, let size = source.messageSize {
-                unmoved = size
-                laterSizes.append(size)
+            // A message may be made although its first pairs are not in memory.
+            defer {
+                if unmoved == 0, let size = source.messageSize {
+                    unmoved = size
+                    laterSizes.append(size)
+                }
             }
+            work = try source.advance(workMax: workMax)
         } else if canMove {
             let piece = try source.drain(upTo: pieceBytes)
             spool.append(piece)

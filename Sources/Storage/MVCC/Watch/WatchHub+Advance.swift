@@ -8,10 +8,38 @@ extension WatchHub {
     ///
     /// If the database throws an error, no event is lost: the next call begins where this one did.
     package func advance(_ budget: Budget = Budget(), into sink: any WatchSink) throws(MVCCError) -> Bool {
-        try advanceSynced(through: reader.currentRevision, budget, into: sink)
-        // Watchers that it unsyncs need revisions that the hub's cursor has not passed yet.
-        if unsyncing == nil, hasTurns || survey != nil { try advanceLagging(budget, into: sink) }
-        return floor != nil && (nextRevision <= reader.currentRevision || hasTurns || survey != nil)
+        if !syncedWait.isPending {
+            try syncedWait.attempt(through: reader) { () throws(MVCCError) in
+                try advanceSynced(through: reader.currentRevision, budget, into: sink)
+            }
+        }
+        if canAdvanceLagging { try advanceLagging(budget, into: sink) }
+        return canAdvanceSynced || canAdvanceLagging
+    }
+
+    /// Whether records have arrived for which `advance` has waited. It has to be called again then.
+    package var hasRecordsArrived: Bool {
+        syncedWait.isOver && canAdvanceSynced || laggingWait.isOver && canAdvanceLagging
+    }
+
+    private var canAdvanceSynced: Bool {
+        floor != nil && nextRevision <= reader.currentRevision && !syncedWait.isPending
+    }
+
+    /// Watchers that are being unsynced need revisions that the hub's cursor has not passed yet.
+    private var canAdvanceLagging: Bool {
+        floor != nil && unsyncing == nil && (hasTurns || survey != nil) && !laggingWait.isPending
+    }
+
+    /// Whether a walk has to end at the next place from which it can go on.
+    func isSpent(_ budget: Budget) -> Bool { work >= budget.bytes || reader.isNearMissingRecord }
+
+    /// Whether a walk may go on after the previous pairs that it could not read.
+    var mayReadOn: Bool { failedRead == nil && missingPairs?.count ?? 0 < Limits.prefetchedPreviousPairs }
+
+    func notePreviousPair(unread error: MVCCError, at main: Int64) {
+        guard error == .notInMemory else { return failedRead = error }
+        missingPairs = ((missingPairs?.count ?? 0) + 1, missingPairs?.first ?? main)
     }
 
     private func advanceSynced(
@@ -107,23 +135,24 @@ extension WatchHub {
     }
 
     /// Gathers the events of the watchers in `index` into `deliveries`. Ends early, between revisions, when
-    /// the budget or the room is used up, and before a heavy revision.
+    /// the budget or the room is used up, and before a revision that is heavy or not in memory.
     func perform(_ scan: Scan, _ index: WatcherIndex) throws(MVCCError) -> ScanEnd {
         let workBefore = work
+        missingPairs = nil
         var gathering = Gathering()
         var main = scan.from - 1
         var (isWhole, isHeavy) = (true, false)
         let body = { (revision: Revision, isTombstone: Bool, record: borrowing RawSpan) -> Bool in
             if revision.main != main {
                 if case .synced = scan.audience { self.collect(&gathering.touched, header: main) }
-                isWhole = main < scan.from || self.work < scan.budget.bytes && gathering.bytes < scan.room
+                isWhole = main < scan.from || !self.isSpent(scan.budget) && gathering.bytes < scan.room
                 guard isWhole else { return false }
                 main = revision.main
                 gathering.workMax = self.work + scan.budget.revisionBytes
                 gathering.bytesBefore = gathering.bytes
             }
             isHeavy = !self.visit(main, isTombstone, record, scan, index, &gathering)
-            return !isHeavy && self.failedRead == nil
+            return !isHeavy && self.mayReadOn
         }
         do throws(MVCCError) {
             guard
@@ -135,11 +164,12 @@ extension WatchHub {
             forget(gathering.touched)
             throw error
         }
-        if isHeavy {
+        if let obstacle = missingPairs?.first ?? (isHeavy ? main : nil) {
             forget(gathering.touched)
-            if main == scan.from { return .heavy }
+            if isHeavy, main == scan.from { return .heavy }
+            if obstacle == scan.from { throw .notInMemory }
             var shorter = scan
-            shorter.through = main - 1
+            shorter.through = obstacle - 1
             work = workBefore
             return try perform(shorter, index)
         }
@@ -232,14 +262,14 @@ extension WatchHub {
     }
 
     /// The pair a change replaced: none for a creation, none when it is compacted. Where it cannot be read
-    /// `failedRead` says so, and nothing of the scan is delivered.
+    /// that is noted, and the revision is not delivered.
     private func previous(of change: RecordChange, isTombstone: Bool, at main: Int64) -> [UInt8]? {
         guard change.replacesPair(isTombstone: isTombstone, at: main) else { return nil }
         do {
             // Bytes have no padding.
-            return try unsafe reader.record(change.key.span.bytes, at: main - 1)
+            return try unsafe reader.record(change.key.span.bytes, at: main - 1, use: .all)
         } catch {
-            failedRead = error
+            notePreviousPair(unread: error, at: main)
             return nil
         }
     }

@@ -52,7 +52,7 @@ extension WatchHub {
         let first = nextRevision
         var stop: Revision?
         let body = { (revision: Revision, _: Bool, record: borrowing RawSpan) -> Bool in
-            if self.work >= budget.bytes {
+            if self.isSpent(budget) {
                 stop = revision
                 return false
             }
@@ -113,7 +113,7 @@ extension WatchHub {
         var last = survey.cursor
         var stop: Revision?
         let body = { (revision: Revision, _: Bool, record: borrowing RawSpan) -> Bool in
-            if self.work >= budget.bytes, revision > survey.cursor {
+            if self.isSpent(budget), revision > survey.cursor {
                 stop = revision
                 return false
             }
@@ -220,11 +220,12 @@ extension WatchHub {
         guard let watcher = watchers[member.slot], let range = details[member.slot]?.range else { return nil }
         let (start, end, hasPrevious) = (read.cursor, read.subs.upperBound + 1, read.hasPrevious)
         let room = read.sent == nil ? max(member.room, limits.watchBatchBytes) : read.sliced + member.room
+        missingPairs = nil
         var cursor = end
         var events = WatchEvents()
         let body = { (revision: Revision, isTombstone: Bool, record: borrowing RawSpan) -> Bool in
             if revision.sub >= end { return false }
-            if revision.sub > start, self.work >= budget.bytes || events.byteCount >= room {
+            if revision.sub > start, self.isSpent(budget) || events.byteCount >= room {
                 cursor = revision.sub
                 return false
             }
@@ -235,11 +236,12 @@ extension WatchHub {
             else { return true }
             events.append(
                 self.encode(change, revision, isTombstone, record, previousAbove: hasPrevious ? floor : nil))
-            return self.failedRead == nil
+            return self.mayReadOn
         }
         let from = Revision(main: member.next, sub: start)
         let isRead = try reader.changes(from: from, through: member.next, above: floor, body)
         if let failure = failedRead.take() { throw failure }
+        if missingPairs != nil { throw .notInMemory }
         guard isRead else { return nil }
         guard read.sent != nil, member.takesSlices else {
             read.cursor = cursor
@@ -266,7 +268,7 @@ extension WatchHub {
         if let floor, change.replacesPair(isTombstone: isTombstone, at: revision.main) {
             work += Cost.previousPair
             do { previous = try reader.record(change.key, before: revision.main, above: floor) } catch {
-                failedRead = error
+                notePreviousPair(unread: error, at: revision.main)
                 return WatchEvents()
             }
         }

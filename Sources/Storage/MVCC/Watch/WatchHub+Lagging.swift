@@ -68,24 +68,34 @@ extension WatchHub {
         var budget = budget
         repeat {
             guard let floor else { return }
-            if survey != nil {
-                try continueSurvey(above: floor, budget)
-            } else if let turn = drawTurn() {
-                guard let first = admit(turn, sink) else { continue }
-                if isCompacted(first) {
-                    endCompacted(first, sink)
-                } else if heavyReads[first.slot] != nil {
-                    try readHeavy(first, above: floor, budget, into: sink)
-                } else if first.takesSlices {
-                    beginSurvey(of: first.next, for: [first])
-                } else {
-                    try readOn(from: first, above: floor, &budget, into: sink)
-                }
-            } else {
-                break
+            let hasGivenTurn = try laggingWait.attempt(through: reader) { () throws(MVCCError) in
+                try giveTurn(above: floor, &budget, into: sink)
             }
+            guard hasGivenTurn == true else { break }
         } while work < budget.bytes && budget.revisions > 0
         if !hasTurns { lastLargeEvent = nil }
+    }
+
+    /// Returns false if no watcher waits for one.
+    private func giveTurn(
+        above floor: WatchFloor, _ budget: inout Budget, into sink: any WatchSink
+    ) throws(MVCCError) -> Bool {
+        if survey != nil {
+            try continueSurvey(above: floor, budget)
+            return true
+        }
+        guard let turn = drawTurn() else { return false }
+        guard let first = admit(turn, sink) else { return true }
+        if isCompacted(first) {
+            endCompacted(first, sink)
+        } else if heavyReads[first.slot] != nil {
+            try readHeavy(first, above: floor, budget, into: sink)
+        } else if first.takesSlices {
+            beginSurvey(of: first.next, for: [first])
+        } else {
+            try readOn(from: first, above: floor, &budget, into: sink)
+        }
+        return true
     }
 
     /// Returns nil, and ends the turn, if there is nothing to read for its watcher.

@@ -77,6 +77,12 @@ package final class WatchHub {
     var deliveries: [Delivery] = []
     /// What kept a scan from reading the pair that a change replaced.
     var failedRead: MVCCError?
+    /// How many such pairs the scan has not found in memory, and the revision that lacked the first. It goes
+    /// on for a while, so that they are read side by side.
+    var missingPairs: (count: Int, first: Int64)?
+    /// The two kinds of watchers wait for the disk apart, so that history holds up no new event.
+    var syncedWait = DiskWait()
+    var laggingWait = DiskWait()
     var slotsOfKey: [Int] = []
     /// The work of the present step so far (`Cost`).
     var work = 0

@@ -19,7 +19,7 @@ extension Entry {
         return transaction?.hasFewKeys == true ? request.id : nil
     }
 
-    private var request: EntryRequest? {
+    var request: EntryRequest? {
         guard kind == .normal else { return nil }
         // The span does not outlive `data`.
         return unsafe try? EntryRequest(decoding: data.span.bytes)

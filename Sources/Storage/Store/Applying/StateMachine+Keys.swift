@@ -13,19 +13,37 @@ extension StateMachine {
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
         if alarms.isActive(.noSpace) { return .failure(.noSpace) }
         if command.lease != 0, !lessor.exists(id: command.lease) { return .failure(.leaseNotFound) }
+        let previous =
+            try command.wantsPrevious && isAwaited ? previous(of: bytes.copied(command.key)) : .copied(nil)
         var write = keyspace.beginWrite()
-        let previous = try command.needsPrevious ? record(of: bytes.copied(command.key), in: write) : nil
-        if previous == nil, command.ignoreValue || command.ignoreLease { return .failure(.keyNotFound) }
-        put(command, in: bytes, over: previous, to: &write)
+        let stored = try command.keepsSome ? record(of: bytes.copied(command.key), in: write) : nil
+        if stored == nil, command.keepsSome { return .failure(.keyNotFound) }
+        put(command, in: bytes, over: stored, to: &write)
         let revision = write.revision
         write.commit()
-        if let previous, previous.count > previousBytesMax, command.wantsPrevious, isAwaited {
+        guard case .copied(let pair) = previous else {
             return deferred(command.previous(in: bytes, at: revision - 1), after: [])
         }
-        return .put(revision: revision, previous: command.wantsPrevious ? previous : nil)
+        return .put(revision: revision, previous: pair)
     }
 
-    /// Puts a pair whose conditions were checked. `previous` is the stored pair, if `needsPrevious`.
+    /// The pair that a write to one key replaces, for its response.
+    private enum Previous {
+        /// Nil if there is none, or if nobody wants it.
+        case copied([UInt8]?)
+        /// The event loop of the call reads it, so that later entries do not wait.
+        case deferred
+    }
+
+    private func previous(of key: [UInt8]) throws(MVCCError) -> Previous {
+        let selection = try keyspace.beginWrite().select(KeyRange(key: key))
+        defer { selection.release() }
+        if selection.matches.isEmpty { return .copied(nil) }
+        let isQuick = !isDatabaseCold && Int(selection.matches[0].size) <= previousBytesMax
+        return isQuick ? .copied(try selection.record(0)) : .deferred
+    }
+
+    /// Puts a pair whose conditions were checked. `previous` is the stored pair, if it `keepsSome`.
     func put(
         _ command: PutCommand, in bytes: borrowing RawSpan, over previous: [UInt8]?,
         to write: inout KeyspaceWrite
@@ -33,7 +51,7 @@ extension StateMachine {
         let key = bytes.extracting(command.key)
         counts.puts += 1
         counts.putBytes += command.key.count + command.value.count
-        guard command.ignoreValue || command.ignoreLease, let previous,
+        guard command.keepsSome, let previous,
             let stored = unsafe StoredPair(previous.span.bytes)
         else {
             write.put(key: key, value: bytes.extracting(command.value), lease: command.lease)
@@ -64,25 +82,24 @@ extension StateMachine {
         else { return nil }
         if command.key.isEmpty { return .failure(.keyNotProvided) }
         if alarms.isActive(.corrupt) { return .failure(.corruptCluster) }
-        let wantsPrevious = command.wantsPrevious && isAwaited
-        let deletion = try write { (write) throws(MVCCError) in
-            try delete(command, wantsRecords: wantsPrevious && command.rangeEnd.isEmpty, in: &write)
+        var previous = Previous.copied(nil)
+        if command.wantsPrevious, isAwaited {
+            previous = command.rangeEnd.isEmpty ? try self.previous(of: command.key) : .deferred
         }
+        let deletion = try write { (write) throws(MVCCError) in try delete(command, in: &write) }
         let (revision, deleted) = (keyspace.currentRevision, Int64(deletion.count))
-        guard wantsPrevious, deleted > 0, deletion.records.first?.count ?? .max > previousBytesMax else {
-            return .deleteRange(revision: revision, deleted: deleted, previous: deletion.records)
+        if case .copied(let pair) = deleted > 0 ? previous : .copied(nil) {
+            return .deleteRange(revision: revision, deleted: deleted, previous: pair.map { [$0] } ?? [])
         }
         var outline: [UInt8] = []
         outline.appendField(DeleteRangeResponse.Field.deleted, deleted)
         return deferred(command.previous(at: revision - 1), after: outline)
     }
 
-    func delete(
-        _ command: DeleteRangeCommand, wantsRecords: Bool = false, in write: inout KeyspaceWrite
-    ) throws(MVCCError) -> Deletion {
+    func delete(_ command: DeleteRangeCommand, in write: inout KeyspaceWrite) throws(MVCCError) -> Deletion {
         counts.deletes += 1
         let range = KeyRange(key: command.key, rangeEnd: command.rangeEnd)
-        let deletion = try write.delete(range, DeletionRequest(wantsRecords: wantsRecords))
+        let deletion = try write.delete(range)
         for key in deletion.leasedKeys { lessor.detach(key) }
         return deletion
     }
@@ -130,6 +147,6 @@ extension StateMachine {
 }
 
 extension PutCommand {
-    /// Whether the pair that is replaced has to be read.
-    var needsPrevious: Bool { wantsPrevious || ignoreValue || ignoreLease }
+    /// Whether the new pair takes its value or its lease from the one that it replaces.
+    var keepsSome: Bool { ignoreValue || ignoreLease }
 }

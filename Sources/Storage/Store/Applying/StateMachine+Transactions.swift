@@ -77,8 +77,7 @@ extension StateMachine {
             var message: [UInt8] = []
             switch operation {
             case .put(let command):
-                let keepsSome = command.ignoreValue || command.ignoreLease
-                let stored = try keepsSome ? record(of: bytes.copied(command.key), in: write) : nil
+                let stored = try command.keepsSome ? record(of: bytes.copied(command.key), in: write) : nil
                 put(command, in: bytes, over: stored, to: &write)
                 changeCounts?.append(write.changeCount)
                 message.appendOperationStart(revision: write.revision)

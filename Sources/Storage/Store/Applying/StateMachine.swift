@@ -54,6 +54,8 @@ package final class StateMachine {
     package var counts = ApplyCounts()
     /// The largest previous pair that the outcome of a write to one key holds. A larger one is deferred.
     package var previousBytesMax = 4096
+    /// While true, all previous pairs are deferred, and the records that a batch needs are read together.
+    package var isDatabaseCold = false
     /// Changes of other buckets since the last batch for the flush.
     var changes: [BucketChange] = []
     /// What `apply` has to tell besides its answers.
@@ -94,6 +96,7 @@ package final class StateMachine {
     package func apply(
         _ entries: [Entry], at now: Duration, into results: inout ApplyResults
     ) throws(ApplyError) {
+        if isDatabaseCold { prefetch(for: entries) }
         var isChanged = false
         let growth = counts.puts + counts.grantedTTLs.count
         for entry in entries {

@@ -169,7 +169,9 @@ package struct StoredState: Sendable, Equatable {
     private static func forEachLeasedKey(
         _ keyspace: Keyspace, _ body: (_ key: [UInt8], _ lease: Int64) -> Void
     ) throws(MVCCError) {
-        let selection = try keyspace.beginWrite().select(.all)
+        var options = SelectionOptions()
+        options.use = .leases
+        let selection = try keyspace.beginWrite().select(.all, options: options)
         defer { selection.release() }
         for (position, match) in selection.matches.enumerated() where match.hasLease {
             try selection.withRecord(position) { record in

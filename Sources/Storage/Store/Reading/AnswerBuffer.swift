@@ -4,7 +4,8 @@ import MVCC
 /// The next bytes of a message. A few pairs are copied. Of the others only the matches are kept, and their
 /// records go from the database straight into the buffers of the connection.
 ///
-/// It is filled, then drained to its end, then filled again.
+/// It is filled, then drained to its end, then filled again. Only those pairs are drained that `prefetch`
+/// has found in memory.
 struct AnswerBuffer {
     /// A place in the buffer; by default its start.
     struct Mark {
@@ -13,8 +14,11 @@ struct AnswerBuffer {
     }
 
     private var bytes: [UInt8]
-    /// Pairs that are not copied, and the offsets in `bytes` at which they belong.
-    private var portions: [(offset: Int, pairs: PairPortion)] = []
+    /// Pairs that are not copied, and the offsets in `bytes` at which they belong. `size` is what `skip`
+    /// has left of their bytes.
+    private var portions: [(offset: Int, pairs: PairPortion, size: Int)] = []
+    /// The first portion that `prefetch` has not passed, and the size of all from there on.
+    private var unchecked = (first: 0, size: 0)
     private var portionFootprint = 0
     private var drained = Mark()
     /// The bytes that are still to be drained.
@@ -31,6 +35,26 @@ struct AnswerBuffer {
     var footprint: Int { bytes.count + portionFootprint }
     /// All of it, if all pairs are copied.
     var copy: [UInt8]? { portions.isEmpty ? bytes : nil }
+
+    /// The bytes that can be drained without waiting for the disk.
+    var readySize: Int {
+        guard unchecked.first < portions.count else { return size }
+        return size - unchecked.size - (bytes.count - portions[unchecked.first].offset)
+    }
+
+    func needsPrefetch(_ limits: ReadLimits) -> Bool { readySize < min(size, limits.portionBytes) }
+
+    /// Makes about the bytes of one portion ready, or throws `notInMemory`.
+    mutating func prefetch(_ limits: ReadLimits) throws(MVCCError) {
+        var (next, reached) = (unchecked.first, readySize)
+        // It goes on after a miss, so that all that is missing is read together.
+        while next < portions.count, reached < limits.portionBytes {
+            let (_, pairs, size) = portions[next]
+            if pairs.isInMemory, next == unchecked.first { unchecked = (next + 1, unchecked.size - size) }
+            (next, reached) = (next + 1, max(reached + size, readySize))
+        }
+        if next > unchecked.first { throw .notInMemory }
+    }
 
     /// Lets `body` append bytes, and returns how many.
     @discardableResult mutating func write(_ body: (inout [UInt8]) -> Void) -> Int {
@@ -55,8 +79,9 @@ struct AnswerBuffer {
         invariant(!isDraining, "Pairs were added to a part of an answer that is being sent.")
         self.size += size
         let end = bytes.count + size
-        guard pairs.isKeysOnly || end <= limits.copiedBytesMax else {
-            portions.append((bytes.count, pairs))
+        guard pairs.isKeysOnly || end <= limits.copiedBytesMax && pairs.isInMemory else {
+            portions.append((bytes.count, pairs, size))
+            unchecked.size += size
             // The objects around the matches take about 1 KiB.
             portionFootprint += pairs.selection.footprint + min(size, 1024)
             return
@@ -72,7 +97,8 @@ struct AnswerBuffer {
     /// Moves bytes to the start of `buffer`, and returns how many.
     mutating func drain(into buffer: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
         var written = 0
-        while written < min(buffer.count, size) {
+        let total = min(buffer.count, readySize)
+        while written < total {
             let room = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[written...])
             let part = nextBytes(upTo: room.count)
             if part.isEmpty {
@@ -96,8 +122,12 @@ struct AnswerBuffer {
         while left > 0 {
             let part = nextBytes(upTo: left)
             if part.isEmpty {
-                left -= portions[drained.portions].pairs.skip(upTo: left)
+                let skipped = portions[drained.portions].pairs.skip(upTo: left)
+                left -= skipped
+                portions[drained.portions].size -= skipped
+                if drained.portions == unchecked.first { unchecked.size -= skipped }
                 if portions[drained.portions].pairs.count == 0 { drained.portions += 1 }
+                unchecked.first = max(unchecked.first, drained.portions)
             } else {
                 (drained.bytes, left) = (part.upperBound, left - part.count)
             }

@@ -46,6 +46,9 @@ package final class AnswerReader: MessageReader {
     /// The listing of an answer that is no TxnResponse.
     private let listing: Listing?
     private var range: RangeReader?
+    /// A part whose first pairs are awaited from the disk. Nothing of it is written before they are there,
+    /// because the response for a single key has to be made in one step.
+    private var nextPart: TransactionSteps.Part?
     private var stage = Stage.keeping
     private var buffer: AnswerBuffer
     private let headerSize: Int
@@ -96,7 +99,7 @@ package final class AnswerReader: MessageReader {
 
     package var messageSize: Int? { whole?.size }
     package var isLastMessage: Bool { true }
-    package var readyBytes: Int { whole == nil ? 0 : buffer.size }
+    package var readyBytes: Int { whole == nil ? 0 : buffer.readySize }
     package var copiedMessage: [UInt8]? {
         stage == .complete && buffer.size == messageSize ? buffer.copy : nil
     }
@@ -108,7 +111,9 @@ package final class AnswerReader: MessageReader {
         buffer.footprint + (range?.footprint ?? 0) + measures.count * MemoryLayout<Measure>.stride
     }
 
-    package var canAdvance: Bool {
+    package var canAdvance: Bool { canWalk || buffer.needsPrefetch(context.limits) }
+
+    private var canWalk: Bool {
         guard stage == .remaking else { return stage != .complete }
         return !buffer.isDraining && buffer.size < context.limits.copiedBytesMax
     }
@@ -122,6 +127,7 @@ package final class AnswerReader: MessageReader {
 
     package func releasePairs() {
         invariant(whole != nil, "An answer was interrupted before its size was known.")
+        nextPart = nil
         guard let place else { return beginSecondWalk() }
         (steps, range, made, open) = (place.steps, place.range, place.made, place.open)
         (stage, begunCount, buffer) = (.remaking, place.begunCount, AnswerBuffer())
@@ -129,12 +135,23 @@ package final class AnswerReader: MessageReader {
 
     package func advance(workMax: Int) throws(MVCCError) -> Int {
         invariant(canAdvance, "An answer was made faster than it is sent.")
-        if stage == .remaking, buffer.size == 0, range?.sorts != true {
+        let work = canWalk ? try walk(workMax: workMax) : 1
+        if whole != nil { try buffer.prefetch(context.limits) }
+        return work
+    }
+
+    private func walk(workMax: Int) throws(MVCCError) -> Int {
+        if stage == .remaking, buffer.size == 0, nextPart == nil, range?.sorts != true {
             place = Place(steps: steps, range: range, made: made, open: open, begunCount: begunCount)
         }
         var step = ReadStep(pin, context, workMax: workMax)
-        if range == nil, let part = try steps?.next(&step) { try add(part) }
-        if range != nil { try list(&step) }
+        if range == nil {
+            nextPart = try steps?.next(&step)
+            if case .response(_, _, _, let listing?) = nextPart { range = RangeReader(listing, context) }
+        }
+        let pairs = try range?.next(&step)
+        if let part = nextPart.take() { try add(part) }
+        if range != nil { try list(pairs) }
         let isAtEnd = range == nil && steps?.isDone != false
         if stage == .remaking {
             try verify(isAtEnd: isAtEnd)
@@ -165,12 +182,11 @@ package final class AnswerReader: MessageReader {
         case .response(let kind, let revision, let deleted, let listing):
             beginResponse(kind, takesSteps: listing?.query.rangeEnd.isEmpty == false)
             made.size += buffer.write { $0.appendOperationStart(revision: revision, deleted: deleted) }
-            if let listing { range = RangeReader(listing, context) } else { try endResponse() }
+            if listing == nil { try endResponse() }
         }
     }
 
-    private func list(_ step: inout ReadStep) throws(MVCCError) {
-        let pairs = try range?.next(&step)
+    private func list(_ pairs: PairPortion?) throws(MVCCError) {
         let totals = range?.isDone == true ? range?.totals : nil
         if let pairs {
             let size = try pairs.size()

@@ -56,8 +56,9 @@ package final class ChunkReader: MessageReader {
 
     package var listingCount: Int { 1 }
     package var copiedMessage: [UInt8]? { buffer.size == messageSize ? buffer.copy : nil }
-    package var canAdvance: Bool { again != nil || messageSize == nil && !isLastMessage }
-    package var readyBytes: Int { messageSize == nil || again != nil ? 0 : buffer.size }
+    package var canAdvance: Bool { canWalk || buffer.needsPrefetch(context.limits) }
+    private var canWalk: Bool { again != nil || messageSize == nil && !isLastMessage }
+    package var readyBytes: Int { messageSize == nil || again != nil ? 0 : buffer.readySize }
 
     package func drain(into room: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int {
         let count = try unsafe buffer.drain(into: room)
@@ -74,6 +75,12 @@ package final class ChunkReader: MessageReader {
 
     package func advance(workMax: Int) throws(MVCCError) -> Int {
         invariant(canAdvance, "A chunk was begun before the last one was sent.")
+        let work = canWalk ? try walk(workMax: workMax) : 1
+        if !canWalk { try buffer.prefetch(context.limits) }
+        return work
+    }
+
+    private func walk(workMax: Int) throws(MVCCError) -> Int {
         var step = ReadStep(pin, context, workMax: workMax)
         if rest == nil {
             if !range.sorts { next = Place(range: range) }

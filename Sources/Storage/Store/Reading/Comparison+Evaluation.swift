@@ -37,12 +37,13 @@ struct ConditionCheck {
 }
 
 extension Comparison {
-    var needsRecords: Bool { target == Target.value || target == Target.lease }
+    var recordUse: RecordUse { target == Target.value ? .all : target == Target.lease ? .leases : .none }
+    var needsRecords: Bool { recordUse != .none }
 
     /// Selects the keys that decide it. The usual comparisons of a range need one key at most.
     fileprivate var options: SelectionOptions {
         var options = SelectionOptions()
-        options.wantsRecords = needsRecords
+        (options.wantsRecords, options.use) = (needsRecords, recordUse)
         guard !rangeEnd.isEmpty, !needsRecords else { return options }
         switch (target, result) {
         // Only keys that do not satisfy it are selected. Where there is none it holds, with or without

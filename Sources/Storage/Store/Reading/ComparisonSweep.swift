@@ -60,7 +60,7 @@ struct ComparisonSweep {
     private mutating func walk(_ segment: Int, _ select: Selecting) throws(MVCCError) {
         let sample = comparisons[0]
         var options = ReadLimits().bounding(SelectionOptions())
-        options.wantsRecords = sample.needsRecords
+        (options.wantsRecords, options.use) = (sample.needsRecords, sample.recordUse)
         let end = segment + 1 < starts.count ? starts[segment + 1] : KeyInterval.openEnd
         var rest: KeyRange? = KeyRange(key: starts[segment], rangeEnd: end)
         while let range = rest {

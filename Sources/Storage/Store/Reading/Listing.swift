@@ -41,6 +41,7 @@ extension RangeQuery {
         options.createRevisionMin = minCreateRevision
         options.createRevisionMax = maxCreateRevision
         options.wantsKeys = keysOnly
+        options.use = sorting?.target == .value ? .all : keysOnly ? .leases : .none
         options.wantsVersions = keysOnly || sorting != nil
         // One more than asked for tells whether there is more. etcd looks at the order alone to decide
         // whether everything must be fetched first: a target without an order sorts only what the

@@ -21,7 +21,8 @@ package protocol MessageReader: AnyObject {
     var readyBytes: Int { get }
 
     /// Does at most one portion, of about `workMax` units at most, and returns the units that it took. Throws
-    /// `compacted` if the pin has lapsed and pairs may be lost. After an error nothing more may be drained.
+    /// `compacted` if the pin has lapsed and pairs may be lost. After an error nothing more may be drained,
+    /// except after `notInMemory`, which only asks for the call to be repeated.
     func advance(workMax: Int) throws(MVCCError) -> Int
     /// Moves ready bytes to the start of `buffer`, and returns how many.
     func drain(into buffer: UnsafeMutableRawBufferPointer) throws(MVCCError) -> Int

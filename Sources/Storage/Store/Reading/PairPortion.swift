@@ -19,6 +19,7 @@ struct PairPortion {
     }
 
     var count: Int { positions.count }
+    var isInMemory: Bool { selection.isInMemory(positions) }
 
     /// Identifies the pairs. The sum over portions depends neither on their order nor on their lengths.
     var checksum: Int64 {

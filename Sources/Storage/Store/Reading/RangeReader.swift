@@ -23,14 +23,14 @@ struct RangeReader {
         return scan.listing.previousField == nil ? (scan.more || sort?.isCut == true, scan.count) : (false, 0)
     }
 
-    /// Does one portion of work, which need not yield pairs.
+    /// Does one portion of work, which need not yield pairs. After `notInMemory` it is where it was.
     mutating func next(_ step: inout ReadStep) throws(MVCCError) -> PairPortion? {
         invariant(!isDone, "A range was read beyond its end.")
-        guard let sort else { return scan.next(&step) }
+        guard let sort else { return try scan.next(&step) }
         if sort.isMergeDue(isAtEnd: scan.isDone) {
             try sort.merge(&step)
         } else if !scan.isDone {
-            if let portion = scan.next(&step) { try sort.collect(portion) }
+            if let portion = try scan.next(&step) { try sort.collect(portion) }
         } else {
             let sorted = try sort.removeFirst(&step, wantsKeys: scan.listing.query.keysOnly)
             if sort.restartIfIncomplete() { scan = RangeScan(scan.listing, isForSort: true) }

@@ -33,14 +33,14 @@ struct RangeScan {
 
     var isDone: Bool { rest == nil }
 
-    mutating func next(_ step: inout ReadStep) -> PairPortion? {
+    mutating func next(_ step: inout ReadStep) throws(MVCCError) -> PairPortion? {
         guard let range = rest else { return nil }
         guard case .listing = stage else {
-            passOver(range, &step)
+            try passOver(range, &step)
             return nil
         }
         options.limit = left + 1
-        let selection = step.select(range, of: listing, options)
+        let selection = try step.select(range, of: listing, options)
         rest = selection.rest
         count += Int64(selection.count)
         if selection.matches.count > left { (more, options.isCountOnly) = (true, true) }
@@ -49,11 +49,11 @@ struct RangeScan {
         return length == 0 ? nil : listing.portion(of: selection, count: length)
     }
 
-    private mutating func passOver(_ range: KeyRange, _ step: inout ReadStep) {
+    private mutating func passOver(_ range: KeyRange, _ step: inout ReadStep) throws(MVCCError) {
         var options = SelectionOptions()
         options.isCountOnly = true
         if case .skipping(let keys) = stage { options.countMax = Int(keys - count) }
-        let selection = step.select(range, of: listing, options)
+        let selection = try step.select(range, of: listing, options)
         rest = selection.rest
         count += Int64(selection.count)
         if case .skipping(count) = stage { stage = .listing }

@@ -91,6 +91,7 @@ final class RangeSort {
     /// Goes on to merge the last two runs.
     func merge(_ step: inout ReadStep) throws(MVCCError) {
         let (view, limits) = (try step.select([], wantsKeys: false), step.limits)
+        let ends = try requireFronts(step)
         var (second, first) = (runs.removeLast(), runs.removeLast())
         let length = min(runMax, merged.count + first.count + second.count)
         merged.reserveCapacity(length)
@@ -98,7 +99,9 @@ final class RangeSort {
         // Counted in bytes. Numbers are compared in a small part of the time in which a value is found.
         let stepBytes = sorting.target == .value ? limits.unitBytes : 1 + limits.unitBytes / 16
         var bytes = 0
-        while merged.count < length, bytes < limits.portionBytes {
+        while merged.count < length, bytes < limits.portionBytes, first.startIndex < ends.0,
+            second.startIndex < ends.1
+        {
             bytes += stepBytes + min(heads.0?.valueSize ?? 0, heads.1?.valueSize ?? 0)
             if let head = heads.0, heads.1.map({ sorting.precedes(head, $0) }) ?? true {
                 merged.append(first.removeFirst())
@@ -114,14 +117,32 @@ final class RangeSort {
         merged = []
     }
 
+    /// Makes sure that the values at the fronts of the last two runs are in memory. Returns for each run the
+    /// position at which a merge has to pause, because it would read a further value.
+    private func requireFronts(_ step: ReadStep) throws(MVCCError) -> (Int, Int) {
+        guard sorting.target == .value else { return (.max, .max) }
+        var matches: [Match] = []
+        let ends = runs.suffix(2).map { run in
+            let count = Self.portion(of: run, step.limits).count
+            matches += run.prefix(count + 1).map(\.match)
+            return count < run.count ? run.startIndex + count : .max
+        }
+        try step.context.reader.require(matches)
+        return (ends[0], ends[1])
+    }
+
+    private static func portion(of run: ArraySlice<Entry>, _ limits: ReadLimits) -> ArraySlice<Entry> {
+        var bytes = 0
+        return run.prefix(limits.portionWork).prefix { entry in
+            defer { bytes += entry.match.fieldSize }
+            return bytes < limits.portionBytes
+        }
+    }
+
     /// Gives the next portion of the one run that is left.
     func removeFirst(_ step: inout ReadStep, wantsKeys: Bool) throws(MVCCError) -> Selection {
         invariant(runs.count == 1, "Sorted pairs were asked for before all runs were merged.")
-        var bytes = 0
-        let entries = runs[0].prefix(step.limits.portionWork).prefix { entry in
-            defer { bytes += entry.match.fieldSize }
-            return bytes < step.limits.portionBytes
-        }
+        let entries = Self.portion(of: runs[0], step.limits)
         let selection = try step.select(entries.map(\.match), wantsKeys: wantsKeys)
         let count = selection.matches.count
         givenCount += count

@@ -21,15 +21,19 @@ package struct ReadContext {
         return reduced
     }
 
-    /// The direct path, which needs no pin. Returns nil unless the Range is of one key, whose pair may be
-    /// copied. `header` gets the revision, and the size of the rest of the message.
+    /// The direct path, which needs no pin. Returns nil unless the Range is of one key, whose pair is in
+    /// memory and may be copied.
+    ///
+    /// `header` gets the revision, and the size of the rest of the message.
     package func answerDirectly(
         _ query: borrowing RangeQuery, bytesMax: Int = .max,
         header: (_ revision: Int64, _ size: Int) -> [UInt8]
     ) throws(ReadError) -> (message: [UInt8], pairs: Int)? {
         guard query.rangeEnd.isEmpty else { return nil }
+        var options = query.options
+        if !query.keysOnly { options.use = .all }
         do throws(MVCCError) {
-            let selection = try reader.select(query.range, revision: query.revision, options: query.options)
+            let selection = try reader.select(query.range, revision: query.revision, options: options)
             defer { selection.release() }
             let pairs = PairPortion(selection, count: selection.matches.count, isKeysOnly: query.keysOnly)
             let size = try pairs.size() + 2 * selection.count
@@ -38,6 +42,8 @@ package struct ReadContext {
             try pairs.append(to: &message)
             message.appendTotals(more: false, count: Int64(selection.count))
             return (message, pairs.count)
+        } catch .notInMemory {
+            return nil
         } catch {
             throw ReadError(error)
         }
@@ -69,8 +75,10 @@ struct ReadStep {
     var limits: ReadLimits { context.limits }
 
     /// Selects one portion of `range`, as the listing sees it.
-    mutating func select(_ range: KeyRange, of listing: Listing, _ options: SelectionOptions) -> Selection {
-        let selection = pin.select(
+    mutating func select(_ range: KeyRange, of listing: Listing, _ options: SelectionOptions)
+        throws(MVCCError) -> Selection
+    {
+        let selection = try pin.select(
             range, revision: listing.query.revision, changes: listing.changes,
             options: limits.bounding(options), through: context.reader)
         work += limits.work(of: selection)

@@ -18,7 +18,7 @@ extension StoreError {
         switch error {
         case .compacted: self = .compacted
         case .futureRevision: self = .futureRevision
-        case .backend, .damagedRecord, .recordCount: return nil
+        case .notInMemory, .backend, .damagedRecord, .recordCount: return nil
         }
     }
 }

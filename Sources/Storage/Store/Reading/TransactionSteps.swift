@@ -51,12 +51,12 @@ struct TransactionSteps: Sendable {
 
     /// Does at most one portion of work, which need not yield a part.
     mutating func next(_ step: inout ReadStep) throws(MVCCError) -> Part? {
-        if var check = check.take() {
+        if var check {
             let (pin, reader) = (step.pin, step.context.reader)
-            step.work += try check.advance(step.limits) {
-                pin.select($0, revision: before, options: $1, through: reader)
+            step.work += try check.advance(step.limits) { (range, options) throws(MVCCError) in
+                try pin.select(range, revision: before, options: options, through: reader)
             }
-            if check.verdict == nil { self.check = check }
+            self.check = check.verdict == nil ? check : nil
             return check.verdict == false ? decide(false) : nil
         }
         let level = levels[levels.count - 1]

@@ -1,0 +1,37 @@
+import Backend
+import Net
+import Pacing
+import Synchronization
+import Telemetry
+
+/// The thread of the `PageLoader`, which waits for the database's disk so that no event loop has to.
+final class PagingThread: Sendable {
+    let requests: PageRequests
+    /// The step that is under way.
+    let step = BlockingWork()
+    private let bell: Doorbell
+    private let isStopping = Atomic(false)
+
+    init() throws(NetError) {
+        let bell = try Doorbell()
+        (self.bell, requests) = (bell, PageRequests { bell.ring() })
+    }
+
+    /// Runs until `stop` is called. `locksPages` is --memory-mlock.
+    func run(_ environment: Environment, pacer: Pacer, locksPages: Bool) {
+        var loader = PageLoader(environment, requests, pacer: pacer, locksPages: locksPages) {
+            DatabaseMemory.room(locksPages: locksPages) ?? 0
+        }
+        while !isStopping.load(ordering: .acquiring) {
+            step.begin(at: MonotonicTime.now().nanoseconds)
+            let pause = loader.step()
+            step.end()
+            bell.wait(timeout: pause)
+        }
+    }
+
+    func stop() {
+        isStopping.store(true, ordering: .releasing)
+        bell.ring()
+    }
+}

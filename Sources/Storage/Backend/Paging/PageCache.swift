@@ -1,0 +1,43 @@
+import CPlatform
+import Synchronization
+
+/// What is known of whether the kernel has a database in memory. All threads share it.
+///
+/// Asking the kernel costs more than a small read. So readers ask only while the database is cold. It becomes
+/// cold when a page is found missing, and warm when a `Warming` has found all pages in use in memory.
+package final class PageCache: Sendable {
+    /// A view that was open for so many nanoseconds may have waited for the disk.
+    private static let slowViewTime: Int64 = 250_000
+
+    private let cold = Atomic(false)
+    private let observer = Mutex<(@Sendable () -> Void)?>(nil)
+    private let reads = Atomic<UInt64>(0)
+    private let bytes = Atomic<UInt64>(0)
+
+    package var isCold: Bool { cold.load(ordering: .relaxed) }
+
+    /// The reads of the disk for requests, compactions and warming, and their bytes.
+    package var totals: (reads: UInt64, bytes: UInt64) {
+        (reads.load(ordering: .relaxed), bytes.load(ordering: .relaxed))
+    }
+
+    /// Has `body` called whenever the database becomes cold, on a thread that may hold any lock.
+    func onCold(_ body: @escaping @Sendable () -> Void) { observer.withLock { $0 = body } }
+
+    package func markCold() {
+        if !isCold, !cold.exchange(true, ordering: .relaxed) { observer.withLock { $0 }?() }
+    }
+
+    func markWarm() { cold.store(false, ordering: .relaxed) }
+
+    func countRead(of size: Int) {
+        reads.add(1, ordering: .relaxed)
+        bytes.add(UInt64(size), ordering: .relaxed)
+    }
+
+    /// Notices that the kernel has taken pages away. `began` is a time of the monotonic clock.
+    func viewEnded(since began: Int64) {
+        guard !isCold, platform_monotonic_ns() - began > Self.slowViewTime else { return }
+        if platform_thread_has_faulted() != 0 { markCold() }
+    }
+}

@@ -1,0 +1,105 @@
+import Pacing
+
+/// Reads the pages that event loops wait for, and beside them warms the database. One thread drives it.
+///
+/// The WAL comes first: only one `ReadRound` is at the disk at a time, and warming pauses as the pacer says.
+/// What a client waits for does not pause.
+package struct PageLoader {
+    /// While all of the file is being loaded, a client's request reads this much around what it lacks. That
+    /// takes about twice as long, and leaves no holes that would cut the later requests into pieces.
+    private static let widenedSize = 128 << 10
+    /// How often the pages by which the file has grown are locked.
+    private static let lockingInterval = Duration.milliseconds(250)
+    /// Warming gets a round after so many for clients.
+    private static let clientRoundsMax = 4
+
+    private let environment: Environment
+    private let requests: PageRequests
+    private let pacer: Pacer
+    private let locksPages: Bool
+    private let room: () -> Int
+    /// The file that the next three are about.
+    private weak var file: Generation?
+    private var schedule = WarmingSchedule()
+    private var warming: (walk: Warming, began: Duration)?
+    private var lockedSize = 0
+    /// Until then the pacer wants the disk left to the WAL.
+    private var pausedUntil = Duration.zero
+    private var clientRounds = 0
+
+    /// `room` returns the bytes of memory that the database may take, those that it has included.
+    package init(
+        _ environment: Environment, _ requests: PageRequests, pacer: Pacer, locksPages: Bool,
+        room: @escaping () -> Int
+    ) {
+        (self.environment, self.requests, self.pacer) = (environment, requests, pacer)
+        (self.locksPages, self.room) = (locksPages, room)
+        environment.cache.onCold(requests.wake)
+    }
+
+    /// Does a few milliseconds of work. Returns the time until the next call; nil if only the `wake` of the
+    /// requests calls for one.
+    package mutating func step() -> Duration? {
+        if case let present = environment.generation, present !== file {
+            (file, schedule, warming, lockedSize) = (present, WarmingSchedule(), nil, 0)
+            environment.cache.markCold()
+        }
+        if warming == nil { beginWarmingIfDue() }
+        clientRounds = serveClients() ? clientRounds + 1 : 0
+        if clientRounds % Self.clientRoundsMax == 0, pacer.now >= pausedUntil { warm() }
+        if clientRounds > 0 || environment.generation !== file { return .zero }
+        if warming != nil { return max(.zero, pausedUntil - pacer.now) }
+        if environment.cache.isCold { return max(.zero, schedule.nextWalk - pacer.now) }
+        return locksPages ? Self.lockingInterval : nil
+    }
+
+    /// Reads one round. Returns false if nobody has waited.
+    private mutating func serveClients() -> Bool {
+        var (round, served) = (ReadRound(), [PageRequests.Job]())
+        let loading = warming.flatMap { $0.walk.aim != .survey && $0.walk.fits ? $0.walk : nil }
+        let widens = loading != nil && pacer.now >= pausedUntil
+        while !round.isFull, var job = requests.next() {
+            guard job.read.state == .pending, var request = job.requests.popFirst() else { continue }
+            if widens, let loading, loading.file === job.file, request.upperBound <= loading.rest.upperBound {
+                request = request.aligned(to: Self.widenedSize).clamped(to: 0..<loading.rest.upperBound)
+            }
+            round.start(request, of: job.file)
+            served.append(job)
+            if !job.requests.isEmpty { requests.append(job) }
+        }
+        let size = round.size
+        let isRead = round.finish()
+        for job in served where job.requests.isEmpty || !isRead {
+            job.read.end(as: isRead ? .done : .failed)
+            job.ended()
+        }
+        if widens { pay(for: size) }
+        return !served.isEmpty
+    }
+
+    private mutating func pay(for bytes: Int) {
+        if bytes > 0 { pausedUntil = pacer.now + pacer.pauseForDisk(cost: bytes) }
+    }
+
+    private mutating func beginWarmingIfDue() {
+        let now = pacer.now
+        let hasGrown = locksPages && environment.sizeOnDisk > lockedSize
+        guard environment.cache.isCold ? now >= schedule.nextWalk : hasGrown else { return }
+        guard let view = try? environment.read() else {
+            return schedule.walked(from: now, to: now, hasRead: false, isWarm: false)
+        }
+        let room = room()
+        let aim = locksPages ? .lock : schedule.aim(at: now, fits: environment.sizeInUse <= room)
+        warming = (Warming(view, aim, from: lockedSize, room: room), now)
+    }
+
+    private mutating func warm() {
+        guard let size = warming?.walk.step() else { return }
+        pay(for: size)
+        guard let (walk, began) = warming, walk.hasEnded else { return }
+        warming = nil
+        if locksPages { lockedSize = walk.rest.lowerBound }
+        if walk.rest.isEmpty { environment.cache.markWarm() } else { environment.cache.markCold() }
+        schedule.walked(from: began, to: pacer.now, hasRead: walk.readBytes > 0, isWarm: walk.rest.isEmpty)
+    }
+}
