@@ -19,7 +19,7 @@ import traceback
 
 from baseline import changes
 from groups import GROUPS
-from machine import OtherLoad, machine
+from machine import OtherLoad, disk_reads, machine
 from report import render, save
 from rows import Sheet
 from run import REPOSITORY, Options
@@ -107,7 +107,9 @@ def run_group(name, options):
     print(f"{name}: {title}", flush=True)
     try:
         here = machine(options)
+        read_before = disk_reads()
         group(options, sheet)
+        here["read"] = (disk_reads() - read_before) >> 10
         here["others"], here["stolen"] = others.percent()
     except Exception:
         traceback.print_exc()
@@ -115,7 +117,7 @@ def run_group(name, options):
     if options.scale == 1:
         save(name, title, sheet.rows, here)
     print(f"{name}: {time.monotonic() - began:.0f} s, in which other programs used {here['others']} % of a processor "
-          f"and the host {here['stolen']} %\n", flush=True)
+          f"and the host {here['stolen']} %; {here['read']:,} MiB were read from the disks\n", flush=True)
     return True
 
 

@@ -1,6 +1,7 @@
 """The groups of the comparison by name, in the order they run."""
 
 import clusters_of_three
+import cold
 import disks
 import lasting
 import leases
@@ -22,6 +23,12 @@ GROUPS = {
     "slow-disk": ("Three members on disks of 500 write requests a second.", disks.slow),
     "away": ("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
     "replaced": ("A follower that is replaced under the same load, without etcd.", returning.replaced),
+    "rebooted": ("One member on a cloud volume, after a reboot.", cold.rebooted),
+    "rebooted-large": ("The same with ten times the keys.", cold.rebooted_large),
+    "rebooted-small": ("The same with values of 500 bytes.", cold.rebooted_small),
+    "evicted": ("One member on a cloud volume, whose pages the kernel has taken away.", cold.evicted),
+    "evicted-large": ("The same with ten times the keys.", cold.evicted_large),
+    "evicted-small": ("The same with values of 500 bytes.", cold.evicted_small),
     "a-million": ("What operators wait for with a million keys.", operators.a_million),
     "one-member": ("Requests of one message on one member.", one_member.throughput),
     "tls": ("One member with TLS, beside etcd and beside itself without.", secure.price),

@@ -62,6 +62,11 @@ def machine(options):
     }
 
 
+def disk_reads() -> int:
+    """The KiB that this machine has read from its disks."""
+    return int(re.findall(r"^pgpgin (\d+)$", pathlib.Path("/proc/vmstat").read_text(), re.M)[0])
+
+
 class OtherLoad:
     """What others used of the processors since this began, while all programs of ours that ran were waited for."""
 

@@ -2,7 +2,6 @@
 
 import dataclasses
 import functools
-import os
 import pathlib
 import random
 import subprocess
@@ -13,6 +12,8 @@ from keyspace import compact, fill, transactions
 from loads import add_waits, beside_a_writer
 from rows import at_most, ours_at_least, ours_at_most
 from run import BOTH_CORES, ETCDCTL, single_members
+
+from framework.host.page_cache import evict
 
 OVERWRITTEN = 300_000
 KEYS = 1_000_000
@@ -70,17 +71,10 @@ def compact_beside_a_writer(options, sheet, servers, overwritten, title):
 
 def start_again(server):
     server.kill()
-    drop_from_page_cache(server.data)
+    evict(server)
     began = time.monotonic()
     start_slowly(server)
     return Cost(time.monotonic() - began, server.cpu_seconds())
-
-
-def drop_from_page_cache(folder):
-    for path in filter(pathlib.Path.is_file, folder.rglob("*")):
-        with path.open("rb") as file:
-            os.fsync(file)
-            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def start_slowly(server):

@@ -76,7 +76,7 @@ def section(name, group):
     commands = list(dict.fromkeys(row.command for row in rows))
     lines = [f"\n## {name}\n", f"{group['title']} Measured {machine['date']}; a sync "
              f"of the disk took {machine['sync']} us, other programs used {machine['others']} % of a processor and "
-             f"the host {machine['stolen']} %.\n",
+             f"the host {machine['stolen']} %. {machine['read']:,} MiB were read from the disks.\n",
              "| what | unit | ours | etcd | ours ÷ etcd | spread | by |", "|---|---|---|---|---|---|---|"]
     for row in rows:
         other = number(row.median(row.other)) + ("" if row.beside == "etcd" else f" ({row.beside})")
