@@ -47,6 +47,8 @@ extension Node {
 
     /// A leader never takes back what a member has acknowledged in its term, so a new term has to begin. A
     /// handover does that without a pause. Otherwise the leader steps down when it hears of the next term.
+    ///
+    /// Only etcd and earlier releases take the heir that is named here. Others choose (`Remarks.healer`).
     private mutating func endTerm(of leader: MemberID, after ticks: UInt64) {
         healing?.ticks += 1
         let heirs = (otherVoters + (healing?.remains.voters ?? [])).filter { $0 != leader }

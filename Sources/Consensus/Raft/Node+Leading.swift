@@ -16,6 +16,8 @@ extension Node {
     mutating func tickLeader() {
         clock.sinceHeartbeat += 1
         for place in roster.progress.indices { roster[place].tick() }
+        tickSearch()
+        tickSnapshotWaits()
         if clock.sinceContact >= settings.electionTicks {
             clock.sinceContact = 0
             checkQuorum()
@@ -164,6 +166,7 @@ extension Node {
         }
         log.commit(through: index)
         releaseReads()
+        leading.uncommittedTicks = 0
         broadcastAppends()
     }
 

@@ -99,7 +99,9 @@ extension Node {
             return
         }
         switch message.payload {
-        case .transferLeadership(let target): beginTransfer(to: target)
+        case .transferLeadership(let target):
+            guard let healer = message.remarks.healer else { return beginTransfer(to: target) }
+            seekSuccessor(for: .leaving, among: otherVoters.filter { $0 != healer })
         case .proposal(let data): _ = appendProposal(count: data.count) { data[$0] }
         case .configurationProposal(let proposal): _ = appendChange(proposal)
         case .readIndex(let context): beginRead(.remote(message.from, context: context))

@@ -3,6 +3,7 @@ extension Node {
     mutating func receiveFromFollower(_ message: Message) {
         guard let place = roster.place(of: message.from), message.from != settings.id else { return }
         roster[place].isRecentlyActive = true
+        roster[place].silentTicks = 0
         roster[place].remarks = message.remarks
         switch message.payload {
         case .appendAccepted(let index):
@@ -94,8 +95,7 @@ extension Node {
     /// Names the state that this member has applied. The driver sends that state, or another one that the log
     /// continues and whose configuration includes the receiver.
     mutating func sendSnapshot(at place: Int) -> Bool {
-        // An earlier leader goes on with the transfer that it has begun.
-        if let index = roster[place].remarks.incomingSnapshot, canContinue(after: index) { return false }
+        if awaitsIncomingSnapshot(at: place) { return false }
         // No snapshot is sent to a member that does not answer, because the transfer would only wait.
         guard roster[place].isRecentlyActive, roster[place].snapshotPause == 0, applying.restore == nil,
             let term = log.term(at: log.applied)
@@ -119,8 +119,9 @@ extension Node {
 
     /// A message to `member` could not be delivered.
     package mutating func unreachable(_ member: MemberID, into effects: inout Effects) {
-        if role == .leader, let place = roster.place(of: member), roster[place].state == .replicate {
-            roster[place].becomeProbe()
+        if role == .leader, let place = roster.place(of: member) {
+            roster[place].silentTicks = nil
+            if roster[place].state == .replicate { roster[place].becomeProbe() }
         }
         settle(into: &effects)
     }
@@ -129,9 +130,7 @@ extension Node {
     package mutating func snapshotSent(
         to member: MemberID, hasArrived: Bool, into effects: inout Effects
     ) {
-        if role == .leader, let place = roster.place(of: member), roster[place].isInstallingSnapshot {
-            roster[place].endSnapshot(hasArrived: hasArrived)
-        }
+        if let place = roster.place(of: member) { endOwnSnapshot(at: place, hasArrived: hasArrived) }
         settle(into: &effects)
     }
 }

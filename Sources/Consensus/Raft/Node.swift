@@ -233,6 +233,9 @@ struct LeaderState {
     /// No configuration change is appended while one up to here may be unapplied.
     var pendingConfigurationIndex = LogIndex(0)
     var uncommittedBytes = 0
+    /// The ticks for which entries have waited and none was committed.
+    var uncommittedTicks: UInt64 = 0
+    var search = SuccessorSearch()
     /// The reads that the present call has asked for.
     var logReads: [LogRead] = []
 }

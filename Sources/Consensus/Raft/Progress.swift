@@ -41,6 +41,10 @@ struct Progress {
     var isAwaitingRead = false
     /// True when the member has answered since the leader last checked for a quorum.
     var isRecentlyActive = false
+    /// The ticks since its last response. Nil before the first, and when a connection has broken since.
+    var silentTicks: UInt64?
+    /// The age of the snapshot that this node is sending to the member. A transfer outlasts its term.
+    var ownSnapshotTicks: UInt64?
     /// Those of the member's last response.
     var remarks = Remarks()
     /// The newest read round that the member has confirmed.
@@ -69,9 +73,11 @@ struct Progress {
 
     /// The state at the beginning of a term, when `next` is a guess and nothing else is known.
     mutating func reset(next guess: LogIndex) {
+        let transferTicks = ownSnapshotTicks
         self = Progress(
             id: id, next: guess,
             inflights: Inflights(countMax: inflights.countMax, bytesMax: inflights.bytesMax))
+        ownSnapshotTicks = transferTicks
     }
 
     mutating func becomeProbe() {
@@ -93,6 +99,7 @@ struct Progress {
         enter(.snapshot(index))
         next = index + 1
         snapshotsInVain += 1
+        ownSnapshotTicks = 0
     }
 
     /// The transfer of the snapshot has ended. The member is probed from behind the snapshot, or, if the
@@ -118,7 +125,11 @@ struct Progress {
     mutating func tick() {
         if snapshotPause > 0 { snapshotPause -= 1 }
         stalledTicks += 1
+        silentTicks? += 1
+        ownSnapshotTicks? += 1
     }
+
+    mutating func limitSnapshotPause(to ticks: UInt64) { snapshotPause = min(snapshotPause, ticks) }
 
     /// Has to be called when no message of the member came for a whole period. The pauses between snapshots
     /// begin anew when it comes back.

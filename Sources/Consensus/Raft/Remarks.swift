@@ -8,6 +8,16 @@ package struct Remarks: Equatable, Sendable {
     package var incomingSnapshot: LogIndex?
     /// The ticks of the longest stall that the member has or has had lately.
     package var stallTicks: UInt64
+    /// The ticks for which `incomingSnapshot` has waited for its sender.
+    package var snapshotIdleTicks: UInt64 = 0
+    /// The member's --leader-priority.
+    package var priority: UInt64 = 0
+    /// The number of voters that the member is connected to, itself among them. Nil if it does not tell.
+    package var reach: UInt64?
+    /// Whether the member could not lead now, because it stalls, heals or has diverged.
+    package var isUnfit = false
+    /// On a request for a transfer: this member heals, and any successor would do.
+    package var healer: MemberID?
 
     package init(claim: LogIndex? = nil, incomingSnapshot: LogIndex? = nil, stallTicks: UInt64 = 0) {
         (self.claim, self.incomingSnapshot, self.stallTicks) = (claim, incomingSnapshot, stallTicks)
@@ -22,11 +32,17 @@ extension Node {
     /// The remarks that a message of this kind carries.
     func remarks(on payload: Message.Payload) -> Remarks {
         switch payload {
-        case .heartbeat: Remarks(claim: remarks.claim)
+        case .heartbeat: return Remarks(claim: remarks.claim)
         case .heartbeatResponse, .appendAccepted, .appendRejected:
-            Remarks(
-                incomingSnapshot: remarks.incomingSnapshot ?? adoptedSnapshot, stallTicks: remarks.stallTicks)
-        default: Remarks()
+            var told = remarks
+            (told.claim, told.incomingSnapshot) = (nil, remarks.incomingSnapshot ?? adoptedSnapshot)
+            if healing != nil || applying.restore != nil { told.isUnfit = true }
+            return told
+        case .transferLeadership where healing != nil:
+            var told = Remarks()
+            told.healer = settings.id
+            return told
+        default: return Remarks()
         }
     }
 }

@@ -58,6 +58,8 @@ extension Replica {
         /// refused.
         case configurationDecided(LogIndex, ConfigurationChange?)
         case transferLeadership(to: MemberID)
+        /// A leader is to choose a successor among these voters, or among all.
+        case handOver(Succession.Motive, among: [MemberID]? = nil)
         /// A message could not be delivered.
         case unreachable(MemberID)
         /// The program of another member is known. One that does not respect the term of a proposal may send

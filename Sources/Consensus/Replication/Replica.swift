@@ -57,6 +57,7 @@ package struct Replica: Sendable {
             node.configurationDecided(index, change, into: &effects.node)
         case .logRead(let read, let result): node.logRead(read, result, into: &effects.node)
         case .transferLeadership(let member): node.transferLeadership(to: member, into: &effects.node)
+        case .handOver(let motive, let heirs): node.handOver(for: motive, among: heirs, into: &effects.node)
         case .unreachable(let member): node.unreachable(member, into: &effects.node)
         case .met(let member, let respectsTerms):
             if respectsTerms { unbound.remove(member) } else { unbound.insert(member) }

@@ -13,8 +13,11 @@ package enum ReplicaInput: Sendable {
     case met(MemberID, etcd: ClusterVersion?)
     /// `MemberStatus.progress` is needed now. Otherwise it is as old as the last tick.
     case publishProgress
-    /// Another member is sending the snapshot at this index; nil when none is any more.
-    case receiving(snapshot: LogIndex?)
+    /// Another member is sending the snapshot at this index; nil when none is any more. It has made no
+    /// progress for the time `idle`.
+    case receiving(snapshot: LogIndex?, idle: Duration)
+    /// The members from which a stream is up.
+    case connected(Set<MemberID>)
     /// The answer to `SnapshotInput.wantedForPeer`.
     case snapshotForPeer(PeerSnapshot)
     /// The snapshot file of this position is complete and has to be recorded in the log.

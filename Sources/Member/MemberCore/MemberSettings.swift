@@ -11,11 +11,16 @@ package struct MemberSettings: Sendable {
     /// The time between two ticks.
     package var heartbeatInterval: Duration
     package var electionTimeout: Duration
+    let leaderPriority: UInt
 
-    package init(replica: Replica.Settings, heartbeatInterval: Duration, electionTimeout: Duration) {
+    package init(
+        replica: Replica.Settings, heartbeatInterval: Duration, electionTimeout: Duration,
+        leaderPriority: UInt = 0
+    ) {
         self.replica = replica
         self.heartbeatInterval = heartbeatInterval
         self.electionTimeout = electionTimeout
+        self.leaderPriority = leaderPriority
     }
 
     var localID: MemberID { replica.node.id }

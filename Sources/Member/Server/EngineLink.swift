@@ -132,6 +132,11 @@ final class EngineLink: Engine {
         switchboard.deliver(.event(.transferLeadership(to: target)), to: switchboard.replica)
     }
 
+    /// Lets Raft choose the next leader among these voters.
+    func handOver(among heirs: [MemberID]) {
+        switchboard.deliver(.event(.handOver(.leaving, among: heirs)), to: switchboard.replica)
+    }
+
     /// Sends the proposals of this pass. With `mayWait` the pass has served a single connection, and the loop
     /// may do the work of the other threads itself (`ShortPath`).
     func endOfPass(loop: Int, mayWait: Bool) -> PassOutcome {

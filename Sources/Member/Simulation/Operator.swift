@@ -100,9 +100,7 @@ struct Operator {
                 continue
             }
             // A leader hands its leadership over before it stops.
-            if running.leads, members.count == 1, let heir = up.first(where: { $0 !== member }) {
-                member.tell(.transferLeadership(to: heir.id), in: running)
-            }
+            if running.leads, members.count == 1 { member.tell(.handOver(.leaving), in: running) }
             member.plan(.stop(running.boot, rest: rest), in: chance.between(10_000, 300_000))
         }
     }

@@ -14,9 +14,11 @@ package protocol PeerHost: AnyObject {
     /// A `.snapshot` message whose file is complete. Its digest was verified, it has its final name, `path`,
     /// and the file and its folder are synced.
     func received(snapshot message: Message, at path: String)
-    /// The index of the newest snapshot that is on its way in has changed. It is nil when there is none any
-    /// more, which is told after the message of one that has arrived.
-    func receiving(snapshot index: LogIndex?)
+    /// The index of the newest snapshot that is on its way in, and for how long it has waited for its sender.
+    /// It is nil when there is none any more, which is told after the message of one that has arrived.
+    func receiving(snapshot index: LogIndex?, idle: Duration)
+    /// The members from which a stream is up have changed.
+    func connected(to members: Set<MemberID>)
     /// A message to this member was dropped, or its last stream was lost.
     func unreachable(_ id: MemberID)
     /// A `PeerTransport.sendSnapshot` has ended. There is one such call for each that no later one for the
@@ -30,6 +32,7 @@ package protocol PeerHost: AnyObject {
 }
 
 extension PeerHost {
-    package func receiving(snapshot index: LogIndex?) {}
+    package func receiving(snapshot index: LogIndex?, idle: Duration) {}
+    package func connected(to members: Set<MemberID>) {}
     package func called(byCluster id: UInt64, from urls: [String]) {}
 }

@@ -38,8 +38,12 @@ package struct PeerSettings: Sendable {
     package var snapshotReceivesMax = 4
     /// The largest number of bytes per second at which a snapshot is read and sent.
     package var snapshotBytesPerSecond = 100 << 20
-    /// A snapshot whose receiver takes, or whose sender brings, no byte for this time has failed.
-    package var snapshotStallTimeout: Duration = .seconds(30)
+    /// A snapshot whose receiver takes, or whose sender brings, no byte for this time has failed. Raft gives
+    /// it up sooner if the receiver can be heard.
+    package var snapshotStallTimeout: Duration
 
-    package init(electionTimeout: Duration) { dialTimeout = .seconds(1) + electionTimeout }
+    package init(electionTimeout: Duration) {
+        dialTimeout = .seconds(1) + electionTimeout
+        snapshotStallTimeout = max(.seconds(30), electionTimeout * 3)
+    }
 }

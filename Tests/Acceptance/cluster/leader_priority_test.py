@@ -4,10 +4,11 @@ import time
 
 import pytest
 
+from framework.faults.relays import lead
 from framework.members.automatic import QUICK, put, start, unstarted
-from framework.members.clusters import Cluster
+from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
 from framework.members.operations import done
-from framework.members.servers import OURS, REAL
+from framework.members.servers import OURS, REAL, eventually
 
 ASKING = "asking for the leadership"
 
@@ -26,3 +27,53 @@ def test_the_preferred_voter_takes_the_leadership_and_does_not_undo_move_leader(
         # It would ask again after ten election timeouts.
         time.sleep(7)
         assert ASKING not in preferred.log_text().partition("became leader")[2]
+
+
+def test_a_leader_that_stops_hands_over_to_the_preferred_voter_that_has_just_restarted():
+    with unstarted(Cluster()) as cluster:
+        leader, preferred, other = cluster.members
+        for each in (leader, preferred):
+            each.flags.append("--leader-priority=1")
+        start(cluster.members)
+        lead(cluster, leader)
+        for _ in range(2):
+            preferred.stop()
+            preferred.start()
+            leader.stop()
+            assert cluster.leader().name == preferred.name
+            leader, preferred = preferred, leader.start()
+        put(other, b"late")
+
+
+def part(cluster, one, other):
+    cluster.mute(one, other)
+    cluster.mute(other, one)
+
+
+@in_own_network
+def test_the_preferred_voter_waits_until_it_reaches_as_many_voters_as_the_leader():
+    with unstarted(NamespaceCluster(*QUICK)) as cluster:
+        preferred, *others = cluster.members
+        start(others)
+        (follower,) = cluster.followers()
+        part(cluster, preferred, follower)
+        preferred.flags.append("--leader-priority=1")
+        preferred.start()
+        # It would ask after ten election timeouts.
+        time.sleep(9)
+        assert ASKING not in preferred.log_text()
+        put(follower, b"served")
+        cluster.heal()
+        # A leadership that was lost on a busy machine is pinned for minutes.
+        eventually(lambda: ASKING in preferred.log_text() or "lost leader" in follower.log_text(), seconds=60)
+
+
+@in_own_network
+@pytest.mark.slow
+def test_a_leader_that_is_parted_from_one_follower_hands_over_to_the_other():
+    with NamespaceCluster(*QUICK) as cluster:
+        leader, (parted, between) = cluster.leader(), cluster.followers()
+        part(cluster, leader, parted)
+        eventually(lambda: cluster.leader() is between)
+        for each in cluster.members:
+            put(each, b"served")

@@ -52,13 +52,14 @@ import Testing
 
     @Test func `a leader whose successor does not take over steps down, and whoever can is elected`() {
         var cluster = Cluster.led(voters: 3)
-        cluster.impede(2, .apply)
+        cluster.impede(3, .apply)
         cluster.impede(1, .apply)
-        // The first to answer is asked, and then nobody else for an election timeout.
+        // Member 3 has not told of its stall. It is asked, and then nobody else for an election timeout.
         cluster.tick(1)
         cluster.deliver()
+        #expect(cluster.node(1).status.transferee == MemberID(3))
         cluster.pass(40)
-        #expect(cluster.leaders == [3])
+        #expect(cluster.leaders == [2])
     }
 
     @Test func `members that are all impeded elect one at once when the first of them is not any more`() {

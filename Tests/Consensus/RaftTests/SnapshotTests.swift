@@ -51,6 +51,46 @@ import Testing
         #expect(cluster.network.isEmpty && cluster.committed(3) == cluster.committed(2))
     }
 
+    /// Member 1 has begun a snapshot for member 3, which never arrives.
+    private func transferring(idleTicks: UInt64) -> Cluster {
+        var cluster = lagging()
+        cluster.compact(2)
+        cluster.heal()
+        cluster.tick(1)
+        cluster.deliver(until: { if case .snapshot = $0.payload { true } else { false } })
+        cluster.network = []
+        cluster.call(3) { node, _ in
+            (node.remarks.incomingSnapshot, node.remarks.snapshotIdleTicks) = (LogIndex(4), idleTicks)
+        }
+        return cluster
+    }
+
+    @Test(arguments: [19, 20] as [UInt64])
+    func `a new leader waits two election timeouts for a transfer that stands still`(idleTicks: UInt64) {
+        var cluster = transferring(idleTicks: idleTicks)
+        cluster.transfer(1, to: 2)
+        cluster.pass(30)
+        #expect((cluster.committed(3) >= 4) == (idleTicks == 20))
+    }
+
+    @Test func `a new leader that can commit nothing does not wait for a transfer that moves`() {
+        var cluster = transferring(idleTicks: 0)
+        cluster.isolate(1)
+        cluster.pass(45)
+        #expect(cluster.leaders == [2] && cluster.committed(3) == 5)
+    }
+
+    @Test(arguments: [99, 100] as [UInt64])
+    func `a leader waits ten election timeouts for its own, even if elected again`(idleTicks: UInt64) {
+        var cluster = transferring(idleTicks: idleTicks)
+        cluster.isolate(2)
+        cluster.hand(.appendAccepted(LogIndex(0)), from: 3, to: 1, term: 2)
+        cluster.pass(90)
+        #expect(cluster.leaders == [1] && cluster.committed(3) < 4)
+        cluster.pass(60)
+        #expect((cluster.committed(3) >= 4) == (idleTicks == 100))
+    }
+
     @Test func `a silent member is sent none`() {
         var cluster = lagging()
         cluster.tick(1, 10)

@@ -6,7 +6,7 @@ import Testing
 /// Member a has the priority 2, and follows b.
 @Suite struct LeaderPreferenceTests {
     private var rig = SupervisorRig { $0.leaderPriority = 2 }
-    private let request = [Supervisor.Action.handOver(to: MemberID(1))]
+    private let request = [Supervisor.Action.askForLeadership]
 
     init() {
         rig.state.leader = MemberID(2)
@@ -39,6 +39,16 @@ import Testing
             rig.reports = [url: report]
             #expect(rig.run(seconds: 30) == [])
         }
+    }
+
+    @Test mutating func `it asks only when it reaches as many voters as the leader`() {
+        rig.reports["url-c"] = .silent(reason: "i/o timeout")
+        for reached in [nil, [MemberID(1), MemberID(3)]] as [Set<MemberID>?] {
+            rig.reports["url-b"] = rig.running { $0.reached = reached }
+            #expect(rig.run(seconds: 30) == [])
+        }
+        rig.reports["url-b"] = rig.running { $0.reached = [MemberID(1)] }
+        #expect(rig.run(seconds: 30) == request)
     }
 
     @Test mutating func `a leadership that was handed over or lost is pinned for three minutes`() {

@@ -50,6 +50,17 @@ private func decode(_ bytes: [UInt8]) throws -> Message? { try unsafe Message.re
         #expect(try decode(bytes) == message)
     }
 
+    @Test func `every remark is read back`() throws {
+        var sent = message(1, 2, .heartbeatResponse(context: []))
+        var remarks = Remarks(claim: LogIndex(1), incomingSnapshot: LogIndex(2), stallTicks: 3)
+        (remarks.snapshotIdleTicks, remarks.priority, remarks.reach) = (4, .max, 5)
+        (remarks.isUnfit, remarks.healer) = (true, MemberID(6))
+        sent.remarks = remarks
+        var bytes: [UInt8] = []
+        bytes.append(WireMessage(sent))
+        #expect(try decode(bytes) == sent)
+    }
+
     @Test func `a heartbeat of etcd is written to the byte`() {
         // Recorded from a real etcd 3.5.30.
         let heartbeat = Message(

@@ -61,7 +61,8 @@ struct Departure {
         invariant(stage != .gathering, "A stop is judged before the other members can know of it.")
         guard stage != .granted, let plan = plan(state) else { return }
         // Only a member that stays reads a new members file, and can remove this one.
-        if state.leads, let heir = plan.heir(reports) { actions.append(.handOver(to: heir)) }
+        let heirs = plan.heirs(reports)
+        if state.leads, !heirs.isEmpty { actions.append(.handOver(among: heirs)) }
         switch plan.verdict(reports) {
         case .spare where stage == .going: grant(into: &actions)
         case .spare: (stage, awaited) = (.going, nil)

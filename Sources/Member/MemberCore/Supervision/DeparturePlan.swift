@@ -22,9 +22,9 @@ package struct DeparturePlan {
 
     private var quorum: Int { (others.count + 1) / 2 + 1 }
 
-    /// A voter that works and is not stopping.
-    package func heir(_ reports: PeerReports) -> MemberID? {
-        working(reports).first { $0.report.departure == .staying }?.member.id
+    /// The voters that work and are not stopping.
+    func heirs(_ reports: PeerReports) -> [MemberID] {
+        working(reports).filter { $0.report.departure == .staying }.map(\.member.id)
     }
 
     package func verdict(_ reports: PeerReports) -> Verdict {
@@ -39,7 +39,7 @@ package struct DeparturePlan {
             return Set(reached + [member.id]).count >= quorum
         }
         if connected.count >= quorum { return .spare }
-        let isHopeful = others.count >= quorum && heir(reports) != nil
+        let isHopeful = others.count >= quorum && !heirs(reports).isEmpty
         let absent = others.filter { other in !remaining.contains { $0.member.id == other.id } }
         let awaited =
             if others.count < quorum {

@@ -67,20 +67,38 @@ struct LeaderPreference {
         _ reports: PeerReports, _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
     ) {
         guard exchange(&needsReports, with: false), !pinsLeader(state, at: now),
-            let leader = state.leadingPeer,
-            leader.id == lastSeen.leader, let leading = reports[leader.peerURLs].running,
-            leading.leaderPriority < settings.leaderPriority
+            let leader = state.leadingPeer, leader.id == lastSeen.leader,
+            !state.others.contains(where: { reports[$0.peerURLs].running?.pinsLeader == true }),
+            succession(of: leader, reports, state)?.successor(for: .preference) == state.localID
         else { return }
-        for peer in state.others {
-            guard let report = reports[peer.peerURLs].running else { continue }
-            let isPreferred = (report.leaderPriority, peer.id) > (settings.leaderPriority, state.localID)
-            if report.pinsLeader || isPreferred { return }
-        }
         logger.info(
             "asking for the leadership, because this member has a higher --leader-priority",
             metadata: ["leader": "\(leader.id.hex)"])
         pinnedUntil = now + Self.pinTime
-        actions.append(.handOver(to: state.localID))
+        actions.append(.askForLeadership)
+    }
+
+    /// Nil if the leader has not responded. etcd does not tell whom it reaches, so that may be all voters.
+    private func succession(of leader: ClusterMember, _ reports: PeerReports, _ state: MemberState)
+        -> Succession?
+    {
+        let voters = state.members.filter { !$0.isLearner }
+        func remarks(of id: MemberID, priority: UInt, reached: Set<MemberID>?) -> Remarks {
+            var remarks = Remarks()
+            remarks.priority = UInt64(priority)
+            remarks.reach = UInt64(voters.count { $0.id == id || reached?.contains($0.id) != false })
+            return remarks
+        }
+        var told: [MemberID: Remarks] = [:]
+        for voter in voters {
+            guard let report = reports[voter.peerURLs].running else { continue }
+            told[voter.id] = remarks(of: voter.id, priority: report.leaderPriority, reached: report.reached)
+        }
+        // A stream stays up for seconds behind a new firewall, but the probe has failed.
+        let reached = state.connected.intersection(told.keys)
+        told[state.localID] = remarks(of: state.localID, priority: settings.leaderPriority, reached: reached)
+        guard let leading = told.removeValue(forKey: leader.id) else { return nil }
+        return Succession(leader: leading, candidates: told.map { Succession.Candidate($0.key, $0.value) })
     }
 
     private mutating func endStreak() { (streak, needsReports) = (0, false) }

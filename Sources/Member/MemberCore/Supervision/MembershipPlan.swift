@@ -13,7 +13,7 @@ struct MembershipPlan {
         /// The member is removed, and the one that waits at its URL is added next.
         case vacate(ClusterMember)
         /// The leader is not listed, and leaves its removal to one that is.
-        case handOver(to: MemberID)
+        case handOver(among: [MemberID])
         case wait(String)
     }
 
@@ -100,7 +100,8 @@ struct MembershipPlan {
             return .wait("the new members to become voters: " + names.joined(separator: "; "))
         }
         guard surplus.contains(where: { $0.id == state.localID }) else { return .remove(surplus[0].id) }
-        return voters.first { !surplus.contains($0) }.map { .handOver(to: $0.id) } ?? .wait("a listed voter")
+        let heirs = voters.filter { !surplus.contains($0) }.map(\.id)
+        return heirs.isEmpty ? .wait("a listed voter") : .handOver(among: heirs)
     }
 
     private func addition(at urls: [String], _ staysLearner: Bool, _ reports: PeerReports) -> Step? {

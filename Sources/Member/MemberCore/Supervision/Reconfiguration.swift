@@ -55,7 +55,7 @@ struct Reconfiguration {
             invariant(state.obstacleToSuccessors == nil, "A replacement would begin that cannot be ended.")
             vacated = vacated.filter { $0.id != member.id } + [member]
             propose(.remove(member.id), state, into: &actions)
-        case .handOver(let heir): actions.append(.handOver(to: heir))
+        case .handOver(let heirs): actions.append(.handOver(among: heirs))
         case .wait(let text): awaited = text
         case nil: awaited = nil
         }

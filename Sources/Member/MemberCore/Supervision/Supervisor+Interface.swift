@@ -60,7 +60,9 @@ extension Supervisor {
         case ask(Question)
         case defragment
 
-        case handOver(to: MemberID)
+        /// This member leads, and Raft is to choose its successor among these voters.
+        case handOver(among: [MemberID])
+        case askForLeadership
         case arm(AlarmRecord)
         case disarm(AlarmRecord)
         /// The member may serve clients from now on.

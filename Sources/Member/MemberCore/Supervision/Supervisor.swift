@@ -184,7 +184,7 @@ package struct Supervisor {
     private mutating func endRound(_ state: MemberState, at now: Instant, into actions: inout [Action]) {
         invariant(round != nil, "Reports have come although no round of probes was under way.")
         if let leader = state.leadingPeer, reports[leader.peerURLs].succeeds(leader) {
-            actions.append(.handOver(to: state.localID))
+            actions.append(.askForLeadership)
         }
         guard let round = round.take(), round.purpose.includesAllMembers else { return }
         if round.asksVersions { housekeeping.versions = VersionSteering.Poll(reports, state) }

@@ -22,6 +22,7 @@ package struct ReplicaWorker: ~Copyable {
     /// Nil after the log has moved to the journal thread.
     private var journaler: Journaler?
     private let localID: MemberID
+    private let heartbeatInterval: Duration
     private let lessor: Lessor
     private let status: MemberStatus
     var effects = Replica.Effects()
@@ -38,6 +39,7 @@ package struct ReplicaWorker: ~Copyable {
     private var applied = LogIndex(0)
     private var isLeading = false
     private var isAlone = false
+    private var connected: Set<MemberID> = []
     /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
     var snapshotsAsked: [MemberID: Message] = [:]
     package internal(set) var claims: SegmentClaims
@@ -53,6 +55,8 @@ package struct ReplicaWorker: ~Copyable {
         status: MemberStatus, logger: Logger, lateHeartbeats: Counter, at now: Instant
     ) {
         self.replica = replica
+        self.replica.remarks.priority = UInt64(settings.leaderPriority)
+        heartbeatInterval = settings.heartbeatInterval
         self.journaler = consume journaler
         localID = settings.localID
         self.lessor = lessor
@@ -102,17 +106,20 @@ package struct ReplicaWorker: ~Copyable {
             replica.handle(.impeded(impediment), into: &effects)
         }
         (replica.remarks.claim, replica.remarks.stallTicks) = (claims.announced, stalls.recentTicks)
-        if stalls.takeOverload(), let successor = progress.first(where: { keepsUp($0) }) {
-            replica.handle(.transferLeadership(to: successor.id), into: &effects)
+        replica.remarks.isUnfit = stalls.told != nil || status.hasDiverged
+        countReach()
+        if stalls.takeOverload() {
+            // A leader that cannot keep up slows the clients of all members. etcd tells of no stalls.
+            let heirs = progress.map(\.id).filter { !etcdPeers.contains($0) }
+            replica.handle(.handOver(.overload, among: heirs), into: &effects)
         }
     }
 
-    /// A leader that cannot keep up would slow the clients of all members, so it hands over to such a voter.
-    /// etcd does not tell of its stalls.
-    private func keepsUp(_ member: Node.MemberProgress) -> Bool {
-        member.id != localID && replica.configuration.voters.contains(member.id)
-            && !etcdPeers.contains(member.id)
-            && member.match >= replica.status.committed && member.remarks.stallTicks == 0
+    /// The leader counts even if it cannot be dialled, because it is heard.
+    private mutating func countReach() {
+        let (own, leader, connected) = (localID, replica.status.leader, connected)
+        let count = replica.configuration.voters.count { $0 == own || $0 == leader || connected.contains($0) }
+        replica.remarks.reach = UInt64(count)
     }
 
     /// Gives every input to the replica, then carries out the effects.
@@ -223,7 +230,12 @@ package struct ReplicaWorker: ~Copyable {
             etcdPeers.met(member, etcd: version)
             replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
         case .publishProgress: if isLeading { status.publish(replica.progress) }
-        case .receiving(let index): replica.remarks.incomingSnapshot = index
+        case .receiving(let index, let idle):
+            replica.remarks.incomingSnapshot = index
+            replica.remarks.snapshotIdleTicks = UInt64(idle / heartbeatInterval)
+        case .connected(let members):
+            connected = members
+            countReach()
         case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
             claims.record(metadata.id.index)

@@ -271,7 +271,7 @@ final class Member: Sendable {
             limits: limits, requestID: RequestIDs.id(in:))
         return MemberSettings(
             replica: replica, heartbeatInterval: consensus.heartbeatInterval,
-            electionTimeout: consensus.electionTimeout)
+            electionTimeout: consensus.electionTimeout, leaderPriority: configuration.cluster.leaderPriority)
     }
 
     /// Starts the threads that own the state machine and the database.
@@ -317,23 +317,19 @@ final class Member: Sendable {
         return worker
     }
 
-    /// Gives the leadership to the voter with the oldest connection, so that the others do not have to notice
-    /// that the leader is gone. Gives up after two election timeouts.
+    /// Hands the leadership over, so that the others do not have to notice that the leader is gone.
     private func handLeadershipOn() {
-        let voters = store.membership.members.filter { !$0.isLearner && $0.id != localID }
-        let active = links.engine.activePeers.filter { peer in voters.contains { $0.id == peer.key } }
+        let voters = store.membership.members.filter { !$0.isLearner && $0.id != localID }.map(\.id)
         // A member with a new address calls this one before its name leads there. Messages go both ways then.
-        let programs = links.engine.peerPrograms
-        let caller = voters.first { (programs[$0.id] ?? nil) != nil }
-        guard links.status.engineStatus.leader == localID, !ending.isRemoved,
-            let target = active.min(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key ?? caller?.id,
-            let bell = try? Doorbell()
-        else { return }
-        links.engine.transferLeadership(to: target)
-        let deadline = MonotonicTime.now() + configuration.consensus.electionTimeout * 2
-        while links.status.engineStatus.leader == localID, MonotonicTime.now() < deadline {
-            bell.wait(timeout: .milliseconds(5))
+        func leadsAnybody() -> Bool {
+            let (active, programs) = (links.engine.activePeers, links.engine.peerPrograms)
+            return links.status.engineStatus.leader == localID
+                && voters.contains { active[$0] != nil || (programs[$0] ?? nil) != nil }
         }
+        guard leadsAnybody(), !ending.isRemoved, let bell = try? Doorbell() else { return }
+        links.engine.handOver(among: voters)
+        let deadline = MonotonicTime.now() + configuration.consensus.electionTimeout * Node.searchTimeouts
+        while leadsAnybody(), MonotonicTime.now() < deadline { bell.wait(timeout: .milliseconds(5)) }
     }
 
     /// Lets requests in flight finish, writes everything to the disk, and joins all threads.

@@ -36,10 +36,17 @@ final class PeerMail: PeerHost {
         messages.append(message)
     }
 
-    func receiving(snapshot index: LogIndex?) {
+    func receiving(snapshot index: LogIndex?, idle: Duration) {
         // Raft must have the message of a snapshot before it says that none is on its way.
         if !messages.isEmpty { switchboard.replica.push(.messages(exchange(&messages, with: []))) }
-        switchboard.deliver(.receiving(snapshot: index), to: switchboard.replica)
+        let input = ReplicaInput.receiving(snapshot: index, idle: idle)
+        guard index != nil else { return switchboard.deliver(input, to: switchboard.replica) }
+        // This is repeated, so a replica that is far behind may miss it.
+        switchboard.replica.push(input)
+    }
+
+    func connected(to members: Set<MemberID>) {
+        switchboard.deliver(.connected(members), to: switchboard.replica)
     }
 
     func unreachable(_ id: MemberID) {

@@ -132,7 +132,8 @@ final class SupervisorDriver {
             let id = port.queries.drawID()
             defragmentation = id
             links.engine.perform(id, .defragment)
-        case .handOver(let heir): links.engine.transferLeadership(to: heir)
+        case .handOver(let heirs): links.engine.handOver(among: heirs)
+        case .askForLeadership: links.engine.transferLeadership(to: store.membership.localID)
         case .arm(let alarm): port.queries.propose(.alarm, alarm.activation)
         case .disarm(let alarm): port.queries.propose(.alarm, alarm.deactivation)
         case .serve: start.serve()

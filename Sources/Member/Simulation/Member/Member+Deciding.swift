@@ -28,6 +28,7 @@ extension Member {
         repeatOvertakenSnapshot(running)
         supervise(running)
         guard self.running != nil else { return }
+        running.inbox.append(.connected(Set(linkedPeers.map(\.id))))
         running.tickDue = running.tickDue ?? now
         decide(running)
     }

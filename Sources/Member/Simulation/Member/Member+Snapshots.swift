@@ -145,7 +145,7 @@ extension Member {
     func expect(_ stream: SnapshotStream?) {
         guard let running, etcdVersion == nil else { return }
         running.incoming = stream
-        tell(.receiving(snapshot: stream?.metadata.id.index), running)
+        tell(.receiving(snapshot: stream?.metadata.id.index, idle: .zero), running)
     }
 
     private func read(_ path: String, forEtcd: Bool) throws -> (bytes: [UInt8], tree: [UInt8]?) {

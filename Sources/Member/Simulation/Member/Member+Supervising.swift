@@ -75,6 +75,13 @@ extension Member {
         return state
     }
 
+    /// A stream needs both directions of its link.
+    var linkedPeers: [Member] {
+        cluster.members.filter {
+            $0 !== self && isConnected(to: $0) && cluster.network.reaches(from: place, to: $0.place)
+        }
+    }
+
     private func isConnected(to peer: Member) -> Bool {
         peer.running != nil && cluster.network.reaches(from: peer.place, to: place) && !refuses(peer)
             && cluster.strangers[peer.url] == nil
@@ -88,9 +95,10 @@ extension Member {
             supervise(.changed(refusal: "unhealthy cluster"), running)
         case .change(let change): propose(supervised: change, running)
         case .request(.announcement(let announcement)): propose(announcement, running)
-        case .handOver(let heir):
-            if heir == id { cluster.transfers.noteRequest(by: self, running) }
-            tell(.transferLeadership(to: heir), in: running)
+        case .handOver(let heirs): tell(.handOver(.leaving, among: heirs), in: running)
+        case .askForLeadership:
+            cluster.transfers.noteRequest(by: self, running)
+            tell(.transferLeadership(to: id), in: running)
         case .stop: plan(.stop(running.boot, rest: chance.skewed(1_000, 2_000_000)), in: 0)
         case .trustState: running.status.isStateUnproved = false
         case .serve:

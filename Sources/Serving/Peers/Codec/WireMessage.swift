@@ -8,7 +8,7 @@ import Wire
 ///     9 snapshot {1 data, 2 metadata}  10 reject  11 rejectHint  12 context
 ///     (newer libraries add 13 vote and 14 responses)
 ///     only between our members, and only if set: 100 claim  101 incomingSnapshot  102 stallTicks
-///     103 snapshotSize
+///     103 snapshotSize  104 snapshotIdleTicks  105 priority  106 reach  107 isUnfit  108 healer
 ///
 /// Written as etcd writes it (proto2 through gogo): every scalar also when zero, the snapshot also when
 /// there is none, entries and context only when there are any. Read with any of them missing, in any
@@ -103,6 +103,11 @@ extension [UInt8] {
         appendField(101, message.remarks.incomingSnapshot?.rawValue ?? 0)
         appendField(102, message.remarks.stallTicks)
         appendField(103, message.snapshotSize)
+        appendField(104, message.remarks.snapshotIdleTicks)
+        appendField(105, message.remarks.priority)
+        appendField(106, message.remarks.reach ?? 0)
+        appendField(107, UInt64(message.remarks.isUnfit ? 1 : 0))
+        appendField(108, message.remarks.healer?.rawValue ?? 0)
     }
 
     /// Field 9 of a message without a snapshot: empty metadata with an empty configuration, zeros included.
@@ -136,6 +141,11 @@ extension WireMessage {
             case 101: message.remarks.incomingSnapshot = LogIndex(try field.number(101))
             case 102: message.remarks.stallTicks = try field.number(102)
             case 103: message.snapshotSize = try field.number(103)
+            case 104: message.remarks.snapshotIdleTicks = try field.number(104)
+            case 105: message.remarks.priority = try field.number(105)
+            case 106: message.remarks.reach = try field.number(106)
+            case 107: message.remarks.isUnfit = try field.number(107) != 0
+            case 108: message.remarks.healer = MemberID(try field.number(108))
             default: break
             }
         }

@@ -161,6 +161,7 @@ final class Peer {
         if wasUp, !isUp { metrics.disconnections.add() }
         log(kind, reason)
         if wasUp == isUp { return }
+        context.host?.connected(to: Set(context.links.activeMembers.keys))
         if isUp {
             context.logger.info("peer became active", metadata: ["peer-id": "\(id.hex)"])
         } else {

@@ -70,7 +70,10 @@ final class SnapshotReceiver {
             ?? PeerHeaders.text(400, "failed to decode raft message (EOF)", context.identity)
     }
 
-    func checkProgress() { for download in Array(downloads.values) { download.checkProgress() } }
+    func checkProgress() {
+        for download in Array(downloads.values) { download.checkProgress() }
+        if !downloads.isEmpty { tellHost() }
+    }
 
     func close() { for download in Array(downloads.values) { download.cancelled() } }
 
@@ -87,7 +90,11 @@ final class SnapshotReceiver {
         return nil
     }
 
-    private func tellHost() { context.host?.receiving(snapshot: downloads.values.compactMap(\.index).max()) }
+    private func tellHost() {
+        context.host?.receiving(
+            snapshot: downloads.values.compactMap(\.index).max(),
+            idle: downloads.values.map(\.idleTime).min() ?? .zero)
+    }
 
     private func endDownloads(before term: Term) {
         for download in downloads.values where download.term ?? term < term {
@@ -126,7 +133,11 @@ final class SnapshotDownload: WebBodyReceiver {
     private var lastProgress: MonotonicTime
     private var progress: TransferProgress
     private var isBodyWhole = false
+    /// When the last `stepBytes` were complete. Nil while this member's disk holds the transfer up.
+    private var lastStep: MonotonicTime?
 
+    /// Fewer bytes do not end `idleTime`, so that a link which only trickles counts as one that stands still.
+    private static let stepBytes = 32 << 10
     private static let pipeBytes = 1 << 20
     /// How often the sender hears that its snapshot is still being verified.
     private static let patienceInterval: Duration = .seconds(1)
@@ -146,7 +157,7 @@ final class SnapshotDownload: WebBodyReceiver {
         self.over = over
         number = events.nextNumber()
         start = context.loop.now
-        lastProgress = start
+        (lastProgress, lastStep) = (start, start)
         progress = TransferProgress(at: start)
         envelope = EnvelopeDecoder(bytesMax: context.settings.envelopeBytesMax)
         transfers?.inFlight.add(1)
@@ -155,6 +166,12 @@ final class SnapshotDownload: WebBodyReceiver {
     /// Both are nil until the file begins.
     var term: Term? { message?.term }
     private(set) var index: LogIndex?
+
+    /// For how long the transfer has waited for its sender.
+    var idleTime: Duration {
+        guard let lastStep, !isBodyWhole else { return .zero }
+        return context.loop.now - lastStep
+    }
 
     func received(_ piece: [UInt8]) {
         guard responder != nil else { return }
@@ -187,7 +204,7 @@ final class SnapshotDownload: WebBodyReceiver {
         do throws(NetError) {
             let pipe = try events.pipe(number, capacity: Self.pipeBytes)
             self.pipe = pipe
-            try events.start(number, woken: { [weak self] in self?.responder?.resumeBody() }) {
+            try events.start(number, woken: { [weak self] in self?.resume() }) {
                 [directory, loaded, number, form, tree = envelope.tree] in
                 switch form {
                 case .own: Self.store(pipe, directory, number, metadata.id, loaded)
@@ -244,8 +261,16 @@ final class SnapshotDownload: WebBodyReceiver {
     }
 
     private func write(_ piece: [UInt8]) {
+        if progress.bytes % Self.stepBytes + piece.count >= Self.stepBytes { lastStep = context.loop.now }
         progress.bytes += piece.count
-        if pipe?.writeFromLoop(piece) == false { responder?.pauseBody() }
+        guard pipe?.writeFromLoop(piece) == false else { return }
+        lastStep = nil
+        responder?.pauseBody()
+    }
+
+    private func resume() {
+        lastStep = lastStep ?? context.loop.now
+        responder?.resumeBody()
     }
 
     func ended() {

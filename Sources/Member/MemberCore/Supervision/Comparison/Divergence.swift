@@ -50,7 +50,7 @@ struct Divergence {
             }
         }
         // As the leader it would spread its state by snapshots, and end leases by it.
-        if hasDiverged, state.leads, let heir = heir(state) { actions.append(.handOver(to: heir)) }
+        if hasDiverged, state.leads { actions.append(.handOver(among: heirs(state))) }
         judge(state, compatibility)
         return due
     }
@@ -61,10 +61,8 @@ struct Divergence {
         for other in schedules.keys { schedules[other]?.isWanted = true }
     }
 
-    private func heir(_ state: MemberState) -> MemberID? {
-        state.others.first {
-            !$0.isLearner && state.connected.contains($0.id) && schedules[$0.id]?.difference != nil
-        }?.id
+    private func heirs(_ state: MemberState) -> [MemberID] {
+        state.others.map(\.id).filter { schedules[$0]?.difference != nil }
     }
 
     private mutating func judge(_ state: MemberState, _ compatibility: Compatibility) {
