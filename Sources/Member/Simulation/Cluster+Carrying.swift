@@ -18,6 +18,7 @@ extension Cluster {
         }
         trace.event(now, 10, place, message.from.rawValue ^ message.term.rawValue << 32)
         trace.detail(now, message)
+        running.readChecker.noteArrival(of: message, voterCount: running.replica.configuration.voters.count)
         members[place].tell(.message(message), in: running)
         return true
     }
@@ -27,7 +28,14 @@ extension Cluster {
         trace.event(now, 11, to, stream.metadata.id.index.rawValue)
         var hasArrived = false
         let isAwaited = !stream.isGivenUp
-        if isAwaited, phase == .wild, !scenario.isOrderly, chance.happens(200) {
+        if let idle = division?.idleTime(of: stream, to: members[to]) {
+            // It fails only when a later snapshot has superseded it.
+            if members[to].running?.incoming === stream {
+                members[to].expect(stream, idle: idle)
+                queue.add(.snapshotArrives(stream), at: now + 500_000)
+                return true
+            }
+        } else if isAwaited, phase == .wild, !scenario.isOrderly, chance.happens(200) {
             // A newer snapshot, and the entries after that, may overtake it.
             stream.isGivenUp = true
             queue.add(.snapshotArrives(stream), at: now + chance.between(500_000, 4_000_000))

@@ -2,8 +2,22 @@ import Raft
 import Replication
 import Store
 
-/// Checks the end of a run, when no fault is left and all members had time to catch up.
+/// Ends the faults, and checks the end of a run, when all members had time to catch up.
 extension Cluster {
+    /// Heals all links and disks, and starts the members that are down.
+    func endFaults() {
+        network.heal()
+        transfers.checksReach = false
+        operating.startAdded(self)
+        operating.retireRemoved(self)
+        for member in members {
+            member.slowUntil = .start
+            member.isHeld = false
+            member.disk.arm(.none)
+            if member.running == nil, member.mayStart { queue.add(.start(member: member.place), at: now) }
+        }
+    }
+
     /// Whether members are still healing for a good reason: the whole ones are no majority, or a voter whose
     /// answer they need may have been removed meanwhile.
     private func mayWaitForOperator(_ current: [Member]) -> Bool {

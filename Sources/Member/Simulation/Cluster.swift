@@ -34,6 +34,7 @@ final class Cluster {
     /// Where the scenario has one.
     var chase: LeaderChase?
     var lasting: LastingLoad?
+    var division: Division?
     var operating: Operator
     /// Where the scenario has incidents.
     var administrator: Administrator?
@@ -137,7 +138,10 @@ final class Cluster {
         }
         for watcher in watchers.indices { queue.add(.watcherActs(watcher), at: Moment(200_000)) }
         queue.add(.phase(.wild), at: wild)
-        if let administrator { administrator.begin() } else { planCalm(at: wild + scenario.wildTime) }
+        if let administrator { return administrator.begin() }
+        calmBegins = wild + scenario.wildTime
+        if scenario.liveness == nil { return planCalm(at: calmBegins) }
+        queue.add(.phase(.divided), at: calmBegins)
     }
 
     func planCalm(at moment: Moment) {
@@ -150,7 +154,7 @@ final class Cluster {
     }
 
     private static let wildBegins = Moment(3_000_000)
-    /// In a run with incidents, these two are known only after the last one.
+    /// In a run with incidents, these two are known only after the last one. A `Division` moves them.
     private(set) var calmBegins = Moment(.max / 2)
     private var end = Moment(.max)
     /// After a pause a member hears its clients so much sooner than its peers, and may think that it leads.
@@ -359,18 +363,9 @@ final class Cluster {
             queue.add(.chase(turn: 0), at: now)
             if scenario.damageInterval > 0 { queue.add(.damage, at: now + 300_000) }
             if scenario.changeInterval > 0 { queue.add(.operatorActs, at: now + 500_000) }
+        case .divided: division = scenario.liveness.map { Division($0, in: self) }
         case .calm:
-            network.heal()
-            operating.startAdded(self)
-            operating.retireRemoved(self)
-            for member in members {
-                member.slowUntil = .start
-                member.isHeld = false
-                member.disk.arm(.none)
-                if member.running == nil, member.mayStart {
-                    queue.add(.start(member: member.place), at: now)
-                }
-            }
+            endFaults()
             if scenario.hangsLeader { queue.add(.leaderHangs, at: now + 7_000_000) }
         case .quiet:
             operating.startAdded(self)

@@ -86,6 +86,7 @@ struct Scenario {
     var damagesMajority = false
     var incidents: [Incident] = []
     var lasting: LastingScenario?
+    var liveness: LivenessScenario?
     var isDrill = false
 
     // Limits of the members.
@@ -101,7 +102,7 @@ struct Scenario {
 
     var electionTimeout: UInt64 { tick * electionTicks }
     /// Whether members have --leader-priority and --shutdown-quorum-timeout.
-    var isCourteous: Bool { seed % 8 == 2 && !isTuned && !chasesLeaders }
+    var isCourteous: Bool { liveness?.isCourteous ?? (seed % 8 == 2 && !isTuned && !chasesLeaders) }
     var minimumTTL: Int64 { 2 }
     var ttlMax: Int64 { 9 }
     /// The number of batches that a member applies between two checks of its whole state.
@@ -148,6 +149,7 @@ struct Scenario {
             makeOrderly(&chance)
             makeLasting(&chance)
         } else {
+            liveness = LivenessScenario(seed: seed)
             drawFaults(&chance)
             if !isTuned, chance.happens(500) { pacing = PacingLimits(unit: 4 << 10) }
         }
@@ -155,6 +157,7 @@ struct Scenario {
 
     /// The --leader-priority of a member.
     func priority(of place: Int) -> UInt {
+        if let count = liveness?.preferredCount { return place < count ? 1 : 0 }
         var chance = Chance(seed: seed << 8 | UInt64(place))
         return isCourteous ? UInt(chance.below(3)) : 0
     }
@@ -167,6 +170,7 @@ struct Scenario {
             damageInterval = chance.pick([1_000_000, 4_000_000])
             damagesMajority = chance.happens(250)
         }
+        if liveness != nil { return allowLiveness() }
         if !isOrderly, !chasesLeaders, damageInterval == 0, chance.happens(250) { makeTuned(&chance) }
         if seed % 4 == 0, !isTuned, !chasesLeaders {
             (isCrowded, keys, thinkTime) = (true, max(keys, 12), max(thinkTime, 300_000))

@@ -92,7 +92,7 @@ struct Tormentor {
     mutating func delayOfExpiry(_ lease: Int64, at leader: Member, in cluster: Cluster) -> UInt64 {
         // Each election gives leases their time anew, so most of them expire only when the faults are over.
         guard cluster.now < cluster.calmBegins + scenario.calmTime / 4, !scenario.torments.isEmpty,
-            chance.happens(500),
+            cluster.phase != .divided, chance.happens(500),
             let running = leader.running,
             let heir = cluster.members.first(where: { $0 !== leader && $0.running != nil })
         else { return chance.skewed(10, 400_000) }

@@ -27,7 +27,7 @@ struct Client {
 
     /// Begins the next call, or the next attempt of the present one.
     mutating func act(in cluster: Cluster) -> Bool {
-        guard attempt == nil, cluster.phase == .calm || !cluster.phase.isCalm else { return false }
+        guard attempt == nil, cluster.phase.hasWorkload else { return false }
         let operation = call?.operation ?? beginCall(in: cluster)
         while cluster.lasting?.isAvoided(member) == true { changeMember(in: cluster) }
         if connection?.isOpen != true || connection?.member.place != member {

@@ -48,7 +48,7 @@ final class Contender: ScriptedClient, GRPCResponseHandler {
         guard cluster.now == due ?? cluster.now else { return }
         if let grant, !grant.isOver { return grant.timeOut() }
         giveUpCall()
-        guard cluster.phase == .calm || !cluster.phase.isCalm else { return connection?.close() ?? () }
+        guard cluster.phase.hasWorkload else { return connection?.close() ?? () }
         if connection?.isOpen != true || chance.happens(300) {
             connection?.close()
             connection = ClientConnection(to: chance.pick(cluster.members), from: address)

@@ -37,7 +37,7 @@ final class User: ScriptedClient {
         guard cluster.now == due ?? cluster.now else { return }
         if let call, !call.isOver { return call.timeOut() }
         let isRoot = name == Accounts.root
-        if cluster.phase.isCalm, isRoot || cluster.phase != .calm { return connection?.close() ?? () }
+        if cluster.phase.isCalm, isRoot || !cluster.phase.hasWorkload { return connection?.close() ?? () }
         if connection?.isOpen != true || chance.happens(300) {
             connection?.close()
             connection = ClientConnection(to: chance.pick(cluster.members), from: address, isRoot: isRoot)

@@ -88,6 +88,8 @@ enum Phase {
     case beginning
     /// The workload runs, with all kinds of faults.
     case wild
+    /// The faults have ended for a majority only (`Division`). Most runs leave this out.
+    case divided
     /// All faults have ended. The workload goes on, and every client must get answers.
     case calm
     /// The workload has ended. Leases expire, and all members reach the same state.
@@ -97,11 +99,13 @@ enum Phase {
     /// That follower is back.
     case returned
 
-    /// Whether there are no faults any more, except that one follower is cut off.
+    var hasWorkload: Bool { !isCalm || self == .divided || self == .calm }
+
+    /// Whether the random faults are over.
     var isCalm: Bool {
         switch self {
         case .beginning, .wild: false
-        case .calm, .quiet, .returning, .returned: true
+        case .divided, .calm, .quiet, .returning, .returned: true
         }
     }
 }

@@ -8,6 +8,8 @@ struct Network {
     private var isCut: [[Bool]]
     /// [from][to]: when the last message arrives, where messages do not overtake each other.
     private var lastArrival: [[Moment]]
+    /// The members whose links carry only one message in thirty.
+    var trickling: [Int] = []
 
     init(_ scenario: Scenario, chance: Chance) {
         self.scenario = scenario
@@ -40,6 +42,7 @@ struct Network {
     }
 
     mutating func heal() {
+        trickling = []
         for from in isCut.indices { for to in isCut.indices { isCut[from][to] = false } }
     }
 
@@ -53,6 +56,7 @@ struct Network {
         from: Int, to: Int, mayRepeat: Bool, isCalm: Bool, at now: Moment
     ) -> [Moment] {
         guard !isCut[from][to] else { return [] }
+        if trickling.contains(from) || trickling.contains(to), chance.below(30) > 0 { return [] }
         let now = now + scenario.latency
         if isCalm { return [now + chance.between(scenario.delayMin, 500)] }
         if chance.happens(scenario.lossPermille) { return [] }

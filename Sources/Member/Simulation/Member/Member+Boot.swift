@@ -87,7 +87,8 @@ extension Member {
             limits: scenario.replica, requestID: RequestIDs.id(in:))
         return MemberSettings(
             replica: replica, heartbeatInterval: .microseconds(scenario.tick),
-            electionTimeout: .microseconds(scenario.electionTimeout))
+            electionTimeout: .microseconds(scenario.electionTimeout),
+            leaderPriority: scenario.priority(of: place))
     }
 
     /// The program may be swapped at every start. The members that run learn of each other at once.
@@ -106,6 +107,7 @@ extension Member {
         let boot = running.boot
         tokensLost = cluster.now
         compare(running)
+        if let verdict = StartChecker.verdict(on: self, running) { cluster.referee.fail(verdict) }
         chooseProgram(running)
         planFlush(running)
         plan(.tick(boot), in: chance.between(0, tickInterval))

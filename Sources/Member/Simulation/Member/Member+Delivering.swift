@@ -18,6 +18,7 @@ extension Member {
         case .wakeReplica: planTurn(running)
         case .apply(let input):
             witness(input)
+            if case .restore(let metadata) = input { interruptInstall(of: metadata, running) }
             running.applying.append(input)
             if running.isApplyPlanned { return }
             running.isApplyPlanned = true
@@ -64,7 +65,12 @@ extension Member {
 
     private func send(_ messages: [Message], _ running: Running) {
         for message in messages {
-            if let verdict = running.leaderChecker?.verdict(on: message) { cluster.referee.fail(verdict) }
+            let verdict =
+                running.leaderChecker?.verdict(on: message)
+                ?? running.readChecker.verdict(
+                    on: message, voterCount: running.replica.configuration.voters.count)
+                ?? cluster.transfers.verdict(on: message, of: self)
+            if let verdict { cluster.referee.fail(verdict) }
             cluster.send(message, from: self)
             // The other messages of the member are never sent.
             if diesAfter(message) { return plan(.crash(running.boot), in: 0) }

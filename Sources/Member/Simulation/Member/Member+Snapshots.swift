@@ -137,15 +137,16 @@ extension Member {
         {
             receiver.expect(stream)
         }
+        cluster.division?.noteSnapshot(from: self, to: cluster.member(message.to))
         let time = cluster.lasting?.sendSnapshot() ?? chance.skewed(1_000, cluster.scenario.streamTime)
         plan(.snapshotArrives(stream), in: time)
     }
 
     /// Tells the replica which snapshot is on its way in, or that none is any more.
-    func expect(_ stream: SnapshotStream?) {
+    func expect(_ stream: SnapshotStream?, idle: Duration = .zero) {
         guard let running, etcdVersion == nil else { return }
         running.incoming = stream
-        tell(.receiving(snapshot: stream?.metadata.id.index, idle: .zero), running)
+        tell(.receiving(snapshot: stream?.metadata.id.index, idle: idle), running)
     }
 
     private func read(_ path: String, forEtcd: Bool) throws -> (bytes: [UInt8], tree: [UInt8]?) {
@@ -188,6 +189,17 @@ extension Member {
             running.repeated = stream
         }
         return true
+    }
+
+    /// Cuts the power once between the record of a received snapshot and the exchange of the database. Most
+    /// snapshots come just after the faults have ended.
+    func interruptInstall(of metadata: SnapshotMetadata, _ running: Running) {
+        let scenario = cluster.scenario
+        guard interruptedSnapshot == nil, !scenario.isOrderly, !scenario.isDrill, cluster.phase != .divided,
+            cluster.now < cluster.calmBegins + scenario.calmTime / 5
+        else { return }
+        interruptedSnapshot = metadata.id.index
+        plan(.crash(running.boot), in: 0)
     }
 
     /// Lets a snapshot arrive again when the member's memory no longer has its entry. By chance alone, a late

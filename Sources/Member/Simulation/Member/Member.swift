@@ -52,6 +52,8 @@ final class Member {
     var holdsLastCopy = false
     /// True while it has its data from before a restore of the others, or from another backup.
     var isLeftOut = false
+    /// The received snapshot before whose installation its power was cut.
+    var interruptedSnapshot: LogIndex?
     /// What it told its peers when it last ran.
     var lastHistory: History?
     /// True if it has followed a leader of the present cluster with a volume that is lost now.

@@ -33,6 +33,7 @@ final class Running {
     var leads = false
     /// For the last term that it has won.
     var leaderChecker: LeaderChecker?
+    var readChecker = ReadChecker()
     /// A snapshot that it has received, and is going to receive once more.
     var repeated: SnapshotStream?
     /// The last term in which a client has read here because another member leads a later one.
