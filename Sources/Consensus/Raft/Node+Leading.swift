@@ -20,9 +20,9 @@ extension Node {
         tickSnapshotWaits()
         if clock.sinceContact >= settings.electionTicks {
             clock.sinceContact = 0
+            if leaveToOthers() { return }
             checkQuorum()
             if role != .leader { return }
-            if leaveToOthers() { return }
             // The leader gives up a transfer that takes longer than an election (thesis §3.10).
             leading.transferee = nil
         }
