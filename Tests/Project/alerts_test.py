@@ -48,6 +48,8 @@ TROUBLES = [
     ("Healing", {"etcd_server_is_healing": "1x30"}),
     ("Damage", {"etcd_disk_scrub_damages_total": "0x10 1x20"}),
     ("Archive", {"etcd_archive_lag_seconds": "61x30"}),
+    ("", {"etcd_archive_backlog_ratio": "0.5x30"}),
+    ("ArchiveBacklog", {"etcd_archive_backlog_ratio": "0.6x30"}),
     ("ArchiveCopy", {"etcd_archive_copied_timestamp_seconds": "1x30"}),
     ("ArchiveCopy", {"etcd_archive_copied_timestamp_seconds": "2+60x5 302x25"}),
     ("", {"etcd_archive_copied_revision": "1+60x30", "etcd_debugging_mvcc_current_revision": "100+60x30"}),

@@ -63,6 +63,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not keep its archive up to date"
+      - alert: EtcdArchiveBacklog
+        expr: etcd_archive_backlog_ratio{job=~".*etcd.*"} > 0.5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "the archive of {{ $labels.instance }} is so far behind that it will soon have a gap"
       - alert: EtcdArchiveCopy
         expr: >
           time() - (etcd_archive_copied_timestamp_seconds{job=~".*etcd.*"} > 0) > 600

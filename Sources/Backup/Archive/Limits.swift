@@ -4,8 +4,6 @@ enum Limits {
     static let overhead = 96
     /// A block is compressed when its records reach this size. A record is never split.
     static let blockSize = 1 << 20
-    /// A new file of entries is closed at this size before compression.
-    static let newFileSize = 8 << 20
     /// A copy or a merge gives way to new entries after this many bytes.
     static let copyStepSize: UInt64 = 2 << 20
     /// This many files of one level become one of the next. At two files a second that gives one file per 32
@@ -23,8 +21,12 @@ enum Limits {
     static let baseInterval = Duration.seconds(1)...Duration.seconds(86400)
     /// The archive leaves this much free on the file system of the member's own files.
     static let reserveSize: UInt64 = 256 << 20
-    /// A start takes at most this much from the log to continue a run. With more missing there is a gap.
-    static let resumeSize = 64 << 20
+    /// The `Timeline` is saved whenever the archive has fallen behind by so many further bytes.
+    static let unsavedSize = 32 << 20
+    /// Entries without marks become one batch, which has to fit into memory. With more there is a gap.
+    static let unmarkedSize = 128 << 20
+    /// A cursor remembers each snapshot and segment that it passes, so it is replaced after so many reads.
+    static let cursorReadsMax = 4096
     /// Two logs count as the same when this many entries are equal, and a request is among them.
     static let comparedEntries: UInt64 = 16
     /// Clocks that differ by no more than this count as equal.

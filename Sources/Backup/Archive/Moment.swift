@@ -19,10 +19,10 @@ package struct Moment: Equatable, Sendable {
 
 /// Entries that were applied together, and the moment after the last of them.
 package struct Batch: Equatable, Sendable {
-    /// Consecutive. A batch without entries stands for a gap that ends at `end`.
+    /// Consecutive.
     package var entries: [Entry]
     package var end: Moment
-    /// True if a start took the entries from the log. They were applied at some time before that of `end`.
+    /// True if all that is known of some entries is that they were applied before the time of `end`.
     var isLate = false
 
     package init(_ entries: [Entry], end: Moment) {

@@ -162,6 +162,12 @@ extension Examination {
                 .warning(
                     name, "is writing a base of its archive; new writes cannot be restored yet", next: next))
         }
+        if let ratio = metrics.value("etcd_archive_backlog_ratio"), ratio > 0.5 {
+            let text =
+                "will have a gap in its archive unless that catches up: its backlog takes "
+                + "\(goNumber((ratio * 100).rounded()))% of the space that the WAL may keep for it"
+            findings.append(.warning(name, text, next: next))
+        }
         if let gap = metrics.value("etcd_archive_last_gap_timestamp_seconds"),
             ContinuousClock.wallSeconds - gap < Self.gapSecondsMax
         {

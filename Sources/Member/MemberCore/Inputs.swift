@@ -22,6 +22,8 @@ package enum ReplicaInput: Sendable {
     case snapshotForPeer(PeerSnapshot)
     /// The snapshot file of this position is complete and has to be recorded in the log.
     case record(SnapshotMetadata)
+    /// The segments that were kept for the archive can go, without waiting for the next snapshot.
+    case archiveCaughtUp
     /// The `Scrubber` has found the log damaged, and the member is to heal.
     case logDamaged(reason: String)
     case stop

@@ -4,6 +4,7 @@ package enum LongPath: CaseIterable, Sendable {
     case entriesAreReadFromTheWAL
     case writesAreSlowed
     case entriesWaitForBacklog
+    case archiveIsBehind
     case membersAreCompared
     case budgetIsUsedUp
     case answerWaitsForMemory

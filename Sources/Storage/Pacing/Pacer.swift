@@ -12,7 +12,7 @@ import Synchronization
 package final class Pacer: Sendable {
     /// The work that the applied entries cause.
     package enum Work: Int, CaseIterable, Sendable {
-        case flush, compaction, snapshot, archive
+        case flush, compaction, snapshot
     }
 
     /// How far one kind of work is behind.

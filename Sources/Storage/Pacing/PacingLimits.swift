@@ -20,21 +20,22 @@ package struct PacingLimits: Sendable {
     package let unit: Int
     /// The threads that one piece of work may have.
     package let threadsMax: Int
-    private let archiveBytes: Int
+    /// The batches whose times a member keeps for an archive that is behind, at 64 bytes each. Beyond this,
+    /// neighbours are joined.
+    package let archiveMarksMax: Int
 
     /// `memoryBytes` and `processors` are what the process may use.
     package init(unit: Int = 1 << 20, memoryBytes: Int = .max, processors: Int = 1) {
         self.unit = unit
         // One thread reads and writes the blocks, and cannot keep more than these busy.
         threadsMax = min(processors, 8)
-        archiveBytes = min(64 * unit, memoryBytes / 16)
+        archiveMarksMax = max(min(16 * unit, memoryBytes / 64) / 64, 16)
     }
 
     /// The backlog at which a member applies no more entries.
     package func bound(of work: Pacer.Work) -> Int {
         switch work {
         case .flush: 64 * unit
-        case .archive: archiveBytes
         case .snapshot, .compaction: 512 * unit
         }
     }
@@ -46,7 +47,6 @@ package struct PacingLimits: Sendable {
         switch work {
         case .flush where isLarge: Slope(start: 16 * unit, rate: 64 * unit, halving: 9 * unit)
         case .flush: Slope(start: 32 * unit, rate: 256 * unit, halving: 5 * unit)
-        case .archive: Slope(start: archiveBytes / 4, rate: 256 * unit, halving: max(archiveBytes / 12, 1))
         case .snapshot, .compaction: Slope(start: 128 * unit, rate: 512 * unit, halving: 48 * unit)
         }
     }
@@ -57,6 +57,12 @@ package struct PacingLimits: Sendable {
         if backlog < 3 * quarter { return 1 }
         return min(2 + threadsMax * (backlog - 3 * quarter) / quarter, threadsMax)
     }
+
+    /// A new file of the archive is closed at this size before compression.
+    package var archiveFileSize: Int { 8 * unit }
+
+    /// The archive gets all threads when one has not kept up.
+    package func archiveThreads(behind backlog: Int) -> Int { backlog < 2 * archiveFileSize ? 1 : threadsMax }
 
     /// What a replay may add to a database of this size while a compaction has still to delete. A larger one
     /// gets more, because its snapshots hold compactions back for longer.

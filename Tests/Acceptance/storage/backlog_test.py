@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from framework.backup.archives import metric, put, spans, wait_until_archived
+from framework.backup.archives import put
 from framework.clients.rpc import message
 from framework.faults.damage import segments
 from framework.faults.delays import delaying
@@ -29,18 +29,6 @@ def test_a_follower_that_catches_up_needs_little_more_room_than_the_leader_and_r
         assert not client.maintenance("Alarm", message("AlarmRequest")()).alarms
         # The file also has the pages that the last two transactions have freed.
         assert away.status().dbSize < cluster.leader().status().dbSize + 3 * (12 << 20)
-
-
-def test_a_slow_archive_slows_the_writes_and_has_no_gap(tmp_path):
-    with Cluster(f"--archive-dir={tmp_path}", size=1) as cluster:
-        member = cluster.members[0]
-        member.stop()
-        client, value = member.start(prefix=delaying("/^rename", 500)).client(), random.randbytes(1000) * 1000
-        wait_until_archived(member, 1)
-        revision = max(put(client, b"large", value) for _ in range(150))
-        wait_until_archived(member, revision)
-        assert metric(member, "gaps_total") == 0
-    assert spans(tmp_path) == [(1, revision)]
 
 
 @pytest.mark.release

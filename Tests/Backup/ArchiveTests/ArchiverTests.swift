@@ -81,36 +81,72 @@ struct ArchiverTests {
         let reached = member.moment.revision
         try member.write(files: 2)
         #expect(archive.revisions == [1...reached + 2] && member.gaps == 0)
-        #expect(member.queue.waitingSince == nil)
+        #expect(member.timeline.waitingSince == nil)
     }
 
-    @Test func `a sound archive drops nothing, and entries wait for it`() throws {
-        let member = try Member(archive, queueSize: 2000).write(files: 1)
-        member.clock.now += .seconds(3600)
-        member.apply(1)
-        member.clock.now += ArchiveQueue.patience - .milliseconds(1)
-        member.apply(99)
-        #expect(member.pacer.workAtBound == .archive)
-        try member.write(files: 0)
-        #expect(archive.revisions == [1...102] && member.pacer.backlog(of: .archive) == 0)
+    @Test func `an archive that is behind claims the WAL, and gets every time, also after a stop`() throws {
+        let first = try Member(archive, unit: 2000).write(files: 1, each: 20)
+        first.apply(300)
+        #expect(first.timeline.claims == [LogIndex(4), LogIndex(20)])
+        try first.timeline.save()
+        // This one never reaches the archive.
+        let second = Member(archive, start: first.moment, after: first)
+        second.apply(10)
+        #expect(second.timeline.claims.first == LogIndex(0) && second.timeline.waitingSince == Member.time(21))
+        try second.timeline.save()
+        let third = try Member(archive, start: second.moment, unit: 2000, after: second).write(files: 1)
+        #expect(archive.revisions == [1...332] && archive.files.count > 5)
+        for time in [21, 200, 320, 325] as [UInt64] {
+            #expect(try archive.restored(.time(Member.time(time))) == "first \(time)")
+        }
+        try third.timeline.saveIfDue()
+        #expect(try third.disk.list(third.scratch.path) == ["wal"])
     }
 
     @Test(arguments: [false, true])
-    func `one that fails or hangs keeps what fits its queue, drops the rest, and gets a new base`(hangs: Bool)
-        throws
-    {
-        let member = try Member(archive, queueSize: 2000).write(files: 1)
-        member.apply(1)
-        if hangs { member.clock.now += ArchiveQueue.patience } else { member.queue.failed() }
-        #expect(member.pacer.backlog(of: .archive) == 0)
-        member.apply(99)
-        #expect(member.queue.waitingSince == Member.time(2))
-        try member.write(files: 0).write(files: 2)
-        #expect(archive.revisions == [1...12, 102...104])
-        #expect(archive.refusal(.revision(50))?.contains("revisions 102 to 104") == true)
+    func `a crash, or damage to the saved times, loses times and no revision`(isDamaged: Bool) throws {
+        let first = try Member(archive).write(files: 1)
+        first.apply(10)
+        try first.timeline.save()
+        first.apply(10)
+        if isDamaged { #expect(truncate(first.scratch.path + "/times", 150) == 0) }
+        try Member(archive, start: first.moment, after: first).write(files: 1)
+        #expect(archive.revisions == [1...23])
+        #expect((archive.refusal(.time(Member.time(5))) != nil) == isDamaged)
+        #expect(archive.refusal(.time(Member.time(15)))?.contains("uncertain") == true)
+    }
+
+    @Test(arguments: [64, 65, 500])
+    func `beyond the bound of the marks times are uncertain, and no revision is lost`(count: Int) throws {
+        let member = try Member(archive, unit: 256).write(files: 0)
+        member.apply(count)
+        try member.turn()
+        #expect(archive.revisions == [1...Int64(count) + 1])
+        #expect((archive.refusal(.time(Member.time(2))) == nil) == (count == 64))
+    }
+
+    @Test(arguments: [false, true])
+    func `segments that are gone or damaged leave a gap with its cause, and a new base`(areGone: Bool) throws {
+        let member = try Member(archive).write(files: 1)
+        member.apply(400)
+        if areGone {
+            for path in member.segments.prefix(2) { unlink(path) }
+        } else {
+            #expect(truncate(member.segments[1], 1001) == 0)
+        }
+        try member.write(files: 2)
+        #expect(archive.revisions == [1...2, 402...404] && member.gapCauses.count == 1)
+        #expect("\(member.gapCauses)".contains(areGone ? "no longer has" : member.segments[1]))
+        #expect(archive.refusal(.revision(50))?.contains("revisions 402 to 404") == true)
         #expect(archive.refusal(.time(Member.time(50))) != nil)
-        #expect(try archive.restored(.time(Member.time(11))) == "first 11")
-        #expect(try archive.restored(.newest) == "first 103")
+    }
+
+    @Test func `no other entry is archived than the one that was applied`() throws {
+        let member = try Member(archive).write(files: 1)
+        try member.log?.save([Member.entry(2, of: "other")], hardState: nil, mustSync: true)
+        member.timeline.note(Batch([Member.entry(2)], end: Member.moment(2)))
+        try member.turn()
+        #expect(member.gapCauses == [.otherEntries] && archive.revisions == [1...2])
     }
 
     @Test(arguments: [0, 2, 3]) func `a file that disappears is followed by a new base`(place: Int) throws {
@@ -126,54 +162,39 @@ struct ArchiverTests {
         #expect(throws: ArchiveError.reserve(archive.path)) { try member.write(files: 1) }
     }
 
-    private func log(_ entries: [Entry], in scratch: Scratch) throws -> String {
-        var log = try DurableLog.create(
-            in: scratch.path + "/wal", metadata: LogMetadata(memberID: MemberID(1), clusterID: 7),
-            options: LogOptions(segmentSize: 1 << 16))
-        try log.save(entries, hardState: HardState(term: Term(1)), mustSync: true)
-        try log.close()
-        return scratch.path + "/wal"
-    }
-
     @Test(arguments: [2, 5, 8] as [UInt64])
     func `a start continues its run, whether the database is behind it or ahead`(index: UInt64) throws {
-        let scratch = Scratch()
         try Member(archive).write(files: 5)
-        let wal = try log((1...8).map { Member.entry($0) }, in: scratch)
-        let member = try Member(archive, start: Member.moment(index), log: wal).write(files: 10 - Int(index))
+        let wal = (1...8).map { Member.entry($0) }
+        let member = try Member(archive, start: Member.moment(index), logged: wal).write(files: 10 - Int(index))
         #expect(member.gaps == 0 && archive.revisions == [1...11])
         #expect(try archive.restored(.newest) == "first 10")
-        withExtendedLifetime(scratch) {}
     }
 
     @Test func `a run ends when other entries are applied than the log had at the start`() throws {
-        let scratch = Scratch()
         try Member(archive).write(files: 5)
-        let wal = try log((1...5).map { Member.entry($0) }, in: scratch)
-        let member = try Member(archive, start: Member.moment(3, at: 100), log: wal).write(files: 0)
+        let wal = (1...5).map { Member.entry($0) }
+        let member = try Member(archive, start: Member.moment(3, at: 100), logged: wal).write(files: 0)
+        try member.log?.save([], hardState: HardState(term: Term(2)), mustSync: true)
+        member.term = Term(2)
         member.history = "other"
         try member.write(files: 4)
         #expect(member.gaps == 1 && archive.revisions == [1...6, 5...8])
-        withExtendedLifetime(scratch) {}
     }
 
     @Test func `a time among entries that a start took from the log is uncertain`() throws {
-        let scratch = Scratch()
         try Member(archive).write(files: 5)
-        let wal = try log((1...8).map { Member.entry($0) }, in: scratch)
-        try Member(archive, start: Member.moment(8, at: 100), log: wal).write(files: 1)
+        let wal = (1...8).map { Member.entry($0) }
+        try Member(archive, start: Member.moment(8, at: 100), logged: wal).write(files: 1)
         #expect(archive.refusal(.time(Member.time(50)))?.contains("revision 9, archived") == true)
         #expect(try archive.restored(.time(Member.time(100))) == "first 8")
-        withExtendedLifetime(scratch) {}
     }
 
     @Test(arguments: [3, 8] as [UInt64])
     func `a start does not continue a run from which its log has parted`(last: UInt64) throws {
-        let scratch = Scratch()
         try Member(archive).write(files: 5)
-        let wal = try log((1...last).map { Member.entry($0, of: $0 < 5 ? "first" : "other") }, in: scratch)
-        let member = try Member(archive, start: Member.moment(last, at: 100), log: wal).write(files: 0)
+        let wal = (1...last).map { Member.entry($0, of: $0 < 5 ? "first" : "other") }
+        let member = try Member(archive, start: Member.moment(last, at: 100), logged: wal).write(files: 0)
         #expect(member.gaps == 1 && archive.revisions.count == 2)
-        withExtendedLifetime(scratch) {}
     }
 }

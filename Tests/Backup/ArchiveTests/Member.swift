@@ -4,6 +4,7 @@ import Pacing
 import Raft
 import Synchronization
 import TestSupport
+import Testing
 
 @testable import Archive
 
@@ -62,29 +63,51 @@ final class QuickDisk: Disk {
 /// A member that archives, without threads. Every entry makes a revision, and takes a second.
 final class Member {
     let disk = QuickDisk()
-    let scratch = Scratch()
-    let clock = ManualClock()
-    let pacer: Pacer
-    let queue: ArchiveQueue
+    let scratch: Scratch
+    var log: DurableLog?
+    let timeline: Timeline
     let archiver: Archiver
     var history: String
+    var term = Term(1)
     var moment: Moment
 
-    /// Members with the same `history` have the same entries.
+    /// Members with the same `history` have the same entries. The WAL has `logged`, or else unrelated
+    /// entries. A member that follows `earlier` has the WAL and the other files of that one.
     init(
         _ archive: Scratch, id: UInt64 = 1, cluster: UInt64 = 7, history: String = "first",
-        start: Moment = Member.moment(0), retention: Retention = Retention(), queueSize: Int = 1 << 20,
-        log: String = ""
+        start: Moment = Member.moment(0), retention: Retention = Retention(), unit: Int = 1 << 20,
+        logged: [Entry] = [], after earlier: Member? = nil
     ) {
+        scratch = earlier?.scratch ?? Scratch()
         var settings = ArchiveSettings(
             directory: archive.path, identity: LogMetadata(memberID: MemberID(id), clusterID: cluster),
-            tag: history, logDirectory: log)
+            tag: history, logDirectory: scratch.path + "/wal")
+        settings.logDisk = QuickDisk()
         (settings.retention, settings.sparedDirectories) = (retention, [scratch.path])
         self.history = history
         moment = start
-        pacer = clock.makePacer(PacingLimits(memoryBytes: 16 * queueSize))
-        queue = ArchiveQueue(start: start, pacer: pacer)
-        archiver = Archiver(settings, queue: queue, start: start, term: Term(1), on: disk)
+        if let earlier { log = earlier.log.take() } else { log = try? Self.log(settings, logged, start.index) }
+        timeline = Timeline(
+            start: start, term: Term(1), savedAt: scratch.path + "/times", settings,
+            pacer: ManualClock().makePacer(PacingLimits(unit: unit)))
+        archiver = Archiver(settings, timeline: timeline, mayResume: true, on: disk)
+    }
+
+    private static func log(_ settings: ArchiveSettings, _ entries: [Entry], _ start: LogIndex) throws
+        -> DurableLog
+    {
+        var log = try DurableLog.create(
+            in: settings.logDirectory, metadata: settings.identity,
+            options: LogOptions(segmentSize: 4096, preparation: .onTheSpot), disk: settings.logDisk)
+        let unrelated = (0..<start.rawValue).map { entry($0 + 1, of: "unrelated") }
+        try log.save(entries.isEmpty ? unrelated : entries, hardState: HardState(term: Term(1)), mustSync: true)
+        return log
+    }
+
+    /// The paths of the segments of the WAL.
+    var segments: [String] {
+        let names = ((try? disk.list(scratch.path + "/wal")) ?? []).filter { $0.hasSuffix(".wal") }
+        return names.sorted().map { scratch.path + "/wal/" + $0 }
     }
 
     static func time(_ seconds: UInt64) -> Timestamp { Timestamp(microseconds: Int64(seconds) * 1_000_000) }
@@ -104,13 +127,16 @@ final class Member {
             moment.index = moment.index + 1
             moment.revision += 1
             moment.time.microseconds += 1_000_000
-            _ = queue.push(Batch([Self.entry(moment.index.rawValue, of: history)], end: moment))
+            let data = Self.entry(moment.index.rawValue, of: history).data
+            let entry = Entry(id: EntryID(term: term, index: moment.index), data: data)
+            do { try log?.save([entry], hardState: nil, mustSync: true) } catch { Issue.record(error) }
+            timeline.note(Batch([entry], end: moment))
         }
     }
 
     /// What the threads do in half a second.
     func turn() throws {
-        try archiver.writeEntries(at: moment.time)
+        while try archiver.writeEntries(at: moment.time) {}
         if archiver.wantedBase(at: moment.time) != nil {
             let writer = try FileWriter.unnamed(at: scratch.path + "/base", on: QuickDisk())
             let key = Array(history.utf8)
@@ -129,6 +155,10 @@ final class Member {
             try turn()
         }
         return self
+    }
+
+    var gapCauses: [GapCause] {
+        archiver.events.compactMap { if case .gap(_, let cause) = $0 { cause } else { nil } }
     }
 
     var gaps: Int { archiver.events.count { if case .broken = $0 { true } else { false } } }

@@ -21,9 +21,8 @@ import Testing
         #expect(Set(threads).count == 8)
     }
 
-    @Test(arguments: [Pacer.Work.snapshot, .archive])
-    func `work has one thread while it keeps up, and all before writes are slowed`(work: Pacer.Work) {
-        let limits = PacingLimits(processors: 16)
+    @Test func `work has one thread while it keeps up, and all before writes are slowed`() {
+        let (limits, work) = (PacingLimits(processors: 16), Pacer.Work.snapshot)
         let start = limits.slope(of: work).start
         let backlogs = [0, start * 3 / 4 - 1, start * 3 / 4, start - 1, 9 * start]
         #expect(backlogs.map { limits.threads(for: work, behind: $0) } == [1, 1, 2, 8, 8])

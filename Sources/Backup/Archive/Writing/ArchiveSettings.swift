@@ -9,7 +9,7 @@ package struct ArchiveSettings: Sendable {
     /// Tells the runs of this data directory from those of another one with the same ids.
     package var tag: String
     package var retention = Retention()
-    /// The member's log, from which a start takes the entries that the archive lacks.
+    /// The member's WAL, from which the archive takes its entries.
     package var logDirectory: String
     package var logDisk: any Disk = SystemDisk()
     /// The folders whose file systems the archive must not fill.
@@ -43,6 +43,11 @@ package struct ArchiveSettings: Sendable {
         try unsafe disk.write(new.file, at: 0, line.span.bytes)
         try disk.sync(new.file)
         try disk.syncDirectory(parent(of: path))
+    }
+
+    /// Where the oldest segment of the WAL begins, or 0 if the segments cannot be listed.
+    var firstLoggedIndex: LogIndex {
+        ((try? logDisk.list(logDirectory)) ?? []).compactMap(SegmentName.init).min()?.firstIndex ?? LogIndex(0)
     }
 
     var clusterFolder: String { directory + "/" + String(identity.clusterID, radix: 16) }

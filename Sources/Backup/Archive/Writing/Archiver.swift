@@ -2,7 +2,7 @@ import Journal
 import Raft
 
 /// Writes the archive of one member. It has no thread and no clock: its driver calls `writeEntries` twice a
-/// second, `tidy` every few seconds, and `copy` in between for as long as that has work.
+/// second and while that has more, `tidy` every few seconds, and `copy` in between while that has work.
 ///
 /// Any call may block for as long as the archive's disk does. After an error nothing is lost, and the next
 /// call tries again. The archiver never reads the database: it asks for a base by `wantedBase`, and gets it
@@ -13,6 +13,8 @@ package final class Archiver {
         case resumed(folder: String, Moment)
         /// The files of this run are not all there any more, or the log does not continue them.
         case broken(folder: String)
+        /// The WAL cannot give the entries behind this point in time.
+        case gap(after: Moment, GapCause)
         case base(path: String, FileHeader)
     }
 
@@ -39,13 +41,17 @@ package final class Archiver {
 
     private let settings: ArchiveSettings
     private let disk: any Disk
-    private let queue: ArchiveQueue
-    /// The last entry in the database at the start, until it is decided whether a run is continued.
-    private var resuming: EntryID?
+    private let timeline: Timeline
+    private let reader: BatchReader
+    /// True until it is decided whether a run from before the start is continued.
+    private var mayResume: Bool
     /// The runs of this member, the oldest first.
     private var runs: [Run] = []
     private var current: Current?
+    /// The batches of the next file. They are read only once, however often the archive's disk fails.
     private var pending: [Batch] = []
+    /// The index behind which the WAL is read. It is below `position` while the run is ahead of the member.
+    private var followed: LogIndex
     private var offered: (file: FileHandle, header: FileHeader)?
     private var copying: FileCopy?
     /// Set by a failure, after which the folder may be another one.
@@ -55,16 +61,15 @@ package final class Archiver {
     /// What the driver has to tell. It empties the list.
     package var events: [Event] = []
 
-    /// `start` is the moment of the database. `term` is that of its last entry, or nil if the log was changed
-    /// by force, so that no run may be continued.
-    package init(
-        _ settings: ArchiveSettings, queue: ArchiveQueue, start: Moment, term: Term?, on disk: any Disk
-    ) {
+    /// `mayResume` is false if the WAL was changed by force, so that no run may be continued.
+    package init(_ settings: ArchiveSettings, timeline: Timeline, mayResume: Bool, on disk: any Disk) {
         self.settings = settings
-        self.queue = queue
+        self.timeline = timeline
+        self.mayResume = mayResume
         self.disk = disk
-        position = start
-        resuming = term.map { EntryID(term: $0, index: start.index) }
+        reader = BatchReader(settings)
+        position = timeline.start
+        followed = timeline.start.index
     }
 
     /// Whether the present run has a base, so that its newest moment can be restored.
@@ -73,39 +78,38 @@ package final class Archiver {
     package var size: UInt64 { runs.reduce(0) { $0 + $1.size } }
     package var isOverSize: Bool { settings.retention.isExceeded(by: runs) }
 
-    /// Writes all that is in the queue.
-    package func writeEntries(at now: Timestamp) throws(ArchiveError) {
+    /// Writes at most one file of entries. True if more were waiting.
+    package func writeEntries(at now: Timestamp) throws(ArchiveError) -> Bool {
+        let newest = timeline.newest.index
         try doubtingOnFailure { () throws(ArchiveError) in
-            pending += queue.take()
-            var current = try open(at: now)
-            while let first = pending.first {
-                if !current.isContinued(by: first) {
-                    if !first.entries.isEmpty { events.append(.broken(folder: current.run.folder)) }
-                    position = first.end
-                    release(1)
-                    endRun()
-                    current = try open(at: now)
-                } else if first.end.index <= position.index {
-                    // The run has these entries from before the start.
-                    let known = pending.prefix { $0.end.index <= position.index }
-                    release(known.prefix(while: current.isContinued).count)
-                } else {
-                    var size = 0
-                    let batches = pending.prefix { batch in
-                        defer { size += batch.size }
-                        return !batch.entries.isEmpty && size < Limits.newFileSize
-                    }
-                    try write(batches, to: current)
-                    release(batches.count)
-                }
-            }
+            _ = try open(at: now)
+            if pending.isEmpty { try readBatches() }
+            let current = try open(at: now)
+            guard let last = pending.last else { return }
+            // The run may have some of the entries from before the start.
+            try write(pending.drop { $0.end.index <= position.index }, to: current)
+            follow(from: last.end.index)
         }
+        return followed < newest
     }
 
-    private func release(_ count: Int) {
-        let size = pending.prefix(count).reduce(0) { $0 + $1.size }
-        pending.removeFirst(count)
-        queue.release(size: size, next: pending.first)
+    /// Fills `pending`, or ends the run if the WAL does not continue it.
+    private func readBatches() throws(ArchiveError) {
+        let marks = timeline.next()
+        if marks.first?.kind == .snapshot { return endRun() }
+        do throws(GapCause) { pending = try reader.batches(after: followed, for: marks) } catch {
+            if let failure = error.passingError { throw .disk(failure) }
+            events.append(.gap(after: position, error))
+            return endRun()
+        }
+        guard let current, !pending.allSatisfy(current.isContinued) else { return }
+        events.append(.broken(folder: current.run.folder))
+        endRun()
+    }
+
+    private func follow(from index: LogIndex) {
+        (pending, followed) = ([], index)
+        timeline.release(through: index)
     }
 
     private func write(_ batches: ArraySlice<Batch>, to current: Current) throws(ArchiveError) {
@@ -116,7 +120,7 @@ package final class Archiver {
         )
         try onDisk { () throws(DiskError) in
             let writer = try FileWriter(current.run.folder + "/" + Self.entriesName, on: disk)
-            writer.threads = queue.threads
+            writer.threads = timeline.threads
             for batch in batches { try writer.append(batch.after(position.index)) }
             current.run.add(try writer.publish(header, in: current.run.folder))
         }
@@ -140,7 +144,8 @@ package final class Archiver {
         guard let current else { return false }
         do throws(ArchiveError) {
             if copying == nil { copying = try beginBase(in: current) }
-            if copying == nil { copying = try beginMerge(in: current) }
+            // A merge writes its entries a second time, for which an archive that is behind has no time.
+            if copying == nil, !timeline.fillsFile { copying = try beginMerge(in: current) }
             guard let copying else { return false }
             guard let header = try copying.step() else { return true }
             self.copying = nil
@@ -211,7 +216,6 @@ package final class Archiver {
     private func doubtingOnFailure(_ body: () throws(ArchiveError) -> Void) throws(ArchiveError) {
         do throws(ArchiveError) { try body() } catch {
             isDoubtful = true
-            queue.failed()
             if let current { try? disk.remove(current.run.folder + "/" + Self.entriesName) }
             throw error
         }
@@ -232,8 +236,8 @@ extension Archiver {
         isDoubtful = false
         if let current { return current }
         runs = try onDisk { () throws(DiskError) in try ownRuns() }
-        if let start = resuming { try resume(at: start) }
-        resuming = nil
+        if exchange(&mayResume, with: false) { resume() }
+        follow(from: min(followed, position.index))
         let opened = if let current { current } else { try begin(at: now) }
         current = opened
         return opened
@@ -259,31 +263,25 @@ extension Archiver {
         }
     }
 
-    private func resume(at start: EntryID) throws(ArchiveError) {
+    private func resume() {
         guard let run = runs.last(where: { $0.lastIndex ?? LogIndex(0) > LogIndex(0) }) else { return }
         guard run === runs.last, let origin = run.origin,
-            let found = Resumption(run, start: start, settings: settings)
+            let found = Resumption(run, start: position.index, settings: settings)
         else {
             // No moment is missing if the new run begins where that one ends.
             let end = run.stretches.last?.span?.last
-            if end?.index != position.index || end?.revision != position.revision {
+            if end?.index == position.index, end?.revision == position.revision { return }
+            if let end, settings.firstLoggedIndex > end.index.lowered(by: Limits.comparedEntries) + 1 {
+                events.append(.gap(after: end, .purged))
+            } else {
                 events.append(.broken(folder: run.folder))
             }
             return
         }
         for name in Self.temporaryNames { try? disk.remove(run.folder + "/" + name) }
-        let resumed = Current(
+        current = Current(
             run: run, origin: origin, start: found.end.index, base: found.base, expected: found.expected)
-        var missing = Batch(found.missing, end: position)
-        missing.isLate = true
         position = found.end
-        do throws(ArchiveError) {
-            if !missing.entries.isEmpty { try write([missing], to: resumed) }
-        } catch {
-            position = missing.end
-            throw error
-        }
-        current = resumed
         events.append(.resumed(folder: run.folder, found.end))
     }
 
@@ -300,8 +298,11 @@ extension Archiver {
         return Current(run: run, origin: origin, start: position.index)
     }
 
+    /// The next run begins at the present, because there can be no base for the entries before that.
     private func endRun() {
         abandonCopy()
         current = nil
+        position = timeline.newest
+        follow(from: position.index)
     }
 }

@@ -15,6 +15,9 @@ package struct Journaler: ~Copyable, Sendable {
     private var last: EntryID?
     /// Whether a snapshot was recorded since the start. No segment is removed before that.
     private var hasReleased = false
+    private var memberClaims: [LogIndex] = []
+    /// Returns the indexes from which the archive needs the WAL. They count like those of a member.
+    package var archiveClaims: @Sendable () -> [LogIndex] = { [] }
     /// Is told what the log has when it is closed.
     package var closed: (@Sendable (LogMetadata, Promises) -> Void)?
 
@@ -57,11 +60,9 @@ package struct Journaler: ~Copyable, Sendable {
 
     /// Keeps the segments with the entries from these indexes on, and removes those that nobody needs now.
     mutating func keep(_ claims: [LogIndex]) throws(MemberFailure) {
-        log.claims = claims
+        memberClaims = claims
         guard hasReleased else { return }
-        do throws(JournalError) { _ = try log.purge(maxWALs: log.segmentsMax) } catch {
-            throw .logNotWritten(error)
-        }
+        do throws(JournalError) { try purge() } catch { throw .logNotWritten(error) }
     }
 
     private mutating func count() {
@@ -72,6 +73,11 @@ package struct Journaler: ~Copyable, Sendable {
     private mutating func release(_ snapshot: SnapshotMetadata) throws(JournalError) {
         log.release(upTo: snapshot.id.index)
         hasReleased = true
+        try purge()
+    }
+
+    private mutating func purge() throws(JournalError) {
+        log.claims = memberClaims + archiveClaims()
         _ = try log.purge(maxWALs: log.segmentsMax)
     }
 

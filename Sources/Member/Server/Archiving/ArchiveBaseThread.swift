@@ -13,7 +13,7 @@ import Transfer
 /// The thread that writes the bases of the archive, as files without a name on the member's own disk. The
 /// archive thread copies them from there, so a slow archive holds no compaction back.
 ///
-/// It also tells when the archive thread is behind, which that cannot do while it hangs.
+/// It also looks after the backlog of the archive thread, which that cannot do while it hangs.
 struct ArchiveBaseThread {
     /// For so long the view of the start is kept, while it is not known whether it is needed.
     private static let patienceAtStart = Duration.seconds(10)
@@ -53,9 +53,15 @@ struct ArchiveBaseThread {
             case .wanted(let index, let isUrgent):
                 if MonotonicTime.now() >= nextTry { write(view.take(), atLeast: index, isUrgent: isUrgent) }
             }
-            link.status.checkLag()
+            watchBacklog()
             link.baseBell.wait(timeout: Self.pollInterval)
         }
+    }
+
+    private func watchBacklog() {
+        do throws(DiskError) { try link.timeline.saveIfDue() } catch { link.status.notSaved(error) }
+        // If the mailbox is full, the segments go with the next snapshot.
+        if link.status.checkLag() { links.switchboard.replica.push(.archiveCaughtUp) }
     }
 
     private mutating func write(_ kept: ArchiveBase?, atLeast index: LogIndex, isUrgent: Bool) {
@@ -91,7 +97,7 @@ struct ArchiveBaseThread {
                 link.baseBell.wait(timeout: end - MonotonicTime.now())
             }
             if isStopping { throw .cancelled }
-            link.status.checkLag()
+            watchBacklog()
         }
     }
 }

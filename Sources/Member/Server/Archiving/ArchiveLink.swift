@@ -14,8 +14,8 @@ import Transfer
 
 /// The archive of a member, as its other threads see it. It exists only with --archive-dir.
 ///
-/// Only the archive thread touches the archive's disk, and writes wait for it only while it makes
-/// progress. The base thread reads the database, and writes only to the member's own disk.
+/// Only the archive thread touches the archive's disk, and nothing waits for it. The base thread reads the
+/// database, and writes only to the member's own disk.
 final class ArchiveLink: Sendable {
     /// What the archive thread and the base thread tell each other.
     enum BaseOrder: Sendable {
@@ -30,7 +30,7 @@ final class ArchiveLink: Sendable {
     /// For so long the member waits at its end for the archive. A start makes up for what is missing.
     private static let patienceAtStop = Duration.seconds(1)
 
-    let queue: ArchiveQueue
+    let timeline: Timeline
     let status: ArchiveStatus
     let order = Mutex(BaseOrder.undecided)
     let archiveBell: Doorbell
@@ -58,15 +58,18 @@ final class ArchiveLink: Sendable {
             sizeMax: flags.bytesMax > 0 ? UInt64(flags.bytesMax) : nil)
         settings.sparedDirectories = [directory.snapshots, directory.wal]
         let start = store.keyspace.moment(at: state.consistentIndex)
-        let link = try ArchiveLink(links.backlogs, start: start, path: flags.directory, telemetry: telemetry)
+        let timeline = Timeline(
+            start: start, term: state.consistentTerm, savedAt: directory.member + "/archive-times", settings,
+            pacer: links.backlogs.pacer)
+        let link = try ArchiveLink(store.keyspace, timeline, settings, telemetry: telemetry)
         let view = OwnershipTransfer(try ArchiveBase(of: store.keyspace.environment, at: start.time))
         try threads.start("archive-base") {
             var thread = ArchiveBaseThread(link, links: links, folder: directory.snapshots)
             thread.run(beginningWith: view)
         }
-        let term = configuration.cluster.forceNewCluster ? nil : state.consistentTerm
+        let mayResume = !configuration.cluster.forceNewCluster
         try Thread(name: "archive") { [settings] in
-            let archiver = Archiver(settings, queue: link.queue, start: start, term: term, on: SystemDisk())
+            let archiver = Archiver(settings, timeline: timeline, mayResume: mayResume, on: SystemDisk())
             var thread = ArchiveThread(archiver, link)
             if link.waitUntilHealed(directory) { thread.run() }
             link.hasEnded.store(true, ordering: .releasing)
@@ -75,10 +78,12 @@ final class ArchiveLink: Sendable {
         return link
     }
 
-    private init(_ backlogs: Backlogs, start: Moment, path: String, telemetry: MemberTelemetry) throws {
-        keyspace = backlogs.keyspace
-        queue = ArchiveQueue(start: start, pacer: backlogs.pacer)
-        status = ArchiveStatus(path: path, queue: queue, telemetry: telemetry)
+    private init(
+        _ keyspace: Keyspace, _ timeline: Timeline, _ settings: ArchiveSettings, telemetry: MemberTelemetry
+    ) throws {
+        self.keyspace = keyspace
+        self.timeline = timeline
+        status = ArchiveStatus(settings, timeline: timeline, telemetry: telemetry)
         (archiveBell, baseBell, endBell) = (try Doorbell(), try Doorbell(), try Doorbell())
     }
 
@@ -87,7 +92,6 @@ final class ArchiveLink: Sendable {
     private func waitUntilHealed(_ directory: DataDirectory) -> Bool {
         while (try? PromiseFile(.healing, in: directory, on: SystemDisk()).read()) != nil {
             if isStopping.load(ordering: .acquiring) { return false }
-            queue.failed()
             archiveBell.wait(timeout: .milliseconds(250))
         }
         return true
@@ -96,16 +100,14 @@ final class ArchiveLink: Sendable {
     /// Has to be called after each batch, by whoever has applied it.
     func applied(_ entries: [Entry]) {
         guard let last = entries.last else { return }
-        switch queue.push(Batch(entries, end: keyspace.moment(at: last.index))) {
-        case .kept, .dropped: break
-        case .urgent: archiveBell.ring()
-        case .overflow(let moment): status.gap(after: moment, "the archive does not keep up with the writes")
-        }
+        let wasFilled = timeline.fillsFile
+        timeline.note(Batch(entries, end: keyspace.moment(at: last.index)))
+        if !wasFilled, timeline.fillsFile { archiveBell.ring() }
     }
 
     /// Has to be called when a received snapshot has replaced the state.
     func restored(to index: LogIndex) {
-        let before = queue.skip(to: keyspace.moment(at: index))
+        let before = timeline.skip(to: keyspace.moment(at: index))
         // A member that has just joined had nothing to archive.
         if before.index > LogIndex(0) {
             status.gap(after: before, "the member got a snapshot in place of the entries that it had missed")
@@ -122,6 +124,7 @@ final class ArchiveLink: Sendable {
         while !hasEnded.load(ordering: .acquiring), MonotonicTime.now() < deadline {
             endBell.wait(timeout: deadline - MonotonicTime.now())
         }
+        do throws(DiskError) { try timeline.save() } catch { status.notSaved(error) }
     }
 }
 

@@ -1,4 +1,5 @@
 import Archive
+import Journal
 import Logging
 import Synchronization
 import Telemetry
@@ -16,7 +17,8 @@ final class ArchiveStatus: Sendable {
     /// From this age of the oldest waiting entry on, the archive counts as behind.
     private static let lagMax = Duration.seconds(3)
 
-    private let queue: ArchiveQueue
+    private let timeline: Timeline
+    private let walDirectory: String
     private let logger: Logger
     private let failing = Mutex<Set<Work>>([])
     private let wasBehind = Atomic(false)
@@ -25,22 +27,27 @@ final class ArchiveStatus: Sendable {
     private let hasBase: Gauge
     private let revision: Gauge
     private let size: Gauge
+    private let backlogRatio: Gauge
     private let gaps: Counter
     private let lastGap: Gauge
     private let lastCopy: Gauge
     private let copiedRevision: Gauge
     private let copyStamp: CopyStamp
 
-    init(path: String, queue: ArchiveQueue, telemetry: MemberTelemetry) {
+    init(_ settings: ArchiveSettings, timeline: Timeline, telemetry: MemberTelemetry) {
         var logger = telemetry.logger
-        logger[metadataKey: "archive-dir"] = "\(path)"
+        logger[metadataKey: "archive-dir"] = "\(settings.directory)"
         self.logger = logger
-        self.queue = queue
+        self.timeline = timeline
+        walDirectory = settings.logDirectory
         let registry = telemetry.registry
         isFailing = registry.gauge("etcd_archive_failing", "1 while the archive cannot be written.")
         hasBase = registry.gauge("etcd_archive_has_base", "1 while the newest entries have a base.")
         revision = registry.gauge("etcd_archive_revision", "The newest revision that can be restored.")
         size = registry.gauge("etcd_archive_size_bytes", "Bytes of this member's files in the archive.")
+        backlogRatio = registry.gauge(
+            "etcd_archive_backlog_ratio",
+            "Entries that are not archived yet, as a share of what the WAL may keep. Above 1 a gap follows.")
         gaps = registry.counter("etcd_archive_gaps_total", "Gaps in this member's archive.")
         lastGap = registry.gauge(
             "etcd_archive_last_gap_timestamp_seconds", "When the last gap was noticed, in Unix time.")
@@ -49,25 +56,36 @@ final class ArchiveStatus: Sendable {
             "When the archive was last copied, in Unix time. 0 if nobody copies it, 1 before the first copy.")
         copiedRevision = registry.gauge(
             "etcd_archive_copied_revision", "The newest revision that the copy can restore; 0 if unknown.")
-        copyStamp = CopyStamp(archive: path)
+        copyStamp = CopyStamp(archive: settings.directory)
         registry.computed("etcd_archive_lag_seconds", "Age of the oldest entry that is not archived yet.")
-            .compute { Self.lag(of: queue) / .seconds(1) }
+            .compute { Self.lag(of: timeline) / .seconds(1) }
     }
 
-    private static func lag(of queue: ArchiveQueue) -> Duration {
-        queue.waitingSince.map { max(.zero, Timestamp.now() - $0) } ?? .zero
+    private static func lag(of timeline: Timeline) -> Duration {
+        timeline.waitingSince.map { max(.zero, Timestamp.now() - $0) } ?? .zero
     }
 
-    var isBehind: Bool { Self.lag(of: queue) >= Self.lagMax }
+    var isBehind: Bool { Self.lag(of: timeline) >= Self.lagMax }
 
-    func checkLag() {
+    /// Returns true when the archive has just caught up.
+    func checkLag() -> Bool {
+        // Segments are kept while twice their size is free, so they can take a third of what they share.
+        let backlog = Double(timeline.size)
+        let free = backlog > 0 ? SystemDisk().freeBytes(at: walDirectory) : nil
+        backlogRatio.set(free.map { 3 * backlog / (backlog + Double($0)) } ?? 0)
         let isBehind = isBehind
-        guard wasBehind.exchange(isBehind, ordering: .relaxed) != isBehind else { return }
+        guard wasBehind.exchange(isBehind, ordering: .relaxed) != isBehind else { return false }
         if isBehind {
-            logger.warning("the archive is behind: new entries wait in memory")
+            logger.warning("the archive is behind: new entries wait in the WAL")
         } else {
             logger.info("the archive has caught up")
         }
+        return !isBehind
+    }
+
+    func notSaved(_ error: DiskError) {
+        logger.warning(
+            "failed to save the times of the entries that the archive lacks", metadata: ["error": "\(error)"])
     }
 
     func gap(after moment: Moment, _ reason: String) {
@@ -124,6 +142,7 @@ final class ArchiveStatus: Sendable {
             logger.info("continued a folder of the archive", metadata: fields(folder, moment))
         case .broken(let folder):
             gap("files are lost or damaged, or the log does not continue them", ["path": "\(folder)"])
+        case .gap(let moment, let cause): gap(after: moment, "\(cause)")
         case .base(let path, let header):
             var metadata = fields(path, header.to)
             metadata["size-bytes"] = .stringConvertible(header.size)

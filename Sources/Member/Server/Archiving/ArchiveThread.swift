@@ -20,6 +20,8 @@ struct ArchiveThread {
     private var copyDue = MonotonicTime.now()
     /// Whether the last entries could be written.
     private var isWritable = false
+    /// Whether more entries were waiting than the last file has taken.
+    private var hasMoreEntries = false
 
     init(_ archiver: Archiver, _ link: ArchiveLink) {
         self.archiver = archiver
@@ -30,18 +32,21 @@ struct ArchiveThread {
     mutating func run() {
         var isRung = false
         while !link.isStopping.load(ordering: .acquiring) {
-            // A queue that fills up rings for each batch, which is no reason to try a failing disk as often.
-            if (isRung && isWritable) || MonotonicTime.now() >= writeDue { write() }
-            let isCopying = MonotonicTime.now() >= copyDue && copy()
-            isRung = link.archiveBell.wait(timeout: isCopying ? .zero : writeDue - MonotonicTime.now())
+            if hasMoreEntries || (isRung && isWritable) || MonotonicTime.now() >= writeDue { write() }
+            let isBusy = (MonotonicTime.now() >= copyDue && copy()) || hasMoreEntries
+            isRung = link.archiveBell.wait(timeout: isBusy ? .zero : writeDue - MonotonicTime.now())
         }
-        attempt(.entries) { () throws(ArchiveError) in try archiver.writeEntries(at: .now()) }
+        attempt(.entries) { () throws(ArchiveError) in while try archiver.writeEntries(at: .now()) {} }
     }
 
     private mutating func write() {
         writeDue = MonotonicTime.now() + Self.writeInterval
         let (wasOverSize, archiver) = (archiver.isOverSize, archiver)
-        isWritable = attempt(.entries) { () throws(ArchiveError) in try archiver.writeEntries(at: .now()) }
+        var hasMore = false
+        isWritable = attempt(.entries) { () throws(ArchiveError) in
+            hasMore = try archiver.writeEntries(at: .now())
+        }
+        hasMoreEntries = hasMore || (isWritable && link.timeline.fillsFile)
         if MonotonicTime.now() >= tidyDue || (archiver.isOverSize && !wasOverSize) {
             tidyDue = MonotonicTime.now() + Self.tidyInterval
             let now = clock.now()

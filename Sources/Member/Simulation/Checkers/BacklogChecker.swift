@@ -7,8 +7,8 @@ import Pacing
 import Raft
 import Replication
 
-/// Checks that database, WAL, archive queue and memory keep their bounds under a `LastingLoad`, and that
-/// writes wait only when something is behind.
+/// Checks that database, WAL and memory keep their bounds under a `LastingLoad`, and that writes wait only
+/// when something other than the archive is behind.
 ///
 /// It measures the members themselves, and takes no number from the pacer. Its bounds are those of
 /// docs/operating/sizing.md, in the units of the run.
@@ -20,6 +20,8 @@ struct BacklogChecker {
     private unowned let cluster: Cluster
     /// The most records that a database without any delay would have had so far.
     private var recordsPeak = 0
+    /// The most KiB that an archive has lacked so far. The WAL keeps those too.
+    private var archivePeak = 0
     /// The revision at each `look`.
     private var revisions: [Int64] = []
     /// When each member last kept segments for another, and when it last wrote a snapshot.
@@ -38,11 +40,9 @@ struct BacklogChecker {
         let margin =
             scenario.bottleneck == .absence && running.boot.number > 1
             ? max(8, keyspace.environment.sizeOnDisk / 8 / LastingScenario.unit) : 512 + 64
-        let queued = running.archive?.queue.size ?? 0
         expect(
             (records - recordsPeak) * LastingScenario.valueSize, within: margin, "compacted history", member)
         expect(keyspace.unflushedBytes, within: 64, "unflushed records", member)
-        expect(queued, within: 64, "entries for its archive", member)
         let held = Int(running.replica.status.last.rawValue) - Int(running.replica.status.first.rawValue)
         expect(held * LastingScenario.valueSize, within: 64 + 96, "entries in memory", member)
     }
@@ -58,10 +58,10 @@ struct BacklogChecker {
     }
 
     /// At the end of the load the clients must be as fast as without the victim, if the others are a quorum
-    /// or if its archive hangs. Leaders must not have changed more often than that takes.
+    /// or if only archives lag. Leaders must not have changed more often than that takes.
     func checkProgress() {
         let lately = (revisions.last ?? 0) - (revisions.suffix(50).first ?? 0)
-        let isSlowed = scenario.victims == .all && scenario.bottleneck != .hangingArchive
+        let isSlowed = scenario.victims == .all && !scenario.hasArchive
         // The slow compressor reads 11 values in that time. Writes get half of that, in uneven steps.
         cluster.referee.expect(
             lately >= (isSlowed ? 2 : 400), "only \(lately) writes are made in five seconds")
@@ -75,14 +75,14 @@ struct BacklogChecker {
         else { return }
         let segments = member.disk.files(in: member.directory.wal).count { $0.hasSuffix(".wal") }
         let store = recordsPeak * LastingScenario.valueSize / LastingScenario.unit
-        expect(
-            segments * Int(cluster.scenario.segmentSize), within: 2 * 512 + store + 96 + 2 * 64, "WAL", member
-        )
+        archivePeak = max(archivePeak, (running.archive?.timeline.size ?? 0) / LastingScenario.unit)
+        let bound = 2 * 512 + store + 96 + 2 * 64 + archivePeak
+        expect(segments * Int(cluster.scenario.segmentSize), within: bound, "WAL", member)
     }
 
     private mutating func checkPauses(of member: Member, _ running: Running) {
         let keyspace = running.keyspace
-        let waiting = max(keyspace.unflushedBytes, running.archive?.queue.size ?? 0)
+        let waiting = keyspace.unflushedBytes
         if running.isDrafting { lastDraft[member.place] = cluster.now }
         let isBehind =
             waiting >= 16 * LastingScenario.unit || keyspace.deletedRevision < keyspace.compactedRevision

@@ -2,6 +2,7 @@ import Archive
 import Journal
 import MVCC
 import MemberCore
+import Pacing
 import Raft
 import Store
 import Transfer
@@ -12,10 +13,8 @@ extension Member {
     private static let archiveInterval: UInt64 = 500_000
 
     /// Nothing may have been applied yet.
-    func beginArchive(_ running: Running) throws {
-        guard cluster.administrator != nil || cluster.scenario.lasting?.hasArchive == true, !isLeftOut else {
-            return
-        }
+    func makeArchive(_ machine: StateMachine, pacer: Pacer) throws -> (Timeline, Archiver)? {
+        guard cluster.scenario.hasArchive, !isLeftOut else { return nil }
         var settings = ArchiveSettings(
             directory: cluster.archiveFolder, identity: LogMetadata(memberID: id, clusterID: cluster.id),
             tag: try ArchiveSettings.tag(at: directory.member + "/archive", on: disk),
@@ -23,42 +22,33 @@ extension Member {
         settings.logDisk = disk
         // A new base would hide it if a suspect continued the wrong files.
         if !isSuspect { settings.retention = Retention(sizeMax: cluster.scenario.archiveSizeMax) }
-        let start = moment(running)
-        let queue = ArchiveQueue(start: start, pacer: running.backlogs.pacer)
-        let term = isForced ? nil : running.machine.consistentTerm
-        running.archive = (
-            queue, Archiver(settings, queue: queue, start: start, term: term, on: SystemDisk())
-        )
-        writeArchive(running)
+        let timeline = Timeline(
+            start: moment(machine), term: machine.consistentTerm,
+            savedAt: directory.member + "/archive-times", settings, pacer: pacer)
+        return (timeline, Archiver(settings, timeline: timeline, mayResume: !isForced, on: SystemDisk()))
     }
 
     /// Has to be called after the apply worker has taken the input.
     func archive(_ input: ApplyInput, _ running: Running) {
         switch input {
         case .committed(let entries, _):
-            guard case .overflow = running.archive?.queue.push(Batch(entries, end: moment(running))) else {
-                break
-            }
-            cluster.referee.expect(
-                cluster.scenario.lasting?.bottleneck == .hangingArchive,
-                "the sound archive of member \(place) has a gap")
-        case .restore: _ = running.archive?.queue.skip(to: moment(running))
+            running.archive?.timeline.note(Batch(entries, end: moment(running.machine)))
+        case .restore: _ = running.archive?.timeline.skip(to: moment(running.machine))
         case .readable, .stop: break
         }
     }
 
     func writeArchive(_ running: Running) {
-        guard let (queue, archiver) = running.archive, !cluster.phase.isCalm || cluster.lasting != nil else {
-            return
-        }
-        let isSlow = cluster.lasting?.suffers(self, from: .archive) == true
-        // Under a lasting load the queue would ring sooner.
-        let interval = Self.archiveInterval / (cluster.lasting == nil ? 1 : 10)
-        plan(.archive(running.boot), in: interval + (isSlow ? 40 * UInt64(queue.size) : 0))
+        guard let (timeline, archiver) = running.archive, !cluster.phase.isCalm || cluster.administrator == nil
+        else { return }
+        let isSlow = cluster.lasting?.suffers(self, from: .archive) ?? cluster.scenario.hasSlowArchive
+        plan(.archive(running.boot), in: isSlow ? cluster.scenario.archiveFileTime : Self.archiveInterval)
         if isHealing || cluster.lasting?.suffers(self, from: .hangingArchive) == true { return }
-        let now = moment(running).time
+        if timeline.fillsFile { cluster.count(.archiveIsBehind) }
+        let now = moment(running.machine).time
         do {
-            try archiver.writeEntries(at: now)
+            while try archiver.writeEntries(at: now), !isSlow {}
+            for case .gap(_, let cause) in exchange(&archiver.events, with: []) { judge(gap: cause) }
             if archiver.wantedBase(at: now) != nil {
                 flush(running)
                 let base = try ArchiveBase(of: running.keyspace.environment, at: now)
@@ -70,10 +60,26 @@ extension Member {
         }
     }
 
-    private func moment(_ running: Running) -> Archive.Moment {
+    /// No disk of a run is full. So only damage explains a gap, or a snapshot before the last start.
+    private func judge(gap cause: GapCause) {
+        let mayFollowSnapshot = boots > 1 && (cause == .otherEntries || cause == .purged)
+        cluster.referee.expect(
+            wasDamaged || cluster.administrator != nil || mayFollowSnapshot,
+            "the archive of member \(place) has a gap: \(cause)")
+    }
+
+    private func moment(_ machine: StateMachine) -> Archive.Moment {
         Archive.Moment(
-            index: running.machine.consistentIndex, revision: running.keyspace.currentRevision,
-            compacted: running.keyspace.compactedRevision,
+            index: machine.consistentIndex, revision: machine.keyspace.currentRevision,
+            compacted: machine.keyspace.compactedRevision,
             time: Timestamp(microseconds: Int64(cluster.now.microseconds) + timeError))
     }
+}
+
+extension Scenario {
+    var hasArchive: Bool { !incidents.isEmpty || lasting?.hasArchive ?? hasSlowArchive }
+    /// Whether the members of a run with faults have archives that stay slow to its end.
+    var hasSlowArchive: Bool { seed.isMultiple(of: 5) && incidents.isEmpty && !isDrill }
+    /// The microseconds that a slow archive takes for a file.
+    var archiveFileTime: UInt64 { [700_000, 2_000_000, 4_000_000][Int(seed % 3)] }
 }

@@ -24,10 +24,10 @@ extension Member {
             // A member that was removed is forced under a new id.
             if isForced, cluster.scenario.isDrill { id = booted.metadata.memberID }
             let settings = settings(lastSnapshot: booted.lastSnapshot)
+            disk.arm(.none)
             let running = try Running(self, booted, settings)
             self.running = running
-            disk.arm(.none)
-            try beginArchive(running)
+            writeArchive(running)
             begin(running)
             return true
         } catch BootError.disk(let error) where disk.hasFailed {

@@ -64,5 +64,6 @@ extension Member {
         while !running.journaling.isEmpty { try? write(running) }
         try? running.replicaWorker.end()
         try? running.journalWorker.end()
+        try? running.archive?.timeline.save()
     }
 }

@@ -80,7 +80,7 @@ final class Running {
     var incoming: SnapshotStream?
     let loadedSnapshot = LoadedSnapshot()
     var receivedCount = 0
-    var archive: (queue: ArchiveQueue, archiver: Archiver)?
+    let archive: (timeline: Timeline, archiver: Archiver)?
 
     // Clients, and requests of its own.
     let reader: KeyspaceReader
@@ -124,6 +124,8 @@ final class Running {
             directory: member.directory.wal, metadata: booted.metadata, disk: member.disk,
             logger: Member.logger)
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
+        archive = try member.makeArchive(machine, pacer: pacer)
+        if let timeline = archive?.timeline { journaler.archiveClaims = { timeline.claims } }
         journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
             try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
         }
