@@ -50,6 +50,17 @@ import Testing
         #expect(data.difference(to: peer(listing: 1, 4)) == nil)
     }
 
+    @Test mutating func `a forced start under etcd parts nobody who has its removals`() {
+        let byEtcd = [MemberID(9): ForcedRemoval(kept: .zero)]
+        #expect(removal(by: peer(listing: 2, 3, forced: byEtcd)) != .covered)
+        data.removed = [MemberID(9)]
+        #expect(removal(by: peer(listing: 2, 3, forced: byEtcd)) == .covered)
+        data.forcedRemovals = byEtcd
+        #expect(removal(by: peer(listing: 2, 3)) == .covered)
+        #expect(removal(by: peer(listing: 2, 9)) == .unconfirmed)
+        #expect(removal(by: peer(listing: 7, 8)) == .unconfirmed)
+    }
+
     @Test func `the forced disk of a member that was replaced stops no cluster that runs`() {
         let old = peer(listing: 4, forced: removals(of: 1, 2, behind: 9))
         #expect(removal(by: old, peer(listing: 1, 2, 3)) == .unconfirmed)

@@ -39,12 +39,20 @@ extension DirectoryRecovery {
     }
 
     /// Returns nil unless the member was removed. One that was down then does not find that in its own data,
-    /// so `probe` asks the peers about these ids.
+    /// so `probe` asks the peers at some URLs about these ids. `callers` waits for running members to call
+    /// this one, and returns their URLs.
     package func beginStartAfterRemoval(
-        newTicket: UInt64, probe: (LogMetadata) -> [String: PeerReport]
+        newTicket: UInt64, as name: String, in list: MemberList, callers: () -> [String],
+        probe: ([String], LogMetadata) -> [String: PeerReport]
     ) throws(BootError) -> EmptyStart? {
         guard !isForced, let identity = loggedIdentity else { return nil }
-        let responses = probe(identity)
+        var responses = probe(list.peers.filter { $0.name != name }.flatMap(\.urls), identity)
+        func isAnswered() -> Bool { responses.values.contains { $0.running != nil } }
+        // --members-file may name none of the present members, and the data may know none of them either.
+        if list.checksum != nil, !isAnswered(), case let known = unlistedPeers(list, identity), !known.isEmpty {
+            responses = probe(known, identity)
+            if !isAnswered() { responses = probe(callers(), identity) }
+        }
         // The usual restart is spared a second reading of the directory.
         guard responses.values.contains(where: { $0.running?.lists(identity.memberID) == false }) else {
             return nil
@@ -55,6 +63,15 @@ extension DirectoryRecovery {
         else { return nil }
         return EmptyStart(
             ticket: newTicket, former: data, claim: try TicketFile(in: directory, on: disk).claim)
+    }
+
+    /// The URLs of the other members that the database has and the list has not.
+    private func unlistedPeers(_ list: MemberList, _ identity: LogMetadata) -> [String] {
+        guard (try? DatabaseFile(at: directory.database)) == .own,
+            let state = try? StoredState.load(from: Environment(reading: directory.database))
+        else { return [] }
+        return state.members.filter { $0.id != identity.memberID }.map(\.peerURLs)
+            .filter { urls in !list.peers.contains { $0.isAt(urls) } }.flatMap(\.self)
     }
 
     /// Has to be called after each round, before the member tells its report.
@@ -80,7 +97,9 @@ extension DirectoryRecovery {
             try file.write()
         case .join(let identity, let members):
             // Nothing was promised under an id that was made for this volume, so no voter has to be asked.
-            let isNew = members.contains { $0.id.isOf(ticket: start.ticket) && $0.isLearner && !$0.isStarted }
+            let isNew = 
+                identity.memberID.isOf(ticket: start.ticket)
+                && members.contains { $0.id == identity.memberID && $0.isLearner && !$0.isStarted }
             let promises = isNew ? Promises(term: Term(1), vote: nil, last: .zero) : nil
             try PromiseFile.markState(in: directory, of: identity, promises: promises, on: disk)
             knownPeers = members.filter { $0.id != identity.memberID }

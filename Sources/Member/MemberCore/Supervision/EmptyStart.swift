@@ -39,7 +39,7 @@ package struct EmptyStart {
     private var isFormerCovered = false
 
     /// A cluster that has this member in its --members-file calls it within this time.
-    private static let callTime = Supervisor.probeInterval * 3
+    package static let callTime = Supervisor.probeInterval * 3
 
     package init(ticket: UInt64, former: Provenance? = nil, claim: PeerReport.Claim? = nil) {
         (self.ticket, self.former, self.claim) = (ticket, former, claim)
@@ -152,7 +152,8 @@ package struct EmptyStart {
         guard let record = atOwnURL ?? members.first(where: { $0.name == own.name })
         else { return .wait("\(name) to add it, by --members-file or `etcdctl member add`") }
         // `member add` gives out an id before there is a volume, and no process has published it yet.
-        let isUnused = record.id.isOf(ticket: ticket) || !(record.isStarted || record.becomesVoter)
+        // A published id of this ticket is that of another copy of the volume.
+        let isUnused = !record.isStarted && (record.id.isOf(ticket: ticket) || !record.becomesVoter)
         // etcd and earlier releases replace nobody. Beside them the member heals under the old id.
         if atOwnURL != nil, isUnused || !running.allSatisfy(\.replacesMembers) {
             guard members.canSpare(record.id) else {
@@ -176,11 +177,11 @@ package struct EmptyStart {
 extension MemberID {
     private static let ticketBits: UInt64 = 56
 
-    /// The id for the volume with this ticket. The top byte steps past ids that were removed, because a
-    /// volume keeps its ticket if it is removed before it has joined.
-    init?(ticket: UInt64, avoiding removed: [MemberID]) {
+    /// The id for the volume with this ticket. The top byte steps past ids that are taken, because a
+    /// volume keeps its ticket if it is copied, or is removed before it has joined.
+    init?(ticket: UInt64, avoiding taken: [MemberID]) {
         let ids = (0...0xff).lazy.map { (step: UInt64) in MemberID(ticket ^ (step << Self.ticketBits)) }
-        guard let id = ids.first(where: { $0.rawValue != 0 && !removed.contains($0) }) else { return nil }
+        guard let id = ids.first(where: { $0.rawValue != 0 && !taken.contains($0) }) else { return nil }
         self = id
     }
 

@@ -49,6 +49,9 @@ struct MembershipPlan {
             let rest = state.members.count { !$0.isLearner && $0.id != lost.id }
             guard running.count(where: { !$0.isLearner }) + 1 > rest / 2 else { return majority(reports) }
             if surplus.contains(lost) { return .remove(lost.id) }
+            guard newID(at: lost.peerURLs, reports) != nil else {
+                return .wait(NamedPeer(lost).described("has to start without its copied file member/ticket"))
+            }
             return state.obstacleToSuccessors.map(Step.wait) ?? .vacate(lost)
         }
         for member in vacated {
@@ -105,10 +108,14 @@ struct MembershipPlan {
     }
 
     private func addition(at urls: [String], _ staysLearner: Bool, _ reports: PeerReports) -> Step? {
-        guard let ticket = reports[urls].waiting?.ticket,
-            let id = MemberID(ticket: ticket, avoiding: state.removed)
-        else { return nil }
+        guard let id = newID(at: urls, reports) else { return nil }
         return .add(ClusterMember(id: id, peerURLs: urls, isLearner: true, becomesVoter: !staysLearner))
+    }
+
+    /// Machines that were made from one image have the same ticket, so its id may be that of a member.
+    private func newID(at urls: [String], _ reports: PeerReports) -> MemberID? {
+        let taken = state.removed + state.members.map(\.id)
+        return reports[urls].waiting?.ticket.flatMap { MemberID(ticket: $0, avoiding: taken) }
     }
 
     private func majority(_ reports: PeerReports) -> Step {

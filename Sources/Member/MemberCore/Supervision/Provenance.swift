@@ -30,6 +30,7 @@ package struct Provenance: Equatable, Sendable {
     var history: History?
     var forcedRemovals: [MemberID: ForcedRemoval] = [:]
     var members: [MemberID] = []
+    var removed: [MemberID] = []
     /// The member whose data it is. Nil for that of a whole cluster.
     var owner: MemberID?
     /// The end of its WAL. Nil if that is still written, or damaged.
@@ -41,17 +42,24 @@ package struct Provenance: Equatable, Sendable {
         if let history, peer.history?.contradicts(history) == true { return .otherBootstrap }
         // A member that has applied nothing belongs to no history yet.
         if peer.members.isEmpty { return nil }
-        let missedByPeer = forcedRemovals.filter { peer.forcedRemovals[$0.key] != $0.value }
+        let sharesMember = members.contains(where: peer.lists)
+        // Of a forced start under etcd only those members know that have replayed its entries here. The
+        // others have it as a plain removal.
+        let missedByPeer = forcedRemovals.filter { id, removal in
+            peer.forcedRemovals[id] != removal && !(removal.kept == .zero && sharesMember && !peer.lists(id))
+        }
         guard let owner, !peer.lists(owner) else {
             // etcd keeps no forced removals, so only a member that is still listed proves a difference.
             return missedByPeer.keys.contains(where: peer.lists) ? .leftBehind : nil
         }
-        let missedHere = peer.forcedRemovals.filter { forcedRemovals[$0.key] != $0.value }
+        let missedHere = peer.forcedRemovals.filter { id, removal in
+            forcedRemovals[id] != removal && !(removal.kept == .zero && removed.contains(id))
+        }
         guard let fork = missedHere.values.map(\.kept).min() else {
             return missedByPeer.isEmpty ? nil : .leftBehind
         }
         if missedByPeer.isEmpty, let last, last <= fork { return nil }
-        return .forced(behind: fork, sharesMember: members.contains(where: peer.lists))
+        return .forced(behind: fork, sharesMember: sharesMember)
     }
 }
 
@@ -65,7 +73,7 @@ extension Provenance {
         self.init(
             clusterID: state.clusterID, history: state.history,
             forcedRemovals: state.history == nil ? [:] : state.membership.forcedRemovals,
-            members: state.members.map(\.id), owner: state.localID)
+            members: state.members.map(\.id), removed: state.removed, owner: state.localID)
     }
 
     /// That of a member which has stopped with `last` at the end of its WAL.
@@ -83,7 +91,8 @@ extension Provenance {
         self.init(
             clusterID: identity.clusterID, history: survey.history,
             forcedRemovals: stored.merging(ForcedRemoval.all(in: survey.unappliedChanges)) { $1 },
-            members: survey.members.map(\.id), owner: identity.memberID,
+            members: survey.members.map(\.id), removed: survey.newestState?.removed ?? [],
+            owner: identity.memberID,
             last: survey.holding?.last ?? (isSound || isDiscarded ? .zero : nil))
     }
 }

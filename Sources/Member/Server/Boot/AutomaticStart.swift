@@ -31,9 +31,10 @@ struct AutomaticStart {
         let ticket = UInt64.random(in: .min ... .max)
         var found = try booter.recovery.beginEmptyStart(newTicket: ticket)
         if found == nil {
-            found = try booter.recovery.beginStartAfterRemoval(newTicket: ticket) {
-                booter.probe(booter.advice.namedPeers, .removal(of: $0), within: .milliseconds(500))
-            }
+            found = try booter.recovery.beginStartAfterRemoval(
+                newTicket: ticket, as: configuration.member.name, in: MemberList(configuration),
+                callers: awaitCallers
+            ) { booter.probe($0, .removal(of: $1), within: .milliseconds(500)) }
         }
         guard var start = found else { return booter.recovery }
         defer { WaitReporter.tellSystemd("") }
@@ -47,6 +48,14 @@ struct AutomaticStart {
                 }
                 report(awaited, start)
             }
+            Thread.pause(for: Self.roundPause)
+        }
+    }
+
+    private func awaitCallers() -> [String] {
+        while true {
+            let urls = listener.calls.withLock { $0.callers }.flatMap(\.peer.urls)
+            guard urls.isEmpty, MonotonicTime.now() - began < EmptyStart.callTime else { return urls }
             Thread.pause(for: Self.roundPause)
         }
     }

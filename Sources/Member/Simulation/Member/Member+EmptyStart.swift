@@ -58,8 +58,11 @@ extension Member {
     {
         let ticket = drawTicket()
         if let start = try recovery.beginEmptyStart(newTicket: ticket) { return start }
-        return try recovery.beginStartAfterRemoval(newTicket: ticket) { asker in
-            probeOnce(list.peers.filter { $0 != line }.flatMap(\.urls), as: asker.memberID)
+        func callers() -> [String] {
+            cluster.members.filter { $0.running != nil && list.peers.contains(line) }.map(\.url)
+        }
+        return try recovery.beginStartAfterRemoval(newTicket: ticket, as: name, in: list, callers: callers) {
+            probeOnce($0, as: $1.memberID)
         }
     }
 
