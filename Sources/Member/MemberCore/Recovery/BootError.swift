@@ -116,8 +116,7 @@ extension BootError: CustomStringConvertible {
         case .removed(let directory):
             "the member has been permanently removed from the cluster, which had all of its writes then. "
                 + "If that cluster is lost, start this member once with --force-new-cluster. Otherwise "
-                + "the data-dir \(directory.root) used by this member must be removed. To use this machine "
-                + "again, add it with `etcdctl member add` first, and start it with what that prints"
+                + "the data-dir \(directory.root) used by this member must be removed. " + Advice.addAnew.text
         case .healing(let directory):
             "the member in \(directory.root) has lost data, and has not got it back from the others yet. "
                 + "Start it as usual beside them until it has healed, or use another member"

@@ -31,6 +31,8 @@ package struct EmptyStart {
     package var reports = PeerReports()
     /// What the member tells its peers. Nil before the first round has ended.
     package private(set) var report: PeerReport.Waiting?
+    /// What an operator can do about the wait of the last round. Nil if that ends by itself.
+    package private(set) var advice: Advice?
     /// Set if all members were empty in the last round.
     private var draft: BootstrapProof?
     /// It has to be durable before `report` is told, because only this member knows whom it succeeds.
@@ -57,6 +59,7 @@ package struct EmptyStart {
         after time: Duration
     ) -> Decision {
         reports.enter(responses, for: former)
+        advice = nil
         let callers = unlistedCallers(list).filter { reports[$0.urls].waiting == nil }
         // A member that a cluster has called is part of that cluster's plans.
         let origin = former == nil && callers.isEmpty ? origin : nil
@@ -87,13 +90,20 @@ package struct EmptyStart {
         }
         if let choice = choiceOfOperator(among: others, running) {
             isFormerCovered = false
-            return .wait("an operator: " + choice)
+            return wait("an operator: " + choice, .forceOrGiveUp)
         }
         for each in running {
-            if let discord = reports.discord(among: others, with: Provenance(each)) { return .wait(discord) }
+            if let discord = reports.discord(among: others, with: Provenance(each)) {
+                return wait(discord, .keepOneCluster)
+            }
         }
         if let proof = proof(in: running, of: own), proof.origin == origin { return .bootstrap(proof) }
         if let confirmed = running.first(where: \.isConfirmed) { return join(confirmed, running, as: own) }
+        if !running.isEmpty {
+            advice = .regainMajority
+        } else if former != nil, others.isEmpty, callers.isEmpty {
+            return wait("its cluster to \(Advice.add.text)", .add)
+        }
         var (tickets, awaited) = ([ticket], callers.map(Self.described(caller:)))
         for peer in others {
             guard let other = reports[peer.urls].waiting else {
@@ -117,6 +127,11 @@ package struct EmptyStart {
         let proof = BootstrapProof(tickets: tickets.sorted(), origin: origin)
         draft = proof
         return proof == before ? .bootstrap(proof) : .wait("a second answer of all members")
+    }
+
+    private mutating func wait(_ awaited: String, _ advice: Advice) -> Decision {
+        self.advice = advice
+        return .wait(awaited)
     }
 
     /// Nil unless the member has data that the cluster around it lacks.
@@ -150,27 +165,23 @@ package struct EmptyStart {
         isFormerCovered = true
         let atOwnURL = members.first { NamedPeer(own).isAt($0.peerURLs) }
         guard let record = atOwnURL ?? members.first(where: { $0.name == own.name })
-        else { return .wait("\(name) to add it, by --members-file or `etcdctl member add`") }
+        else { return wait("\(name) to \(Advice.add.text)", .add) }
         // `member add` gives out an id before there is a volume, and no process has published it yet.
         // A published id of this ticket is that of another copy of the volume.
         let isUnused = !record.isStarted && (record.id.isOf(ticket: ticket) || !record.becomesVoter)
         // etcd and earlier releases replace nobody. Beside them the member heals under the old id.
         if atOwnURL != nil, isUnused || !running.allSatisfy(\.replacesMembers) {
             guard members.canSpare(record.id) else {
-                let remedy =
-                    record.isStarted
-                    ? "replace it (docs/operating/members.md)"
-                    : "start it once with --initial-cluster-state=existing"
-                return .wait("\(name) to have a majority without it, or an operator to \(remedy)")
+                let remedy: Advice = record.isStarted ? .replace : .startAsExisting
+                return wait("\(name) to have a majority without it, or an operator to \(remedy.text)", remedy)
             }
             return .join(LogMetadata(memberID: record.id, clusterID: cluster.clusterID), among: members)
         }
         claim = PeerReport.Claim(member: record.id, staysLearner: record.isLearner && !record.becomesVoter)
         let held = "member \(record.id.hex) (\(record.peerURLs.joined(separator: ",")))"
         if atOwnURL != nil { return .wait("the leader of \(name) to remove \(held), and to add this one") }
-        return .wait(
-            "\(name) to replace \(held), which has its name at another address: by --members-file, or by "
-                + "`etcdctl member remove \(record.id.hex)` and `etcdctl member add`")
+        let remedy = Advice.replaceMoved(record.id)
+        return wait("\(name) to replace \(held), which has its name at another address: \(remedy.text)", remedy)
     }
 }
 

@@ -73,12 +73,13 @@ package struct MemberState {
         let peers = compatibility
         if peers.meetsEtcd { return "the last member of etcd to be migrated" }
         if peers.obstacle(to: .init(.learner)) != nil { return "a cluster version that has learners" }
-        guard hasEtcd, let learner = members.first(where: { $0.isLearner && !$0.becomesVoter }) else {
-            return nil
-        }
+        guard let learner = obstructingLearner else { return nil }
         return "the promotion or removal of "
             + NamedPeer(learner).described("is the one learner that etcd allows")
     }
+
+    /// The learner beside which etcd allows no other, in a cluster that may go back to etcd.
+    var obstructingLearner: ClusterMember? { hasEtcd ? members.first { $0.isLearner && !$0.becomesVoter } : nil }
 
     /// Nil unless the member is connected.
     func program(of id: MemberID) -> PeerProgram? { programs[id] ?? nil }

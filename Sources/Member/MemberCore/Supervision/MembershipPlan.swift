@@ -14,7 +14,7 @@ struct MembershipPlan {
         case vacate(ClusterMember)
         /// The leader is not listed, and leaves its removal to one that is.
         case handOver(among: [MemberID])
-        case wait(String)
+        case wait(String, Advice? = nil)
     }
 
     private let state: MemberState
@@ -52,7 +52,7 @@ struct MembershipPlan {
             guard newID(at: lost.peerURLs, reports) != nil else {
                 return .wait(NamedPeer(lost).described("has to start without its copied file member/ticket"))
             }
-            return state.obstacleToSuccessors.map(Step.wait) ?? .vacate(lost)
+            return obstacle ?? .vacate(lost)
         }
         for member in vacated {
             let staysLearner = member.isLearner && !member.becomesVoter
@@ -84,13 +84,13 @@ struct MembershipPlan {
         }
         let voters = running.filter { !$0.isLearner }
         guard voters.count + 1 > state.voterCount / 2 else { return majority(reports) }
-        if let moved { return state.obstacleToSuccessors.map(Step.wait) ?? .remove(moved.id) }
+        if let moved { return obstacle ?? .remove(moved.id) }
         if let gone = surplus.first(where: { $0.id != state.localID && !running.contains($0) }) {
             return .remove(gone.id)
         }
         for line in missing where reports[line.urls].waiting?.name == line.name {
             guard let step = addition(at: line.urls, false, reports) else { continue }
-            return state.obstacleToSuccessors.map(Step.wait) ?? step
+            return obstacle ?? step
         }
         let awaited = missing.map { line in
             let present = reports[line.urls].running.map { line.described("is in \($0.clusterName)") }
@@ -105,6 +105,10 @@ struct MembershipPlan {
         guard surplus.contains(where: { $0.id == state.localID }) else { return .remove(surplus[0].id) }
         let heirs = voters.filter { !surplus.contains($0) }.map(\.id)
         return heirs.isEmpty ? .wait("a listed voter") : .handOver(among: heirs)
+    }
+
+    private var obstacle: Step? {
+        state.obstacleToSuccessors.map { .wait($0, state.obstructingLearner.map { .promote($0.id) }) }
     }
 
     private func addition(at urls: [String], _ staysLearner: Bool, _ reports: PeerReports) -> Step? {

@@ -5,7 +5,8 @@ import Store
 /// Makes the leader's changes of the members, one at a time: the steps of `MembershipPlan`, and promotions.
 struct Reconfiguration {
     /// What keeps this leader from the next change.
-    private(set) var awaited: String?
+    private(set) var awaited: String? { didSet { advice = nil } }
+    private(set) var advice: Advice?
 
     private var promotion: Promotion
     /// The members whose removal this one has proposed for a successor that is not added yet.
@@ -56,7 +57,9 @@ struct Reconfiguration {
             vacated = vacated.filter { $0.id != member.id } + [member]
             propose(.remove(member.id), state, into: &actions)
         case .handOver(let heirs): actions.append(.handOver(among: heirs))
-        case .wait(let text): awaited = text
+        case .wait(let text, let remedy):
+            awaited = text
+            advice = remedy
         case nil: awaited = nil
         }
     }

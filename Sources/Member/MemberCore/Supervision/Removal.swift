@@ -30,8 +30,7 @@ package enum Removal: Equatable {
     /// Tells an operator of data that may be the last copy of acknowledged writes.
     package static func choice(about data: Provenance, after event: String) -> String {
         "it holds \(data.last.map { "up to " + $0.text } ?? "damaged data"), and \(event). It may have the "
-            + "last copy of acknowledged writes, which `etcdutl snapshot export` can save. To go on with "
-            + "this data, stop the others and start this member once with --force-new-cluster. "
-            + "To give it up, move its --data-dir away"
+            + "last copy of acknowledged writes, which `etcdutl snapshot export` can save. "
+            + Advice.forceOrGiveUp.text
     }
 }

@@ -74,6 +74,14 @@ package struct Supervisor {
         return waits
     }
 
+    /// What an operator can do about those `waits` that may not end by themselves.
+    package var advice: [Need: Advice] {
+        let all: [Need: Advice?] = [
+            .leader: .regainMajority, .oneCluster: .keepOneCluster, .members: reconfiguration.advice,
+        ]
+        return all.compactMapValues(\.self).filter { waits[$0.key] != nil }
+    }
+
     /// What the last probe has found at each member that has not been connected for a while.
     package var absentPeers: [MemberID: PeerReport] { diagnosis.absentPeers }
     /// The members that hold other data than the cluster, possibly this one.

@@ -125,6 +125,7 @@ struct AutomaticStart {
     private mutating func report(_ awaited: String, _ start: EmptyStart) {
         guard reminder.isDue(awaited) else { return }
         var fields: Logger.Metadata = ["waiting-for": "\(awaited)", "see": "docs/operating/automatic.md"]
+        if let advice = start.advice?.text, !awaited.hasSuffix(advice) { fields["advice"] = "\(advice)" }
         if let origin = start.report?.origin { fields["would-found"] = "\(origin)" }
         if let failure = restore?.failure { fields["error"] = "\(failure)" }
         let headline = "the member \(start.former == nil ? "has no data" : "was removed"), and waits"

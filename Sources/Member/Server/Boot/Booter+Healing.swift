@@ -42,7 +42,7 @@ extension Booter {
             "\(headline)",
             metadata: [
                 "waiting-for": "\(awaited)", "error": "\(survey.loss?.text ?? "")",
-                "advice": "mount the disk of the log, or start the others. \(LossAdvice.lastResort)",
+                "advice": "mount the disk of the log, or start the others. \(Advice.lastResort)",
             ])
         WaitReporter.tellSystemd("\(headline): \(awaited)")
     }

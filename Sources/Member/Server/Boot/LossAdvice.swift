@@ -37,11 +37,6 @@ struct LossAdvice {
         }
     }
 
-    /// What is left to do when no majority of the voters is whole.
-    static let lastResort =
-        "If a majority is lost for good, run `etcdutl furthest DATA-DIR` on each machine, stop all members, "
-        + "and start the furthest once with --force-new-cluster (docs/operating/members.md)"
-
     /// It reads the database, which therefore must be closed.
     func text(_ survey: DirectorySurvey?) -> String {
         let remnant = newestRemnant()

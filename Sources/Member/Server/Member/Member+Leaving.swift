@@ -23,7 +23,7 @@ extension Member {
     /// Logs what only the data directory of this removed member holds, and whether it may be deleted. The
     /// WAL must be closed.
     func explainRemoval() {
-        let logger = telemetry.logger
+        let (logger, removal) = (telemetry.logger, removal)
         switch removal {
         case .lastCopy(let choice):
             return logger.error("keep the data-dir of this member", metadata: ["reason": "\(choice)"])
@@ -33,7 +33,7 @@ extension Member {
                 "no peer has confirmed that the cluster has all acknowledged writes of this member",
                 metadata: ["advice": "if --force-new-cluster has removed it, keep a copy of its data-dir"])
         }
-        logger.warning("data-dir used by this member must be removed")
+        logger.warning("data-dir used by this member must be removed", metadata: ["advice": "\(removal.advice.text)"])
     }
 
     private var removal: Removal {

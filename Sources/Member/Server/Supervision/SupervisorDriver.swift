@@ -78,7 +78,7 @@ final class SupervisorDriver {
         let replaced = supervisor.toReplace
         handle(.tick)
         if supervisor.waits[.healing] != nil { start.progress.openPorts() }
-        waits.report(supervisor.waits)
+        waits.report(supervisor.waits, advice: supervisor.advice)
         waits.report(absent: supervisor.absentPeers)
         store.keyspace.needed.setSpaceShort(!start.disk.space.hasRoom)
         links.status.hasDiverged = supervisor.hasDiverged

@@ -56,16 +56,14 @@ struct WaitReporter {
         _ = ServiceNotifier.status(line, socket: Daemon.environment("NOTIFY_SOCKET"))
     }
 
-    mutating func report(_ waits: [Supervisor.Need: String]) {
+    mutating func report(_ waits: [Supervisor.Need: String], advice: [Supervisor.Need: Advice]) {
         for (need, text) in waits {
             let ends = need == .healing ? healing.knownEnds : ""
             guard reminders[need, default: Reminder()].isDue(text + ends) else { continue }
             var fields: Logger.Metadata = ["waiting-for": "\(text)"]
             if need == .oneCluster { fields["see"] = "docs/operating/troubleshooting.md" }
-            if !ends.isEmpty {
-                fields["logs-end"] = "\(ends)"
-                fields["advice"] = "start all members, with their disks mounted. \(LossAdvice.lastResort)"
-            }
+            if !ends.isEmpty { fields["logs-end"] = "\(ends)" }
+            if let advice = ends.isEmpty ? advice[need] : .regainMajority { fields["advice"] = "\(advice.text)" }
             logger.log(level: need == .members ? .info : .warning, "\(headline(need))", metadata: fields)
         }
         if waits == told { return }

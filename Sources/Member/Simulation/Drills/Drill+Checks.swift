@@ -43,15 +43,15 @@ extension Drill {
         referee.expect(lost.isEmpty, "the last copy of the keys \(lost) is dropped, and nobody was asked")
     }
 
-    /// A member that has exited has said why in its last line.
+    /// A member that has exited must have given advice.
     func checkThatItSaysWhy(_ member: Member) {
         func isExplained() -> Bool {
             if let waiting = member.waiting { return waiting.start.report?.awaited != nil }
-            return leaders.contains(where: member.follows)
-                || member.running?.supervision.supervisor.waits.isEmpty != true
+            guard let running = member.running else { return !advice(of: member).isEmpty }
+            return leaders.contains(where: member.follows) || !running.supervision.supervisor.waits.isEmpty
         }
         referee.expect(
-            wait(seconds: 15, until: isExplained), "member \(member.place) waits, and does not say for whom")
+            wait(seconds: 15, until: isExplained), "member \(member.place) does not serve, and does not say why")
     }
 
     /// systemd starts an emptied machine with its old flags before the operator comes. As in etcd, only a
@@ -66,8 +66,7 @@ extension Drill {
 
     func checkThatAllServe() {
         let isWhole = wait(seconds: 30) {
-            promoteIfAdvised()
-            return leaders.first.map { leader in machines.allSatisfy { $0.follows(leader) } } == true
+            leaders.first.map { leader in machines.allSatisfy { $0.follows(leader) } } == true
         }
         referee.expect(isWhole, "the advice does not bring all members back")
         settle()
@@ -109,7 +108,7 @@ extension Drill {
             member.running?.membership.member(peer.id) != nil && !member.refuses(peer)
                 && peer.running?.membership.isRemoved(member.id) == true
         }
-        if isTold { cluster.operating.retire(member) }
+        if isTold, let running = member.running { member.leave(running) }
     }
 
     private func publish(_ member: Member) {

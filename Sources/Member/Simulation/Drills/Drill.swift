@@ -7,7 +7,7 @@ import Store
 import Transfer
 
 /// Takes the steps of a `DrillPlan`, with writes between them. At the end it starts every machine, restarts
-/// each, and follows the advice of those that wait until all three serve.
+/// each, and follows the advice of those that wait or exit until all three serve.
 ///
 /// Several histories exist side by side here, so the referee's one log is not kept. `Drill+Checks` judges.
 final class Drill {
@@ -107,40 +107,12 @@ final class Drill {
         checkThatAllServe()
     }
 
-    /// Without a leader the furthest member is forced. All that do not follow the leader get an empty disk.
-    private func followAdvice() throws {
-        cluster.note("operator: follows the advice")
-        if leaders.isEmpty {
-            machines.forEach(kill)
-            let holdings = machines.compactMap { member in member.holding.map { (member, $0) } }
-            guard let furthest = holdings.max(by: { $0.1 < $1.1 })?.0 else { return try restore(machines) }
-            force(furthest)
-            settle()
-        }
-        let outsiders = machines.filter { member in leaders.first.map(member.follows) != true }
-        try outsiders.forEach(wipe)
-        list(machines)
-        for member in outsiders {
-            add(member)
-            if mode != .membersFile { settle() }
-        }
-    }
-
-    /// A leader that waits for a promotion names the learner by its URL.
-    func promoteIfAdvised() {
-        guard let advice = leaders.first?.running?.supervision.supervisor.waits[.members],
-            advice.hasPrefix("the promotion"),
-            let learner = machines.first(where: { advice.contains($0.url) }).flatMap(record)
-        else { return }
-        change(.promote(learner.id))
-    }
-
     /// Without --initial-cluster-state=auto, an empty machine has to be added first.
-    private func start(_ member: Member) {
+    func start(_ member: Member) {
         if contents[member.place].history != nil || mode != .new { member.launch() }
     }
 
-    private func kill(_ member: Member) {
+    func kill(_ member: Member) {
         member.isHeld = true
         member.die(.killed)
     }
@@ -153,7 +125,7 @@ final class Drill {
         kill(member)
     }
 
-    private func wipe(_ member: Member) throws {
+    func wipe(_ member: Member) throws {
         kill(member)
         if contents[member.place].history != nil {
             shelf[member.place] = (try DirectoryCopy(of: member), member.id, contents[member.place])
@@ -170,7 +142,7 @@ final class Drill {
         start(member)
     }
 
-    private func force(_ member: Member) {
+    func force(_ member: Member) {
         machines.forEach(kill)
         member.isForced = true
         member.launch()
@@ -212,7 +184,7 @@ final class Drill {
     }
 
     /// The ids are those of the bootstrap, because the settings are.
-    private func restore(_ restored: [Member]) throws {
+    func restore(_ restored: [Member]) throws {
         machines.forEach(kill)
         let records = cluster.members.map {
             ClusterMember(id: Member.id(of: $0.place), peerURLs: [$0.url], name: $0.name)
@@ -252,8 +224,8 @@ final class Drill {
         if let old = record(at: member) { change(.remove(old.id)) }
     }
 
-    /// The machine must be empty. Without a leader it stays down.
-    private func add(_ member: Member) {
+    /// The machine must be empty, or wait to be added. Without a leader it stays down.
+    func add(_ member: Member) {
         if mode == .membersFile {
             list(machines.filter { isListed($0) || $0 === member })
             return member.launch()
@@ -268,7 +240,7 @@ final class Drill {
     }
 
     /// Returns whether the leader has applied the change.
-    @discardableResult private func change(_ change: MembershipChange) -> Bool {
+    @discardableResult func change(_ change: MembershipChange) -> Bool {
         // A new leader takes no change before it has applied its first entry.
         wait(seconds: 1) { false }
         guard let leader = leaders.first, let running = leader.running,
@@ -298,7 +270,7 @@ extension Member {
 
     /// Starts the process, whatever has ended it.
     func launch() {
-        (isHeld, isRetired, refusal) = (false, false, nil)
+        (isHeld, isRetired, refusal, lastAdvice) = (false, false, nil, nil)
         plan(.start(member: place), in: 10_000)
     }
 }

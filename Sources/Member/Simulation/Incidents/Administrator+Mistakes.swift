@@ -60,7 +60,7 @@ extension Administrator {
         wait {
             others.allSatisfy { member in
                 !member.holdsLastCopy
-                    || member.waiting?.start.report?.awaited?.hasPrefix("an operator") == true
+                    || member.waiting?.start.advice == .forceOrGiveUp
             }
         } otherwise: { [self] in
             referee.fail("a member that has the last copy of writes does not ask for its operator")

@@ -35,10 +35,11 @@ extension Member {
             disk = disk.afterCrash(seed: chance.next())
         } catch BootError.removed where cluster.referee.model.members[id] == nil {
             cluster.note("member \(place) does not start, because it was removed")
-            isRetired = true
+            (isRetired, lastAdvice) = (true, BootError.removed(directory).advice)
         } catch BootError.lost(let loss, _) where healingStart != nil || (wasDamaged && !isSuspect) {
             cluster.note("member \(place) cannot heal yet: \(loss.text)")
         } catch let error as BootError where isSuspect {
+            lastAdvice = error.advice
             refuse("\(error)")
         } catch {
             cluster.referee.fail("member \(place) cannot start: \(error)")

@@ -60,6 +60,8 @@ final class Member {
     var hasForgottenLeader = false
     /// Why it has refused to start. It stays down until the administrator acts.
     var refusal: String?
+    /// What it has advised when it exited.
+    var lastAdvice: Advice?
     var mayStart: Bool { !isRetired && !isWaiting && !isHeld && !isLost && refusal == nil }
     var isSuspect: Bool { cluster.scenario.isDrill || cluster.referee.suspects.contains(id) }
     /// Whether it is whole, and has applied a request that it has made since its start.
