@@ -92,7 +92,8 @@ struct ArchiverTests {
         // This one never reaches the archive.
         let second = Member(archive, start: first.moment, after: first)
         second.apply(10)
-        #expect(second.timeline.claims.first == LogIndex(0) && second.timeline.waitingSince == Member.time(21))
+        #expect(
+            second.timeline.claims.first == LogIndex(0) && second.timeline.waitingSince == Member.time(21))
         try second.timeline.save()
         let third = try Member(archive, start: second.moment, unit: 2000, after: second).write(files: 1)
         #expect(archive.revisions == [1...332] && archive.files.count > 5)
@@ -126,7 +127,8 @@ struct ArchiverTests {
     }
 
     @Test(arguments: [false, true])
-    func `segments that are gone or damaged leave a gap with its cause, and a new base`(areGone: Bool) throws {
+    func `segments that are gone or damaged leave a gap with its cause, and a new base`(areGone: Bool) throws
+    {
         let member = try Member(archive).write(files: 1)
         member.apply(400)
         if areGone {
@@ -166,7 +168,8 @@ struct ArchiverTests {
     func `a start continues its run, whether the database is behind it or ahead`(index: UInt64) throws {
         try Member(archive).write(files: 5)
         let wal = (1...8).map { Member.entry($0) }
-        let member = try Member(archive, start: Member.moment(index), logged: wal).write(files: 10 - Int(index))
+        let member = try Member(archive, start: Member.moment(index), logged: wal).write(
+            files: 10 - Int(index))
         #expect(member.gaps == 0 && archive.revisions == [1...11])
         #expect(try archive.restored(.newest) == "first 10")
     }

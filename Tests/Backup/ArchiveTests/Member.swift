@@ -86,7 +86,11 @@ final class Member {
         (settings.retention, settings.sparedDirectories) = (retention, [scratch.path])
         self.history = history
         moment = start
-        if let earlier { log = earlier.log.take() } else { log = try? Self.log(settings, logged, start.index) }
+        if let earlier {
+            log = earlier.log.take()
+        } else {
+            log = try? Self.log(settings, logged, start.index)
+        }
         timeline = Timeline(
             start: start, term: Term(1), savedAt: scratch.path + "/times", settings,
             pacer: ManualClock().makePacer(PacingLimits(unit: unit)))
@@ -100,7 +104,8 @@ final class Member {
             in: settings.logDirectory, metadata: settings.identity,
             options: LogOptions(segmentSize: 4096, preparation: .onTheSpot), disk: settings.logDisk)
         let unrelated = (0..<start.rawValue).map { entry($0 + 1, of: "unrelated") }
-        try log.save(entries.isEmpty ? unrelated : entries, hardState: HardState(term: Term(1)), mustSync: true)
+        try log.save(
+            entries.isEmpty ? unrelated : entries, hardState: HardState(term: Term(1)), mustSync: true)
         return log
     }
 

@@ -47,7 +47,8 @@ package struct ArchiveSettings: Sendable {
 
     /// Where the oldest segment of the WAL begins, or 0 if the segments cannot be listed.
     var firstLoggedIndex: LogIndex {
-        ((try? logDisk.list(logDirectory)) ?? []).compactMap(SegmentName.init).min()?.firstIndex ?? LogIndex(0)
+        ((try? logDisk.list(logDirectory)) ?? []).compactMap(SegmentName.init).min()?.firstIndex
+            ?? LogIndex(0)
     }
 
     var clusterFolder: String { directory + "/" + String(identity.clusterID, radix: 16) }

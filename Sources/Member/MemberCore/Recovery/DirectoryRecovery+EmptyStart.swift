@@ -49,7 +49,8 @@ extension DirectoryRecovery {
         var responses = probe(list.peers.filter { $0.name != name }.flatMap(\.urls), identity)
         func isAnswered() -> Bool { responses.values.contains { $0.running != nil } }
         // --members-file may name none of the present members, and the data may know none of them either.
-        if list.checksum != nil, !isAnswered(), case let known = unlistedPeers(list, identity), !known.isEmpty {
+        if list.checksum != nil, !isAnswered(), case let known = unlistedPeers(list, identity), !known.isEmpty
+        {
             responses = probe(known, identity)
             if !isAnswered() { responses = probe(callers(), identity) }
         }
@@ -97,7 +98,7 @@ extension DirectoryRecovery {
             try file.write()
         case .join(let identity, let members):
             // Nothing was promised under an id that was made for this volume, so no voter has to be asked.
-            let isNew = 
+            let isNew =
                 identity.memberID.isOf(ticket: start.ticket)
                 && members.contains { $0.id == identity.memberID && $0.isLearner && !$0.isStarted }
             let promises = isNew ? Promises(term: Term(1), vote: nil, last: .zero) : nil

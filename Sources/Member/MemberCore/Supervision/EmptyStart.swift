@@ -181,7 +181,8 @@ package struct EmptyStart {
         let held = "member \(record.id.hex) (\(record.peerURLs.joined(separator: ",")))"
         if atOwnURL != nil { return .wait("the leader of \(name) to remove \(held), and to add this one") }
         let remedy = Advice.replaceMoved(record.id)
-        return wait("\(name) to replace \(held), which has its name at another address: \(remedy.text)", remedy)
+        return wait(
+            "\(name) to replace \(held), which has its name at another address: \(remedy.text)", remedy)
     }
 }
 

@@ -79,7 +79,9 @@ package struct MemberState {
     }
 
     /// The learner beside which etcd allows no other, in a cluster that may go back to etcd.
-    var obstructingLearner: ClusterMember? { hasEtcd ? members.first { $0.isLearner && !$0.becomesVoter } : nil }
+    var obstructingLearner: ClusterMember? {
+        hasEtcd ? members.first { $0.isLearner && !$0.becomesVoter } : nil
+    }
 
     /// Nil unless the member is connected.
     func program(of id: MemberID) -> PeerProgram? { programs[id] ?? nil }

@@ -97,6 +97,9 @@ final class ArchiveLink: Sendable {
         return true
     }
 
+    /// The indexes from which the WAL has to be kept.
+    var claims: [LogIndex] { timeline.claims }
+
     /// Has to be called after each batch, by whoever has applied it.
     func applied(_ entries: [Entry]) {
         guard let last = entries.last else { return }

@@ -94,7 +94,7 @@ struct LossAdvice {
     private var ownURLs: [String] { configuration.cluster.advertisePeerURLs.map(\.description) }
 
     /// The peer URLs of the other members in --initial-cluster.
-    var namedPeers: [String] {
+    private var namedPeers: [String] {
         MemberList(configuration).peers.filter { $0.name != configuration.member.name }.flatMap(\.urls)
     }
 

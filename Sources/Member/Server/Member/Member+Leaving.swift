@@ -33,7 +33,8 @@ extension Member {
                 "no peer has confirmed that the cluster has all acknowledged writes of this member",
                 metadata: ["advice": "if --force-new-cluster has removed it, keep a copy of its data-dir"])
         }
-        logger.warning("data-dir used by this member must be removed", metadata: ["advice": "\(removal.advice.text)"])
+        logger.warning(
+            "data-dir used by this member must be removed", metadata: ["advice": "\(removal.advice.text)"])
     }
 
     private var removal: Removal {

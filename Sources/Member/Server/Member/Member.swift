@@ -183,7 +183,7 @@ final class Member: Sendable {
         var journaler = Journaler(
             log: log, walsMax: Int(configuration.consensus.walsMax),
             written: telemetry.metrics.disk.walWriteBytes)
-        if let timeline = archive?.timeline { journaler.archiveClaims = { timeline.claims } }
+        if let archive { journaler.archiveClaims = { archive.claims } }
         guard configuration.mayHeal else { return journaler }
         journaler.closed = { [directory, store] identity, promises in
             guard store.membership.members.canSpare(identity.memberID) else { return }

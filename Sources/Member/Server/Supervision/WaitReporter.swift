@@ -63,7 +63,9 @@ struct WaitReporter {
             var fields: Logger.Metadata = ["waiting-for": "\(text)"]
             if need == .oneCluster { fields["see"] = "docs/operating/troubleshooting.md" }
             if !ends.isEmpty { fields["logs-end"] = "\(ends)" }
-            if let advice = ends.isEmpty ? advice[need] : .regainMajority { fields["advice"] = "\(advice.text)" }
+            if let advice = ends.isEmpty ? advice[need] : .regainMajority {
+                fields["advice"] = "\(advice.text)"
+            }
             logger.log(level: need == .members ? .info : .warning, "\(headline(need))", metadata: fields)
         }
         if waits == told { return }

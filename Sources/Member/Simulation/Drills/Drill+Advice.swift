@@ -60,7 +60,9 @@ extension Drill {
             add(member)
         case .startAsExisting:
             kill(member)
-            (member.id, member.isAutomatic, member.isFounder) = (record(at: member)?.id ?? member.id, false, false)
+            (member.id, member.isAutomatic, member.isFounder) = (
+                record(at: member)?.id ?? member.id, false, false
+            )
             member.launch()
         case .forceOrGiveUp where mode != .new:
             try wipe(member)

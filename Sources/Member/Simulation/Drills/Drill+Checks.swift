@@ -51,7 +51,8 @@ extension Drill {
             return leaders.contains(where: member.follows) || !running.supervision.supervisor.waits.isEmpty
         }
         referee.expect(
-            wait(seconds: 15, until: isExplained), "member \(member.place) does not serve, and does not say why")
+            wait(seconds: 15, until: isExplained),
+            "member \(member.place) does not serve, and does not say why")
     }
 
     /// systemd starts an emptied machine with its old flags before the operator comes. As in etcd, only a

@@ -39,7 +39,8 @@ extension Member {
     }
 
     func writeArchive(_ running: Running) {
-        guard let (timeline, archiver) = running.archive, !cluster.phase.isCalm || cluster.administrator == nil
+        guard let (timeline, archiver) = running.archive,
+            !cluster.phase.isCalm || cluster.administrator == nil
         else { return }
         let isSlow = cluster.lasting?.suffers(self, from: .archive) ?? cluster.scenario.hasSlowArchive
         plan(.archive(running.boot), in: isSlow ? cluster.scenario.archiveFileTime : Self.archiveInterval)
@@ -62,6 +63,7 @@ extension Member {
 
     /// No disk of a run is full. So only damage explains a gap, or a snapshot before the last start.
     private func judge(gap cause: GapCause) {
+        cluster.note("member \(place) has a gap in its archive: \(cause)")
         let mayFollowSnapshot = boots > 1 && (cause == .otherEntries || cause == .purged)
         cluster.referee.expect(
             wasDamaged || cluster.administrator != nil || mayFollowSnapshot,

@@ -1,3 +1,4 @@
+import Archive
 import Journal
 import MemberCore
 import Raft

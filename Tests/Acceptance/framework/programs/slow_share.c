@@ -1,5 +1,5 @@
-// Preloaded into a server, it makes the archive slow. While the file $SHARE_RATE exists, a file of entries gets its
-// name only after the time that it takes at the bytes a second that stand there. With 0 the archive hangs.
+// Preloaded into a server, it makes the archive slow. While the file $SHARE_RATE exists, a file of entries
+// gets its name only after the time that it takes at the bytes a second that stand there. With 0 it hangs.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdio.h>
