@@ -47,6 +47,7 @@ def share(tmp_path):
     return Share(tmp_path)
 
 
+@pytest.mark.timed
 def test_a_follower_with_a_slow_archive_serves_and_counts_for_the_quorum(share):
     with Cluster("--election-timeout=3000") as cluster:
         slow, other = cluster.followers()
