@@ -156,6 +156,8 @@ import Synchronization
         if call.awaitsRoom { hasCallsAwaitingRoom = true }
     }
 
+    override func claimWindowGrowth() -> Int { min(super.claimWindowGrowth(), shareOfWindowGrowth()) }
+
     override func messageGrew(_ stream: HTTP2Stream) { claimMemory(for: stream) }
 
     override func messageEnded(_ stream: HTTP2Stream) { releaseMemory(of: stream) }

@@ -21,6 +21,7 @@ extension HTTP2Session {
         guard head.streamID == 0 else { throw .init(.protocolError) }
         if head.has(HTTP2Flag.acknowledgement) {
             if head.length != 0 { throw .init(.frameSizeError) }
+            if let host { receiveWindow.settingsAcknowledged(at: host.now) }
             return
         }
         guard head.length % 6 == 0 else { throw .init(.frameSizeError) }
@@ -141,6 +142,14 @@ extension HTTP2Session {
     final func appendReset(_ streamID: Int32, _ code: HTTP2ErrorCode) {
         control.append(HTTP2FrameHead(length: 4, .resetStream, streamID))
         control.append(code.rawValue)
+    }
+
+    /// Changes the windows of all streams, also of those that are open (section 6.9.2).
+    final func announceStreamWindows(_ size: Int) {
+        streamWindowBytes = size
+        control.append(HTTP2FrameHead(length: 6, .settings, 0))
+        control.append(HTTP2Setting.initialWindowSize.rawValue)
+        control.append(UInt32(size))
     }
 
     final func appendWindowUpdate(_ streamID: Int32, _ increment: Int) {

@@ -165,14 +165,14 @@ extension HTTP2Session {
         guard head.streamID != 0 else { throw .init(.protocolError) }
         receivedBytes += head.length
         // No setting makes the window of a connection smaller than its first one.
-        guard receivedBytes <= max(Int(limits.windowBytes), 65_535) else { throw .init(.flowControlError) }
+        guard receivedBytes <= max(receiveWindow.size, 65_535) else { throw .init(.flowControlError) }
         input.dataStream = nil
         input.dataEndsStream = head.has(HTTP2Flag.endStream)
         input.dataLeft = count
         if let stream = stream(head.streamID) {
             if stream.isRemoteClosed {
                 try resetForMistake(stream, .streamClosed)
-            } else if stream.receivedBytes + head.length > Int(limits.windowBytes) {
+            } else if stream.receivedBytes + head.length > fullStreamWindowBytes {
                 try resetForMistake(stream, .flowControlError)
             } else if stream.resetCode == nil {
                 stream.receivedBytes += head.length
@@ -202,23 +202,33 @@ extension HTTP2Session {
         if content.count > 0 { _ = unsafe takeData(content) }
     }
 
-    /// Ends a DATA frame. Sends WINDOW_UPDATE when half of a window is used.
+    /// Ends a DATA frame. Sends WINDOW_UPDATE when half of an initial window is used.
     private func finishData() {
-        let half = Int(limits.windowBytes) / 2
-        if receivedBytes >= half {
-            if withheldBytes == nil { appendWindowUpdate(0, receivedBytes) }
-            withheldBytes? += receivedBytes
-            receivedBytes = 0
-        }
+        if receivedBytes >= Int(limits.windowBytes) / 2 { renewWindow() }
         guard let stream = input.dataStream.take(), stream.isListed else { return }
         if input.dataEndsStream { endInput(stream) } else { openWindow(stream) }
     }
 
-    /// Sends WINDOW_UPDATE for the stream when half of its window is used, unless it is held back.
+    /// Gives the connection its window back, and lets the windows of the streams grow with it.
+    private func renewWindow() {
+        guard let now = host?.now else { return }
+        receiveWindow.measure(receivedBytes, at: now)
+        let growthMax = receiveWindow.isInDemand(at: now) ? claimWindowGrowth() : 0
+        let increment = receiveWindow.renew(receivedBytes, growthMax: growthMax)
+        if withheldBytes == nil { appendWindowUpdate(0, increment) }
+        withheldBytes? += increment
+        receivedBytes = 0
+        let size = min(receiveWindow.size, Int(limits.windowBytes) * limits.streamWindowFactorMax)
+        guard size > fullStreamWindowBytes else { return }
+        if streamWindowBytes == fullStreamWindowBytes { announceStreamWindows(size) }
+        fullStreamWindowBytes = size
+    }
+
+    /// Sends WINDOW_UPDATE for the stream when half of its window, or of the initial one, is used, unless it
+    /// is held back.
     final func openWindow(_ stream: HTTP2Stream) {
-        if stream.holdsInput || stream.isInputPaused || stream.receivedBytes < streamWindowBytes / 2 {
-            return
-        }
+        let half = min(streamWindowBytes, Int(limits.windowBytes)) / 2
+        if stream.holdsInput || stream.isInputPaused || stream.receivedBytes < half { return }
         appendWindowUpdate(stream.streamID, stream.receivedBytes)
         stream.receivedBytes = 0
     }

@@ -54,6 +54,9 @@ import Net
     final var initialSendWindow = 65_535
     /// The window that a stream has for bytes of the other side.
     final var streamWindowBytes: Int
+    /// The same while the connection is not held back. It never shrinks.
+    final var fullStreamWindowBytes: Int
+    final var receiveWindow: ReceiveWindow
     /// The number of acknowledgements that were added to `control` since it was last empty.
     final var unsentAcknowledgements = 0
     /// The highest number of a stream that the other side has begun.
@@ -71,6 +74,8 @@ import Net
         self.limits = limits
         self.host = host
         streamWindowBytes = Int(limits.windowBytes)
+        fullStreamWindowBytes = streamWindowBytes
+        receiveWindow = ReceiveWindow(size: streamWindowBytes, now: host.now)
         keepalive = Keepalive(now: host.now)
         greet(settings)
     }
@@ -250,6 +255,9 @@ import Net
     /// Called after `count` received bytes were processed, and after `count` bytes were produced.
     func didReceive(_ count: Int) {}
     func didProduce(_ count: Int) {}
+
+    /// Returns by how many bytes the window of the connection may exceed its initial size now.
+    func claimWindowGrowth() -> Int { Int(limits.windowBytes) * (limits.windowFactorMax - 1) }
 
     /// Called when a stream has received a part of a message that is not whole yet.
     func messageGrew(_ stream: HTTP2Stream) {}

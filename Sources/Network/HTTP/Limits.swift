@@ -8,7 +8,7 @@ package struct HTTPLimits: Sendable {
     /// SETTINGS_MAX_CONCURRENT_STREAMS (flag max-concurrent-streams). Further streams are refused.
     package var concurrentStreamsMax: UInt32 = .max
     /// The number of open calls of one connection, even if --max-concurrent-streams allows more (etcd's
-    /// default is 2^32-1). Further ones are reset with REFUSED_STREAM, after which a client may repeat them.
+    /// default is 2^32-1). Further ones get REFUSED_STREAM, and GOAWAY sends them to a new connection.
     package var openCallsMax = 100_000
     /// The shortest time between two pings of a client (flag grpc-keepalive-min-time). An earlier ping counts
     /// as a strike.
@@ -49,7 +49,7 @@ package struct HTTPLimits: Sendable {
     /// call that exceeds it gets code 8. It must be at least `messageBytesMax`, so that a single call fits.
     package var partialBytesMax = 64 * 1024 * 1024
     /// The unsent bytes of the answers of one connection, without message sources. While there are more, new
-    /// calls wait.
+    /// calls wait. After `stallTimeout` they are sent to a new connection.
     package var unsentBytesMax = 64 * 1024 * 1024
     /// The unread answers to the requests of one stream (`GRPCCall.hasTooMuchUnread`). After more its next
     /// request waits.
@@ -57,8 +57,13 @@ package struct HTTPLimits: Sendable {
     /// The size of the headers of one request, as HPACK counts it: names, values and 32 bytes for each field.
     /// A stream that exceeds it is reset.
     package var headerListBytesMax = 65_535
-    /// The flow-control window for received bytes, of each stream and of the connection.
+    /// The initial flow-control window for received bytes, of each stream and of the connection.
     package var windowBytes: Int32 = 1024 * 1024
+    /// How many times as large the window of a far connection may become (`ReceiveWindow`).
+    package var windowFactorMax = 16
+    /// The same for its streams. A stream that is not read holds a window of memory, so by default that is
+    /// just enough for the largest request.
+    package var streamWindowFactorMax = 2
     /// The number of streams that a client may reset right after their headers, or cause to be reset, at once
     /// and per second. After more the connection ends with GOAWAY.
     package var resetsBurst: UInt64 = 2000

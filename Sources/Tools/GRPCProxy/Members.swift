@@ -36,6 +36,8 @@ final class Members {
         var limits = GRPCClientConfiguration.limits
         limits.messageBytesMax = options.receivedBytesMax
         limits.partialBytesMax = max(limits.partialBytesMax, limits.messageBytesMax)
+        // The proxy holds a window for each of its clients that does not read.
+        limits.streamWindowFactorMax = 1
         limits.keepaliveInterval = options.dialKeepaliveTime
         limits.keepaliveTimeout = options.dialKeepaliveTimeout
         limits.pingsWithoutCalls = options.pingsWithoutCalls

@@ -11,6 +11,7 @@ package final class GRPCClientConfiguration {
         var limits = HTTPLimits()
         limits.messageBytesMax = Int(Int32.max)
         limits.partialBytesMax = Int(Int32.max)
+        limits.streamWindowFactorMax = limits.windowFactorMax
         return limits
     }
 }

@@ -33,7 +33,7 @@ package final class ClientLedger {
     package let scheduler: Scheduler
     /// Nil where sessions run without an event loop.
     package var loop: EventLoop?
-    /// The connections that have claims or small windows, or are not read.
+    /// The connections that have claims, small or grown windows, or are not read.
     var sessions: [HTTP2ServerSession] = []
     var bodies: [BodyBackpressure] = []
     private var accounts: [Int: ClientAccount] = [:]

@@ -122,11 +122,19 @@ extension HTTP2ServerSession {
 
     // Windows.
 
+    private var wantsLargerWindow: Bool { isListening && receiveWindow.isInDemand(at: now) }
+
+    /// What is on its way in a larger window may have to be read while memory is short. So the far
+    /// connections of a loop share as much as the room for large requests, and nothing while that is crowded.
+    func shareOfWindowGrowth() -> Int {
+        guard let ledger = account?.ledger, !ledger.isCrowded else { return 0 }
+        follow()
+        let count = ledger.sessions.count(where: \.wantsLargerWindow)
+        return ledger.scheduler.limits.room(for: .largeRequests) / max(1, count)
+    }
+
     private func setWindows(_ size: Int) {
-        streamWindowBytes = size
-        control.append(HTTP2FrameHead(length: 6, .settings, 0))
-        control.append(HTTP2Setting.initialWindowSize.rawValue)
-        control.append(UInt32(size))
+        announceStreamWindows(size)
         for stream in streams where !stream.isRemoteClosed && !stream.holdsInput {
             openWindowForRest(of: stream)
             openWindow(stream)
@@ -176,7 +184,7 @@ extension HTTP2ServerSession {
             follow()
         } else if !mustWithhold, let bytes = withheldBytes.take(), bytes > 0, !isTerminated {
             // A client that has ignored the window has used all the rest.
-            appendWindowUpdate(0, min(bytes, Int(limits.windowBytes)))
+            appendWindowUpdate(0, min(bytes, receiveWindow.size))
             requestFlush()
         }
     }
@@ -196,11 +204,11 @@ extension HTTP2ServerSession {
             }
         }
         if hasSmallWindows, isListening, memory.calmTicks > Self.calmTicksMax {
-            setWindows(Int(limits.windowBytes))
+            setWindows(fullStreamWindowBytes)
         }
         memory.isFollowed =
             isListening && (hasSmallWindows || isHeldBack) || !memory.promised.isEmpty
-            || hasWaitingMessages
+            || hasWaitingMessages || wantsLargerWindow
     }
 }
 
