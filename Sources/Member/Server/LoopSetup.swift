@@ -23,6 +23,7 @@ struct LoopSetup: Sendable {
     private let sockets: Sockets
     private let budget: ConnectionBudget
     private let log: CallLog
+    private let limitLog: LimitLog
     private let spool: SpoolFiles
     /// Nil unless the member heals after this start.
     private let healing: HealingProgress?
@@ -41,6 +42,7 @@ struct LoopSetup: Sendable {
         self.budget = budget
         self.healing = healing
         self.spool = spool
+        limitLog = LimitLog(telemetry.logger)
         let diagnostics = configuration.diagnostics
         log = CallLog(
             thresholds: CallLog.Thresholds(
@@ -144,6 +146,9 @@ struct LoopSetup: Sendable {
         server.offersHTTP2 = true
         server.clients = services.clients
         server.whenEnded = connectionEnded
+        server.whenLimited = { [limitLog] limit, who in
+            limitLog.write(limit: limit.rawValue, limit.explanation, who: who, at: loop.now.nanoseconds)
+        }
         return server
     }
 

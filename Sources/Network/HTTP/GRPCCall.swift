@@ -253,6 +253,7 @@ package final class GRPCCall: HTTP2Stream {
 
     /// Ends the call with an error of the server and calls the handler.
     override func abort(_ status: GRPCStatus) {
+        if status == .tooManyUnfinishedBytes { session?.retire(at: .unfinishedRequests) }
         abort(status, because: status.code == .cancelled ? .cancelledByClient : .malformed)
     }
 

@@ -81,7 +81,7 @@ final class HTTP1Session: WebCarrier {
         readDeadline = host.now + limits.handshakeTimeout
     }
 
-    private var isReading: Bool { if case .reading = state { true } else { false } }
+    var isReading: Bool { if case .reading = state { true } else { false } }
 
     /// The object that receives the body of the present request.
     private var receiver: (any WebBodyReceiver)? {
@@ -196,6 +196,7 @@ final class HTTP1Session: WebCarrier {
 
     private func refuse(_ refusal: HTTP1Refusal) {
         endReason = .malformed
+        if case .headersTooLarge = refusal { host?.report(.headers) }
         if case .streaming(let streaming) = state, streaming.framing != .upgraded {
             host?.close()  // the answer has begun already, so no error can be sent
             return

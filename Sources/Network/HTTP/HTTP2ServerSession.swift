@@ -25,8 +25,8 @@ import Synchronization
     private var unsent: Reservation?
     /// When the client last took `timedBytesMin` bytes at once, which answers to pings do not reach.
     private(set) var lastProgress: MonotonicTime
-    /// True if calls wait until the client has read (`GRPCCall.awaitsRoom`).
-    private var hasCallsAwaitingRoom = false
+    /// Set while calls wait until the client has read (`GRPCCall.awaitsRoom`): when their wait ends.
+    private var roomDeadline: MonotonicTime?
     let headers: RequestHeaders
     /// Answers requests that are no calls. If it is nil, they are refused.
     private let pages: HTTP2Pages?
@@ -40,6 +40,7 @@ import Synchronization
     private var resets: TokenBucket
     private var isDraining = false
     private var hasLastWord = false
+    private var hasUsedAllStreams = false
 
     /// Returns the number of a new session, which is a part of the ids of its calls.
     static func drawNumber() -> UInt64 { count.add(1, ordering: .relaxed).newValue & 0xffff_ffff }
@@ -80,11 +81,28 @@ import Synchronization
     /// GOAWAY follows when the client has answered a ping that was sent after the first one (RFC 9113 section
     /// 6.8).
     func drain() {
-        if isDraining { return }
-        isDraining = true
         endReason = .stopping
+        beginToDrain()
+    }
+
+    /// Drains a connection that has reached a limit for good. gRPC's clients keep a connection however many
+    /// calls it refuses, but open another after GOAWAY. Their open calls go on.
+    func retire(at limit: ClientLimit) {
+        if !isDraining { host?.report(limit) }
+        beginToDrain()
+    }
+
+    private func beginToDrain() {
+        if isDraining || hasLastWord || isTerminated { return }
+        isDraining = true
         appendGoAway(.max, .noError)
         submitPing(Self.drainPing)
+    }
+
+    /// Ignores all later calls, which the client then repeats on another connection.
+    func sendFinalGoAway() {
+        (hasLastWord, hasGoneAway) = (true, true)
+        appendGoAway(lastPeerStreamID, .noError)
     }
 
     /// After the final GOAWAY no number counts as idle, because the client may have begun streams before it
@@ -108,10 +126,7 @@ import Synchronization
     override func receivedPing(isAcknowledgement: Bool, _ mark: UInt8) {
         guard let host else { return }
         if isAcknowledgement {
-            guard isDraining, mark == Self.drainPing, !hasLastWord else { return }
-            hasLastWord = true
-            hasGoneAway = true
-            appendGoAway(lastPeerStreamID, .noError)
+            if isDraining, mark == Self.drainPing, !hasLastWord { sendFinalGoAway() }
         } else if keepalive.receivedPing(host.now, hasCalls: !streams.isEmpty, limits) {
             hasLastWord = true  // later requests are ignored: the client repeats them on another connection
             endReason = .clientTooBusy
@@ -146,14 +161,17 @@ import Synchronization
     }
 
     private func wakeCallsAwaitingRoom() {
-        guard hasCallsAwaitingRoom, unsentBytes <= limits.unsentBytesMax else { return }
-        hasCallsAwaitingRoom = false
+        guard roomDeadline != nil, unsentBytes <= limits.unsentBytesMax else { return }
+        roomDeadline = nil
         reviewSoon()
     }
 
     func checkRoom(for call: GRPCCall) {
         call.awaitsRoom = unsentBytes > limits.unsentBytesMax
-        if call.awaitsRoom { hasCallsAwaitingRoom = true }
+        guard call.awaitsRoom else { return }
+        let deadline = roomDeadline ?? now + limits.stallTimeout
+        roomDeadline = deadline
+        host?.wake(at: deadline)
     }
 
     override func claimWindowGrowth() -> Int { min(super.claimWindowGrowth(), shareOfWindowGrowth()) }
@@ -179,6 +197,7 @@ import Synchronization
             if isWithinBounds {
                 open(streamID, endsStream: endsStream)
             } else {
+                host?.report(.headers)
                 appendReset(streamID, .internalError)
             }
             return try checkRefusals()
@@ -223,15 +242,26 @@ import Synchronization
     /// The time at which this pass of the event loop began.
     var now: MonotonicTime { host?.now ?? .now() }
 
+    /// A client knows `concurrentStreamsMax` and waits by itself, but it does not know `openCallsMax`.
+    private func admitsStream() -> Bool {
+        let free = Int(limits.concurrentStreamsMax) - streams.count
+        if free == 1, !hasUsedAllStreams {
+            hasUsedAllStreams = true
+            host?.report(.concurrentStreams)
+        }
+        guard free > 0 else { return false }
+        if streams.count < limits.openCallsMax { return true }
+        retire(at: .openCalls)
+        return false
+    }
+
     private func open(_ streamID: Int32, endsStream: Bool) {
         guard let host else { return }
         let pages = headers.isPage ? pages : nil
         let refusal = pages == nil ? headers.refusal : nil
         if case .reset = refusal { return appendReset(streamID, .protocolError) }
         // grpc-go resets them too. The client may repeat the call on another connection.
-        if streams.count >= min(limits.openCallsMax, Int(limits.concurrentStreamsMax)) {
-            return appendReset(streamID, .refusedStream)
-        }
+        guard admitsStream() else { return appendReset(streamID, .refusedStream) }
         if let pages { return openPage(streamID, pages, endsStream: endsStream) }
         // The pass may have begun long before the client has sent this, and no call may end before its time.
         let call = GRPCCall(
@@ -320,7 +350,14 @@ import Synchronization
             return nil
         }
         let (deadline, patience) = (expire(call, now), cutOff(call, now))
-        if call.awaitsRoom { call.page?.inputEnded() ?? checkRoom(for: call) }
+        if call.awaitsRoom, let roomDeadline, now >= roomDeadline, call.isOpen {
+            retire(at: .unreadResponses)
+            reset(call, .refusedStream)
+        }
+        // A call that was refused must not take effect, because its client repeats it.
+        if call.awaitsRoom, call.resetCode == nil, call.isOpen {
+            call.page?.inputEnded() ?? checkRoom(for: call)
+        }
         call.resumeInput()
         guard let deadline, let patience else { return deadline ?? patience }
         return min(deadline, patience)
@@ -346,6 +383,7 @@ import Synchronization
         let deadline = call.lastProgress + limits.stallTimeout
         if now < deadline { return deadline }
         call.endReason = .clientTooSlow
+        host?.report(.stalledResponse)
         dropOutput(call)  // releases the source now, because RST_STREAM waits until the client reads
         // The handler is called when the stream is closed. Clients take CANCEL for the status Canceled.
         reset(call, call.mayTakeEffect ? .internalError : .cancel)

@@ -155,6 +155,7 @@ final class HTTPConnection: ByteMachine, SessionHost {
         switch ended {
         case .http2(let session):
             endReason = session.endReason ?? endReason
+            if endReason == .clientTooBusy { report(.frames, of: session.account) }
             session.closed()
         case .http1(let session):
             endReason = session.endReason ?? endReason
@@ -176,7 +177,40 @@ final class HTTPConnection: ByteMachine, SessionHost {
         }
     }
 
+    var peer: SocketAddress { connection.peer }
+    var lastRead: MonotonicTime { connection.lastRead }
+
+    /// Whether no request is open, and the client has sent nothing for as long as a handshake may take.
+    var isIdle: Bool {
+        guard now - lastRead >= server.configuration.limits.handshakeTimeout, !connection.isBlocked else {
+            return false
+        }
+        return switch speaking {
+        case .http2(let session): session.streams.isEmpty && session.isAlive
+        case .http1(let session): session.isReading
+        case .sniffing, .closed: false
+        }
+    }
+
+    /// Closes an idle connection. Its client connects again when it has a request.
+    func evict() {
+        endReason = .idle
+        if case .http2(let session) = speaking { session.sendFinalGoAway() }
+        connection.closeWhenFlushed()
+    }
+
+    private func report(_ limit: ClientLimit, of account: ClientAccount?) {
+        var who = ["remote": peerDescription]
+        who["client"] = account?.name.description
+        server.whenLimited?(limit, who)
+    }
+
     // Calls from the session.
+
+    func report(_ limit: ClientLimit) {
+        guard case .http2(let session) = speaking else { return report(limit, of: nil) }
+        report(limit, of: session.account)
+    }
 
     var now: MonotonicTime { connection.loop.now }
     func readClock() -> MonotonicTime { .now() }

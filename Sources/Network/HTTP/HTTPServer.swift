@@ -6,6 +6,9 @@ import Net
 /// A process has one server for each event loop and each kind of port. Several loops accept from one
 /// `ListeningSocket`. All methods must be called on the thread of the loop.
 package final class HTTPServer {
+    /// While new connections wait for descriptors, so many idle ones are closed in each interval.
+    private static let (evictionsMax, evictionInterval) = (256, Duration.seconds(1))
+
     package let loop: EventLoop
     package let configuration: HTTPConfiguration
     let grpc: (any GRPCApplication)?
@@ -15,6 +18,8 @@ package final class HTTPServer {
     package var whenGreetedByTLS: ((SocketAddress) -> Void)?
     /// Called for every connection that has ended, with the reason and the error text of its carrier (TLS).
     package var whenEnded: ((SocketAddress, EndReason, String?) -> Void)?
+    /// Called when a client has reached a limit, with the fields that name it in the log.
+    package var whenLimited: ((ClientLimit, [String: String]) -> Void)?
     /// Counts what large requests of plain HTTP cost, and holds them back while its memory is short.
     package var clients: ClientLedger?
     /// Whether TLS offers HTTP/2 at its ports. Pages are then served by it even where there is no gRPC.
@@ -22,6 +27,7 @@ package final class HTTPServer {
     private var listeners: [Listener] = []
     private var connections: [ObjectIdentifier: HTTPConnection] = [:]
     private var whenDrained: (() -> Void)?
+    private var nextEviction = MonotonicTime(nanoseconds: 0)
 
     /// Without an application for a protocol, connections that use that protocol are closed. `budget` may be
     /// shared by the servers of all loops.
@@ -45,7 +51,23 @@ package final class HTTPServer {
             [unowned self] (descriptor: consuming Descriptor, peer) in
             adopt(descriptor, peer, carry)
         }
+        listener.whenExhausted = { [unowned self] in evictIdleConnections() }
         listeners.append(listener)
+    }
+
+    /// Frees descriptors for the clients that wait. A leak shows as an address with many connections, so
+    /// those go first, and of them the ones that were idle longest.
+    private func evictIdleConnections() {
+        guard loop.now >= nextEviction else { return }
+        nextEviction = loop.now + Self.evictionInterval
+        let byAddress = Dictionary(grouping: connections.values) { $0.peer.host ?? $0.peerDescription }
+            .sorted { $0.value.count > $1.value.count }
+        var who = ["open-connections": "\(budget.count)"]
+        who["remote"] = byAddress.first?.key
+        whenLimited?(.connections, who)
+        guard let evicted = byAddress.first(where: { $0.value.contains(where: \.isIdle) }) else { return }
+        let idle = evicted.value.filter(\.isIdle).sorted { $0.lastRead < $1.lastRead }
+        for connection in idle.prefix(Self.evictionsMax) { connection.evict() }
     }
 
     /// The number of open connections of this server.

@@ -25,9 +25,12 @@ package protocol SessionHost: AnyObject {
     func closeWhenFlushed()
     /// Closes the connection at once.
     func close()
+    /// Tells the operator that the client has reached a limit.
+    func report(_ limit: ClientLimit)
 }
 
 extension SessionHost {
+    package func report(_ limit: ClientLimit) {}
     package func readClock() -> MonotonicTime { now }
     package var peerCommonName: [UInt8]? { nil }
     package var localAddress: SocketAddress? { nil }

@@ -13,6 +13,8 @@ package final class Listener: ReadinessHandler {
     private let accepted: (consuming Descriptor, SocketAddress) -> Void
     private var registration: Registration?
     private var pause: Timer?
+    /// Called before each pause.
+    package var whenExhausted: (() -> Void)?
 
     /// Starts to accept. `accepted` gets the descriptor and one unit of the budget, and passes both to a
     /// `Connection`.
@@ -64,6 +66,7 @@ package final class Listener: ReadinessHandler {
         guard let registration else { return }
         loop.deregister(registration, socket.number)
         self.registration = nil
+        whenExhausted?()
         pause = loop.schedule(after: NetLimits.acceptPause) { [unowned self] in resume() }
     }
 

@@ -50,7 +50,9 @@ final class LargeAnswer: AnswerSource {
         hasProgressed = false
         watchdog = loop.schedule(after: Self.stallTimeout) { [weak self] in
             guard let self else { return }
-            if hasProgressed || isStarved { watch() } else { stream?.close() }
+            if hasProgressed || isStarved { return watch() }
+            stream?.host?.report(.stalledResponse)
+            stream?.close()
         }
     }
 

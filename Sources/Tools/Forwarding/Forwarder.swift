@@ -40,6 +40,12 @@ final class Forwarder {
             [unowned self] descriptor, peer in
             accepted(Connection(loop: loop, descriptor: descriptor, peer: peer, budget: budget))
         }
+        listener.whenExhausted = { [loop, log = LimitLog(logger)] in
+            log.write(
+                limit: "connections",
+                "no file descriptor is left, so new connections wait. Raise LimitNOFILE or ulimit -n", who: [:],
+                at: loop.now.nanoseconds)
+        }
         logger.info("ready to proxy client requests", metadata: ["address": "\(options.address)"])
         // The value is copied at once; nothing here changes the environment.
         _ = ServiceNotifier.ready(socket: unsafe getenv("NOTIFY_SOCKET").map { unsafe String(cString: $0) })

@@ -4,6 +4,7 @@ import Logging
 import Net
 import Profiling
 import TLS
+import Telemetry
 
 /// A proxy at work, all of it on the thread of one event loop.
 final class Proxy {
@@ -32,8 +33,14 @@ final class Proxy {
         let pages = ProxyPages(members, metrics, options.servesProfiles ? ProfilePages(loop) : nil)
         let configuration = HTTPConfiguration(
             limits: options.clientLimits, routes: ProxyCalls.routes, metadataKeys: Caller.metadataKeys)
+        let limitLog = LimitLog(logger)
         func server(_ grpc: ProxyCalls?) -> HTTPServer {
-            HTTPServer(loop: loop, configuration: configuration, grpc: grpc, web: pages, budget: budget)
+            let server = HTTPServer(
+                loop: loop, configuration: configuration, grpc: grpc, web: pages, budget: budget)
+            server.whenLimited = { limit, who in
+                limitLog.write(limit: limit.rawValue, limit.explanation, who: who, at: loop.now.nanoseconds)
+            }
+            return server
         }
         let acceptor = identity.map { identity in
             TLSAcceptor(loop: loop, identity: identity) { refusal in
