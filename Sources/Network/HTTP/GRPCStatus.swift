@@ -92,3 +92,10 @@ package struct GRPCStatus: Error, Sendable, Hashable {
 
     private static func hex(_ nibble: UInt8) -> UInt8 { nibble < 10 ? 0x30 + nibble : 0x37 + nibble }
 }
+
+extension GRPCStatus {
+    /// Ends a Watch stream whose client has cancelled all watchers and will send no more. etcd leaves such a
+    /// stream open. OK would not do, because jetcd would call `onCompleted` of its listener a second time;
+    /// it ignores the errors of a watcher that it has closed.
+    package static let watchCanceled = GRPCStatus(.cancelled, "etcdserver: watch canceled")
+}

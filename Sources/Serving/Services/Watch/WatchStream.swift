@@ -38,6 +38,8 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     private(set) var watching: [Int64: Watching] = [:]
     /// The watchers that a compaction has ended. Clients cancel them like others, and wait for the answer.
     private var compactedIDs: Set<Int64> = []
+    /// True from the cancellation of its last watcher until the client asks for another.
+    private var hasCancelledAll = false
     /// False on most streams, whose events are then sent without a search in `watching`.
     private(set) var hasAskedForFragments = false
     /// The next id for a watcher without one. It never decreases.
@@ -118,8 +120,12 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         }
     }
 
-    /// Watchers go on until the client resets the stream.
-    func halfClosed(_ call: GRPCCall) {}
+    /// Watchers go on until the client resets the stream. Without them nothing more can happen on it.
+    func halfClosed(_ call: GRPCCall) {
+        // A client of JSON ends its body with its last request, and frees the stream with its connection.
+        guard hasCancelledAll, sending == nil, !call.isInner else { return }
+        end(.watchCanceled, because: .cancelledByClient)
+    }
 
     func cancelled(_ call: GRPCCall) {
         forgetWatchers(call.endReason ?? .cancelledByClient)
@@ -132,6 +138,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     }
 
     private func create(_ creation: WatchCreation) {
+        hasCancelledAll = false
         if let reason = refusal(of: creation) {
             var answer = response(revision: service.context.keyspace.currentRevision, id: -1)
             answer.appendField(WatchResponse.Field.created, true)
@@ -186,6 +193,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         } else if compactedIDs.remove(id) == nil {
             return
         }
+        hasCancelledAll = watching.isEmpty
         var answer = response(revision: service.context.keyspace.currentRevision, id: id)
         answer.appendField(WatchResponse.Field.canceled, true)
         send(answer)

@@ -54,6 +54,8 @@ final class ClientWatches: GRPCHandler {
     private var nextID: Int64 = 0
     /// The watchers that a compaction has ended. Their cancel is answered, as by a member.
     private var compactedIDs: Set<Int64> = []
+    /// True from the cancellation of its last watcher until the client asks for another.
+    private var hasCancelledAll = false
     /// Those that are parked, the first one first, and some that were cancelled since.
     private var parked: Deque<Follower> = []
     private var isReturnPlanned = false
@@ -96,6 +98,10 @@ final class ClientWatches: GRPCHandler {
         }
     }
 
+    func halfClosed(_ call: GRPCCall) {
+        if hasCancelledAll { end(.watchCanceled) }
+    }
+
     func drained(_ call: GRPCCall) {
         planReturn()
     }
@@ -124,6 +130,7 @@ final class ClientWatches: GRPCHandler {
 
     private func create(_ request: [UInt8]) throws(WireError) {
         let creation = try Fields(decoding: request)
+        hasCancelledAll = false
         let wanted = creation.number(7)
         if wanted != 0, followers[wanted] != nil {
             var refusal = calls.header.encoded(revision: calls.header.revision)
@@ -158,6 +165,7 @@ final class ClientWatches: GRPCHandler {
         } else if compactedIDs.remove(id) == nil {
             return
         }
+        hasCancelledAll = followers.isEmpty
         var answer = calls.header.encoded(revision: calls.header.revision)
         answer.appendField(4, true)
         send(answer, to: id)
