@@ -57,6 +57,7 @@ extension WatchStream {
     }
 
     func block(_ watcher: WatcherID) {
+        separateResponsesLeft = Self.separateResponsesMax
         if sending?.watcher == watcher { sending?.isBlocked = true } else { blocked.append(watcher) }
         call.expectDrained()
     }
@@ -73,6 +74,12 @@ extension WatchStream {
         let size = events.byteCount
         // The watcher had no event in the revisions that it has passed, and is no longer read in slices.
         if isSliced(watcher) { sliced.remove(watcher) }
+        if separateResponsesLeft > 0, let parts = separateRevisions(of: events, id: id) {
+            guard mayBegin(watcher, id: id, with: events, of: size) else { return false }
+            separateResponsesLeft -= parts.count
+            for part in parts { deliverWhole(watcher, id: id, revision: revision, events: part) }
+            return true
+        }
         if size >= limits.sharedEventBytesMin
             || hasAskedForFragments && mustFragment(id, size: size + Self.headBytesMax)
         {
@@ -85,6 +92,28 @@ extension WatchStream {
         let message = service.lastEvents.message(service.responder, id: id, revision: revision, events)
         service.responder.send(call, .watch, message)
         return true
+    }
+
+    /// etcd queues 128 responses of any size before it puts several revisions into one, and some clients
+    /// look only at the first event of a response. Our queue is bounded in bytes, so a burst of large values
+    /// fills it although the client keeps up. The batches in which the hub then catches up are taken apart.
+    private static let separateResponsesMax = 256
+
+    /// Returns nil for the events of one revision, and for history, which etcd sends in batches too.
+    private func separateRevisions(of events: WatchEvents, id: Int64) -> [WatchEvents]? {
+        guard events.count > 1, let created = watching[id]?.created else { return nil }
+        return events.splitByRevision(ifAfter: created)
+    }
+
+    /// Sends a response for which there is room.
+    private func deliverWhole(_ watcher: WatcherID, id: Int64, revision: Int64, events: WatchEvents) {
+        if mustFragment(id, size: events.byteCount + Self.headBytesMax) {
+            return deliver(watcher, id: id, revision: revision, part: events, of: events.byteCount)
+        }
+        largestResponse = max(largestResponse, events.byteCount)
+        service.responder.counters.events += UInt64(events.count)
+        let message = service.lastEvents.message(service.responder, id: id, revision: revision, events)
+        service.responder.send(call, .watch, message)
     }
 
     /// More than the fields before the events of a response.

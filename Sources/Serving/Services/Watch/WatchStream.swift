@@ -29,6 +29,8 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         var watcher: WatcherID
         var notifiesProgress: Bool
         var mayFragment: Bool
+        /// The revision of the store when it was created. Events up to it are history.
+        var created: Int64
     }
 
     unowned let service: WatchService
@@ -46,6 +48,8 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     private var nextID: Int64 = 0
     /// Watchers whose events did not fit into the queue, the first one first.
     var blocked: Deque<WatcherID> = []
+    /// How many more of the revisions that have waited for the queue get a response of their own.
+    var separateResponsesLeft = 0
     var sending: Sending?
     /// That of the response which is about to begin, if the hub has measured it.
     var announcedTextSize: Int?
@@ -155,7 +159,8 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         let (watcher, current) = unsafe service.watchers.begin(
             options, for: .stream(.passUnretained(self), id: id))
         watching[id] = Watching(
-            watcher: watcher, notifiesProgress: creation.notifiesProgress, mayFragment: creation.mayFragment)
+            watcher: watcher, notifiesProgress: creation.notifiesProgress, mayFragment: creation.mayFragment,
+            created: current)
         if creation.mayFragment { hasAskedForFragments = true }
         var answer = response(revision: current, id: id)
         answer.appendField(WatchResponse.Field.created, true)
