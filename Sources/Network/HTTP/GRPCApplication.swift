@@ -68,9 +68,13 @@ package protocol MessageSource: AnyObject {
     var readyBytes: Int { get }
     /// Called while `readyBytes` is 0. The source calls `resume` once, when it has more or has failed.
     func whenReady(_ resume: @escaping () -> Void)
+    /// Makes the source begin again after its last byte, once, for a reader that has to measure the message
+    /// in another form. It may be called only before the first `fill`. Returns false if the source cannot.
+    func repeatOnce() -> Bool
 }
 
 extension MessageSource {
+    package func repeatOnce() -> Bool { false }
     package var readyBytes: Int { size }
     package func whenReady(_ resume: @escaping () -> Void) {}
 }

@@ -21,7 +21,10 @@ enum HTTP1Response {
     static func encode(_ response: WebResponse, _ form: HTTP1AnswerForm, keepsAlive: Bool) -> [UInt8] {
         var bytes = head(response, isVersion11: form.isVersion11, room: response.body.count)
         bytes.append("Date", date())
-        if response.status >= 200, response.status != 204, response.status != 304 {
+        let isChunked = response.isOneChunk && form.isVersion11 && !response.body.isEmpty
+        if isChunked {
+            bytes.append("Transfer-Encoding", "chunked")
+        } else if response.status >= 200, response.status != 204, response.status != 304 {
             bytes.append("Content-Length", String(response.body.count))
         }
         if !keepsAlive {
@@ -31,7 +34,10 @@ enum HTTP1Response {
             bytes.append("Connection", "keep-alive")
         }
         bytes += "\r\n".utf8
-        if !form.isHead { bytes += response.body }
+        if form.isHead { return bytes }
+        if isChunked { bytes += "\(String(response.body.count, radix: 16))\r\n".utf8 }
+        bytes += response.body
+        if isChunked { bytes += "\r\n0\r\n\r\n".utf8 }
         return bytes
     }
 

@@ -116,6 +116,8 @@ package struct WebResponse: Sendable, Equatable {
     package var status: Int
     package var headers: [WebHeader]
     package var body: [UInt8]
+    /// If true, HTTP/1.1 carries the body as one chunk, and without Content-Length.
+    package var isOneChunk = false
 
     package init(status: Int, headers: [WebHeader] = [], body: [UInt8] = []) {
         self.status = status

@@ -13,7 +13,20 @@ protocol AnswerSource: WebStreamSource {
 
 /// An answer that is too large to be held: read from its source, turned into JSON and written field by field,
 /// as the client takes it.
+///
+/// Over HTTP/1.1 etcd sends it as one chunk, and clients such as Perl's Net::Etcd parse only one. A chunk
+/// begins with its size, so the message is read and converted twice, and the first text is only counted.
 final class LargeAnswer: AnswerSource {
+    private enum Chunking {
+        case undecided
+        /// The text has `size` bytes so far. `second` writes it for the client.
+        case measuring(size: Int, second: PiecewiseWriter)
+        case oneChunk
+        case pieces
+    }
+
+    /// A larger message comes in several chunks, because its client would wait long for the first byte.
+    private static let oneChunkBytesMax = 16 << 20
     private static let readBytes = 64 * 1024
     /// A client that takes nothing for so long is cut off, as one of gRPC is.
     private static let stallTimeout: Duration = .seconds(60)
@@ -27,6 +40,7 @@ final class LargeAnswer: AnswerSource {
     private var stream: WebStream?
     private var watchdog: Timer?
     private var hasProgressed = false
+    private var chunking = Chunking.undecided
 
     var mayEndAnywhere: Bool { false }
     var isFinished: Bool { writer.isFinished }
@@ -67,6 +81,31 @@ final class LargeAnswer: AnswerSource {
         }
     }
 
+    func produceChunks(into output: inout [UInt8], limit: Int) -> Bool {
+        switch chunking {
+        case .undecided:
+            let isMeasured = source.size <= Self.oneChunkBytesMax && source.repeatOnce()
+            chunking = isMeasured ? .measuring(size: 0, second: writer) : .pieces
+            return produceChunks(into: &output, limit: limit)
+        case .measuring(let size, let second):
+            var text: [UInt8] = []
+            produce(into: &text, limit: Self.readBytes)
+            if writer.isFinished {
+                output.beginChunk(size: size + text.count)
+                (chunking, writer) = (.oneChunk, second)
+            } else {
+                chunking = .measuring(size: size + text.count, second: second)
+                // Other connections have their turn before the next portion.
+                if !text.isEmpty { stream?.requestFlush() }
+            }
+        case .oneChunk:
+            produce(into: &output, limit: limit)
+            if writer.isFinished { output.endChunk() }
+        case .pieces: return false
+        }
+        return true
+    }
+
     func produceLines(into output: inout [UInt8], limit: Int) -> Int? {
         produce(into: &output, limit: limit)
         return nil
@@ -99,6 +138,7 @@ final class LargeAnswer: AnswerSource {
 final class HeldMessage: MessageSource {
     let size: Int
     private var rest: ArraySlice<UInt8>
+    private var repetition: ArraySlice<UInt8>?
 
     init(_ bytes: [UInt8]) { (size, rest) = (bytes.count, bytes[...]) }
 
@@ -106,8 +146,14 @@ final class HeldMessage: MessageSource {
         // The buffer does not reach beyond the end of the message.
         unsafe rest.prefix(buffer.count).withUnsafeBytes { unsafe buffer.copyMemory(from: $0) }
         rest = rest.dropFirst(buffer.count)
+        if rest.isEmpty { rest = repetition.take() ?? [] }
         return buffer.count
     }
 
-    func released() { rest = [] }
+    func repeatOnce() -> Bool {
+        repetition = rest
+        return true
+    }
+
+    func released() { (rest, repetition) = ([], nil) }
 }

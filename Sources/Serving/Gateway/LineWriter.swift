@@ -100,7 +100,7 @@ extension [UInt8] {
         endChunk()
     }
 
-    fileprivate mutating func beginChunk(size: Int) { self += "\(String(size, radix: 16))\r\n".utf8 }
+    mutating func beginChunk(size: Int) { self += "\(String(size, radix: 16))\r\n".utf8 }
 
-    fileprivate mutating func endChunk() { self += "\r\n".utf8 }
+    mutating func endChunk() { self += "\r\n".utf8 }
 }

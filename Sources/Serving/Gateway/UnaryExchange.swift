@@ -7,6 +7,9 @@ import Wire
 final class UnaryExchange: GRPCReplyReader, WebClientObserver {
     /// A larger answer is turned into JSON as the client takes it.
     private static let wholeBytesMax = 256 * 1024
+    /// Go's server sends a longer text as a chunk. Perl's AnyEvent::HTTP gathers a chunk, but hands a body
+    /// with Content-Length to its caller read by read.
+    private static let unchunkedBytesMax = 2048
 
     private let gateway: Gateway
     private let question: Question
@@ -79,7 +82,8 @@ final class UnaryExchange: GRPCReplyReader, WebClientObserver {
         case .bytes(let message):
             do throws(WireError) {
                 let json = try ResponseWriter.json(message, as: type)
-                let response = WebResponse(status: 200, headers: WebResponse.answerHeaders, body: json)
+                var response = WebResponse(status: 200, headers: WebResponse.answerHeaders, body: json)
+                response.isOneChunk = json.count > Self.unchunkedBytesMax
                 responder.take()?.respond(response)
             } catch { refuse(.unreadableAnswer) }
         case .source(let source):

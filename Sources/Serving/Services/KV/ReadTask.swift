@@ -295,6 +295,13 @@ final class ReadTask: ScheduledTask, MessageSource {
         return count
     }
 
+    func repeatOnce() -> Bool {
+        guard let reader = reader as? AnswerReader else { return false }
+        reader.repeatOnce()
+        unsent += size
+        return true
+    }
+
     func released() {
         (isSending, becameReady) = (false, nil)
         // Only a stream whose chunk was sent whole goes on.

@@ -62,6 +62,8 @@ package final class AnswerReader: MessageReader {
     /// Where `releasePairs` goes back to; nil for the start.
     private var place: Place?
     private var drainedCount = 0
+    /// The header, while the message is to be made once more.
+    private var repetition: AnswerBuffer?
 
     private init(
         _ listing: Listing?, _ steps: TransactionSteps?, _ pin: ReadPin, _ context: ReadContext,
@@ -122,7 +124,18 @@ package final class AnswerReader: MessageReader {
         invariant(whole != nil, "The bytes of an answer were asked for before its size was known.")
         let count = try unsafe buffer.drain(into: room)
         drainedCount += count
+        if drainedCount == messageSize, let header = repetition.take() {
+            (buffer, drainedCount, place) = (header, 0, nil)
+            beginSecondWalk()
+        }
         return count
+    }
+
+    /// Lets the same message follow its last byte once more.
+    package func repeatOnce() {
+        invariant(drainedCount == 0, "An answer was to be repeated after its header had left.")
+        repetition = buffer
+        repetition?.truncate(to: headerSize)
     }
 
     package func releasePairs() {
