@@ -128,9 +128,7 @@ package enum Daemon {
             member.ending.serves()
             member.progress.published()
             logger.info("ready to serve client requests")
-            for url in configuration.listeners.clientURLs {
-                logger.info("serving client traffic", metadata: ["address": "\(url)"])
-            }
+            sockets.logServing(to: logger)
             let outcome = ServiceNotifier.ready(socket: environment("NOTIFY_SOCKET"))
             if case .failed(let reason) = outcome {
                 logger.warning("failed to notify the init daemon", metadata: ["error": "\(text(of: reason))"])

@@ -40,6 +40,19 @@ struct Sockets: Sendable {
         metrics = try Self.bind(listeners.metricsURLs, listeners, "listen-metrics-urls")
     }
 
+    /// Writes etcd's lines letter for letter, because test fixtures wait for them and read the port there.
+    func logServing(to logger: Logger) {
+        for (ports, traffic) in [(client, web.isEmpty ? "grpc+http" : "grpc"), (web, "http")] {
+            for port in ports {
+                let fields: Logger.Metadata = ["traffic": "\(traffic)", "address": "\(port.socket.boundAddress)"]
+                if port.takesPlain {
+                    logger.info("serving client traffic insecurely; this is strongly discouraged!", metadata: fields)
+                }
+                if port.takesTLS { logger.info("serving client traffic securely", metadata: fields) }
+            }
+        }
+    }
+
     private static func bind(
         _ urls: [ListenURL], _ listeners: ServerConfiguration.Listeners, _ flag: String
     ) throws(BootError) -> [Port] {

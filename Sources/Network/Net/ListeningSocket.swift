@@ -42,6 +42,9 @@ package final class ListeningSocket: Sendable {
 
     deinit { close() }
 
+    /// The path, or the address and the port that it is bound to.
+    package var boundAddress: String { path ?? SocketAddress(localOf: number)?.description ?? "" }
+
     /// Frees the address now, whoever still refers to the socket. No loop may accept from it any more. A
     /// second call does nothing, because the file may be that of another process by then.
     package func close() {
