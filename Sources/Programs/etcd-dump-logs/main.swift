@@ -40,7 +40,7 @@ struct DumpLogs: ParsableCommand {
     var summary = false
     @Flag(help: "No progress on standard error.")
     var quiet = false
-    @Argument(help: ArgumentHelp("The member's data directory.", valueName: "data-dir"))
+    @Argument(help: ArgumentHelp("A data directory, the directory of a WAL, or one .wal file.", valueName: "data-dir"))
     var directories: [String] = []
 
     func validate() throws {
@@ -65,6 +65,11 @@ struct DumpLogs: ParsableCommand {
         options.walDirectory = walDirectory
         options.startSnap = startSnap
         options.startIndex = startIndex
+        if walDirectory == nil, LogPath(directories[0]) != .dataDirectory {
+            if startSnap != nil { throw Failure("start-snap needs the data directory, which has the snapshots.") }
+            options.walDirectory = directories[0]
+            options.startIndex = startIndex ?? 0
+        }
         options.endIndex = endIndex
         options.decoder = streamDecoder
         options.isJSON = format == "json"

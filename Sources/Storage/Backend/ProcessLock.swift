@@ -24,7 +24,7 @@ package final class ProcessLock: Sendable {
     }
 
     /// Whether somebody holds the claim now. Makes no file and takes no lasting lock.
-    static func isHeld(database path: String) throws(BackendError) -> Bool {
+    package static func isHeld(database path: String) throws(BackendError) -> Bool {
         let file = path + ".lock"
         let descriptor = unsafe open(file, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {

@@ -17,6 +17,8 @@ package struct LogReader: ~Copyable {
     private var record: Record?
     /// Records of the present segment so far.
     private var count = 0
+    /// True if it reads one file, and not the other segments of its directory.
+    private var isLoneFile = false
 
     /// Begins with the segment that holds `index`. Throws `.noSegment`, and `.sequenceGap` for a missing one.
     package init(
@@ -24,6 +26,15 @@ package struct LogReader: ~Copyable {
     ) throws(JournalError) {
         let directory = withoutTrailingSlashes(directory)
         self.init(try Self.segments(in: directory, from: index, disk: disk), in: directory, disk: disk)
+    }
+
+    /// Reads one segment by itself, which may have been copied under another name.
+    package init(file path: String, disk: any Disk = SystemDisk()) {
+        let name = String(path.split(separator: "/").last ?? "")
+        let segment = SegmentName(name) ?? SegmentName(sequence: 0, firstIndex: LogIndex(0))
+        self.init([segment], in: String(path.dropLast(name.count)), disk: disk)
+        self.path = path
+        isLoneFile = true
     }
 
     private init(_ segments: [SegmentName], in directory: String, disk: any Disk) {
@@ -101,7 +112,7 @@ package struct LogReader: ~Copyable {
 
     /// Looks for what was written since: `next` may find more. True when a new segment has begun.
     package mutating func lookAgain() throws(JournalError) -> Bool {
-        let names = try DurableLog.segmentNames(in: directory, disk: disk)
+        let names = isLoneFile ? [] : try DurableLog.segmentNames(in: directory, disk: disk)
         let new = names.filter { $0.sequence > segments[segments.count - 1].sequence }
         segments += new
         guard let file, let reader else { return !new.isEmpty }
@@ -118,7 +129,7 @@ package struct LogReader: ~Copyable {
         (file, reader, count) = (nil, nil, 0)
         position += 1
         // Once for a segment: made for each record, the names took two thirds of the time of a start.
-        path = joined(directory, segments[position].text)
+        if !isLoneFile { path = joined(directory, segments[position].text) }
         let opened = try onDisk { () throws(DiskError) in try disk.open(path, .read) }
         file = opened
         reader = try SegmentReader(

@@ -21,6 +21,7 @@ package struct KeyScan {
     /// error.
     package func run(from start: Int64) throws(Failure) {
         let path = path
+        DatabaseDump.warnIfInUse(path)
         switch try transfer({ () throws(TransferError) in try StateSource.kind(of: path) }) {
         case .bbolt:
             do throws(BoltError) {

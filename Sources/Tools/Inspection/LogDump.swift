@@ -53,7 +53,7 @@ package struct LogDump {
     package mutating func run(following: Bool = false) throws(Failure) {
         let audit = try Self.audit(options.wal, keepingPlaces: true, isQuiet: options.isQuiet)
         let start = try heading(audit.sum)
-        var reader = try journal { () throws(JournalError) in try LogReader(in: options.wal) }
+        var reader = try journal { () throws(JournalError) in try LogReader.open(options.wal) }
         var failure: JournalError?
         do throws(JournalError) {
             try showStanding(&reader, audit.sum, from: start)
@@ -79,7 +79,7 @@ package struct LogDump {
     ) throws(Failure) -> (sum: LogAudit, damage: JournalError?) {
         var sum = LogAudit(keepingPlaces: keepingPlaces)
         do throws(JournalError) {
-            var reader = try LogReader(in: wal)
+            var reader = try LogReader.open(wal)
             let bar = ProgressBar("reading", total: segmentBytes(reader), isQuiet: isQuiet)
             var path = ""
             var (segment, before, size) = (-1, 0 as UInt64, 0 as UInt64)

@@ -20,7 +20,7 @@ package struct LogRawDump {
     package func run() throws(Failure) -> Bool {
         var reader: LogReader
         do throws(JournalError) {
-            reader = try LogReader(in: wal, from: LogIndex(range.lowerBound))
+            reader = try LogReader.open(wal, from: LogIndex(range.lowerBound))
         } catch .noSegment {
             throw LogDump.noLog(wal)
         } catch {

@@ -41,7 +41,7 @@ package struct LogSummary {
         var states = 0
         var damage: JournalError?
         do throws(JournalError) {
-            var reader = try LogReader(in: wal)
+            var reader = try LogReader.open(wal)
             let bar = ProgressBar("reading", total: segmentBytes(reader), isQuiet: isQuiet)
             var before: UInt64 = 0
             while let record = try reader.nextSettled() {

@@ -19,7 +19,7 @@ package struct LogVerification {
     package func run() -> Bool {
         var audit = LogAudit()
         do throws(JournalError) {
-            var reader = try LogReader(in: wal)
+            var reader = try LogReader.open(wal)
             let bar = ProgressBar("verifying", total: segmentBytes(reader), isQuiet: isQuiet)
             var path = ""
             var (segment, before) = (-1, 0 as UInt64)

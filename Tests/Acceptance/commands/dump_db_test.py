@@ -79,9 +79,11 @@ def test_statistics_of_a_database_in_use_and_at_rest():
         put_many(server, 100)
         status, output, errors = run("etcd-dump-db", "stats", server.data / "d")
         assert status == 0 and "kind: LMDB\n" in output and "oldest reader: " in output, errors
+        assert "last seconds" in errors and "last seconds" in run("etcd-dump-db", "scan-keys", server.data / "d")[2]
         server.stop()
         status, output, errors = run("etcd-dump-db", "stats", server.data / "d")
         assert status == 0 and "\nkey\t100\t" in output and "oldest reader: none" in output, errors
+        assert errors == ""
     status, output, _ = run("etcd-dump-db", "stats", BOLT_SNAPSHOT)
     assert status == 0
     golden("dump-db-stats.txt", output)

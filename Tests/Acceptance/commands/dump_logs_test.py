@@ -204,3 +204,19 @@ def test_swapped_segments_are_named(log):
     status, output = verify(a)
     assert status == 1
     assert output.startswith(f"{a}:0: ") and f"{b.name} would continue it: swapped or renamed?" in output
+
+
+@pytest.mark.parametrize("mode", [[], ["--verify"], ["--summary"], ["--raw"]])
+def test_a_segment_or_its_folder_is_read_like_the_data_directory(etcd, mode):
+    expected = run("etcd-dump-logs", "--quiet", "--start-index=0", *mode, etcd)
+    assert expected[0] == 0
+    for path in (etcd / "member/wal", etcd / "member/wal" / FIRST):
+        assert run("etcd-dump-logs", "--quiet", *mode, path) == expected
+
+
+def test_a_later_segment_is_read_by_itself_under_any_name(three_segments, tmp_path):
+    last = max(three_segments.glob("member/wal/*.wal"))
+    assert run("etcd-dump-logs", "--quiet", "--verify", last)[1].startswith("OK: 1 segments, ")
+    (tmp_path / "copy.wal").symlink_to(last)
+    status, output, errors = run("etcd-dump-logs", "--quiet", "--start-index=101", tmp_path / "copy.wal")
+    assert status == 0 and "\tnorm\t" in output, errors
