@@ -3,7 +3,7 @@ import LoadGeneration
 
 struct CompactionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "compaction", abstract: "Writes, and compacts what was written before, by turns.")
+        commandName: "compaction", abstract: "Writes, and compacts the whole store, by turns.")
 
     @OptionGroup var common: LoadOptions
     @OptionGroup var pace: PaceOptions

@@ -3,6 +3,7 @@ import EtcdAPI
 import EtcdClient
 import FoundationEssentials
 import LoadGeneration
+import Telemetry
 
 struct NodesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -12,6 +13,9 @@ struct NodesCommand: ParsableCommand {
             new Pod of 10 KB has 8 writes and 5 Events, and replaces the oldest. Every write is a Txn on the \
             mod revision. Three apiservers watch everything with prev_kv, and list it once between two \
             compactions. Unless more are asked for, there are 3 connections and 1000 clients.
+
+            It compacts the whole store, so all other keys lose their history too. Do not run it on a cluster \
+            that is in use.
             """)
 
     private static let apiservers = 3
@@ -29,7 +33,7 @@ struct NodesCommand: ParsableCommand {
     var eventTTL = DurationArgument(.seconds(3600))
     @Option(
         name: .customLong("compact-interval"), parsing: .unconditional,
-        help: "Time between compactions, which keep that much history (default: 5m).",
+        help: "Time between compactions of the whole store, which keep that much history (default: 5m).",
         transform: DurationArgument.read)
     var period = DurationArgument(.seconds(300))
     @Option(
@@ -71,7 +75,9 @@ struct NodesCommand: ParsableCommand {
             profile, eventTTL: eventTTL.value, clients: options.clients, seed: options.seed)
         try KubernetesLoad.fill(bench, with: workload, count: profile.objectCount)
         let apiservers = try startApiservers(bench, profile)
+        let origin = (versions: serverVersions(bench), date: utcTimestamp())
         var result = try measure(bench, workload, rate: profile.rate, beside: apiservers)
+        result.origin = origin
         var lists = LoadResult.Kind(name: "list of everything")
         for apiserver in apiservers {
             apiserver.close()
@@ -83,9 +89,19 @@ struct NodesCommand: ParsableCommand {
         try bench.report(
             result,
             notes: [
+                "Server version: \(origin.versions)", "Date: \(origin.date)",
                 "Conflicts: \(workload.conflicts)",
                 "Events received by \(apiservers.count) apiservers: \(events)",
             ])
+    }
+
+    /// With authentication, etcd may tell its status only to root.
+    private func serverVersions(_ bench: Bench) -> String {
+        let versions = bench.channels.map { channel in
+            let status: StatusResponse? = try? bench.session.ask(channel, .status, StatusRequest())
+            return status?.version ?? "unknown"
+        }
+        return Set(versions).sorted().joined(separator: ", ")
     }
 
     /// Their lists are spread evenly over a period.

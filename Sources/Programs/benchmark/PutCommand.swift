@@ -55,7 +55,7 @@ struct PutCommand: ParsableCommand {
     @OptionGroup var keys: KeyOptions
     @Option(
         name: .customLong("compact-interval"), parsing: .unconditional,
-        help: "How often to compact meanwhile; 0: never.", transform: DurationArgument.read)
+        help: "How often to compact the whole store meanwhile; 0: never.", transform: DurationArgument.read)
     var compactInterval: DurationArgument?
     @Option(
         name: .customLong("compact-index-delta"), parsing: .unconditional,

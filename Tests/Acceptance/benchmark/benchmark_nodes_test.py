@@ -1,5 +1,6 @@
 """benchmark nodes: a Kubernetes cluster at its own pace, against our server and a real etcd."""
 
+import datetime
 import json
 import subprocess
 
@@ -32,9 +33,17 @@ def test_each_resource_is_written_at_its_rate_and_the_sizes_are_reported(program
         assert any(set(each) == kinds for each in report["sizes"])
         page = (tmp_path / "report.html").read_text()
         assert "Memory of the largest member" in page and "Database of the largest member" in page
+        assert report["serverVersion"] == server.versions()["etcdserver"]
+        assert datetime.datetime.fromisoformat(report["date"]) < datetime.datetime.now(datetime.UTC)
+        assert all(report[fact] in each for fact in ("serverVersion", "date") for each in (text, page))
         assert count_keys(server) == 0
         first = message("RangeRequest")(key=b"k", revision=2)
         assert "compacted" in str(outcome(Client(server.endpoint).kv, "Range", first))
+
+
+@pytest.mark.parametrize("command", ["nodes", "put", "compaction"])
+def test_the_help_of_a_command_that_compacts_says_so(command):
+    assert "the whole store" in " ".join(run("benchmark", command, "--help")[1].split())
 
 
 def test_the_load_goes_on_at_another_member_when_one_stops():

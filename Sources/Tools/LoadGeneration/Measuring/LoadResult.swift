@@ -28,6 +28,8 @@ package struct LoadResult {
     package var server: ServerUse?
     /// The sizes of the servers over time, where they were sampled.
     package var sizes: [SizeSample] = []
+    /// The versions of the servers, and when the load began, for a report that is kept.
+    package var origin: (versions: String, date: String)?
     /// It was told to stop before it was done (Ctrl-C).
     package var isInterrupted = false
 

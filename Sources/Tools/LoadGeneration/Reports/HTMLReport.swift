@@ -61,6 +61,9 @@ package enum HTMLReport {
             facts.append(
                 ("server memory MiB", NumberText.fixed(Double(server.residentBytes) / 1_048_576, 1)))
         }
+        if let origin = result.origin {
+            facts += [("server version", HTMLText.escaped(origin.versions)), ("date", origin.date)]
+        }
         let note = result.isInterrupted ? "<p>Interrupted: this is what ran until then.</p>" : ""
         return "<dl>"
             + facts.map { "<div><dt>\($0.0)</dt><dd>\($0.1)</dd></div>" }.joined() + "</dl>" + note

@@ -9,6 +9,10 @@ package enum JSONReport {
     package static func text(_ result: LoadResult, command: String) -> String {
         JSONWriter.object { json in
             json.text("command", command)
+            if let origin = result.origin {
+                json.text("serverVersion", origin.versions)
+                json.text("date", origin.date)
+            }
             json.decimal("seconds", result.elapsed)
             json.number("succeeded", result.succeeded)
             json.number("failed", result.failed)
