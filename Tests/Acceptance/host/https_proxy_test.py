@@ -28,7 +28,7 @@ CASES = [
 
 
 @contextlib.contextmanager
-def proxy_to(server):
+def proxy_to(server, port=0):
     """Yields the URL of a proxy that wants a password, and leads every tunnel to that server."""
     class Tunnel(http.server.BaseHTTPRequestHandler):
         def do_CONNECT(self):
@@ -41,7 +41,7 @@ def proxy_to(server):
                 while piece := (source := select.select(across, [], [])[0][0]).recv(65536):
                     across[source].sendall(piece)
 
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Tunnel) as proxy:
+    with http.server.ThreadingHTTPServer(("127.0.0.1", port), Tunnel) as proxy:
         threading.Thread(target=proxy.serve_forever, args=[0.01], daemon=True).start()
         yield f"http://bob:p%40ss@127.0.0.1:{proxy.server_port}"
         proxy.shutdown()
@@ -74,3 +74,11 @@ def test_calls_and_pages_have_tls_inside_the_tunnel_and_a_refusal_names_the_prox
         assert '"conclusive":true' in report and "about disks" not in report
         errors = run(*etcdctl, "get", "a", "--command-timeout=2s", HTTPS_PROXY=url.replace("p%40ss", "hunter2")).stderr
         assert "of HTTPS_PROXY answers HTTP/1.0 407" in errors and "hunter2" not in errors
+
+
+@in_own_network
+def test_a_proxy_without_a_port_is_at_443_as_with_etcd():
+    with Server(OURS).start() as server, proxy_to(server, 443) as url:
+        for tool in (ETCDCTL, PROGRAMS / "etcdctl"):
+            done = run(tool, "--endpoints=10.1.2.3:2379", "put", "a", "b", HTTPS_PROXY=url.removesuffix(":443"))
+            assert done.stdout == "OK\n", done

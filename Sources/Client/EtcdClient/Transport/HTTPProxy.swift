@@ -3,7 +3,8 @@ import Net
 
 /// The proxy of `HTTPS_PROXY`, and the endpoints that `NO_PROXY` exempts from it.
 ///
-/// As in grpc-go, it is for endpoints of any scheme, and is itself spoken to without TLS.
+/// As in grpc-go, it is for endpoints of any scheme, and is itself spoken to without TLS. Its
+/// default port is 443, whatever its own scheme is.
 /// Source of the rules: golang.org/x/net, http/httpproxy.
 package struct HTTPProxy: Sendable {
     let address: Endpoint
@@ -19,7 +20,7 @@ package struct HTTPProxy: Sendable {
         let text = value("HTTPS_PROXY")
         guard !text.isEmpty, let url = URLComponents(string: text.contains("://") ? text : "http://" + text),
             let host = url.host, !host.isEmpty,
-            let address = try? Endpoint("\(host):\(url.port ?? (url.scheme == "https" ? 443 : 80))")
+            let address = try? Endpoint("\(host):\(url.port ?? 443)")
         else { return nil }
         self.address = address
         credentials = url.user.map { Data("\($0):\(url.password ?? "")".utf8).base64EncodedString() }
