@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 from framework.backup.s3 import rclone_conf, serve_command
-from framework.commands.pages import blocks
+from framework.commands.pages import blocks, restore_steps
 from framework.deployment.machine import booted
 from framework.deployment.shipped import examples, shell, shipped
 from framework.members.servers import eventually
@@ -108,7 +108,7 @@ def test_the_check_and_systemd_agree_on_what_the_sandbox_allows(tmp_path):
 
 def test_the_unit_copies_the_archive_to_s3_and_the_manual_brings_it_back(tmp_path):
     archive_on = next(commands for heading, _, commands in blocks("archive") if heading == "Turn it on")
-    restore, start = examples("offsite", "Bring the cluster back")
+    (fetch,) = examples("offsite", "Bring the cluster back")
     with booted(tmp_path) as run:
         # The client is Debian's rclone, which is too old to be the server.
         run.copy(shutil.which("rclone"))
@@ -118,8 +118,7 @@ def test_the_unit_copies_the_archive_to_s3_and_the_manual_brings_it_back(tmp_pat
         run(examples("offsite", "Turn it on")[0] + "etcdctl put a b; touch --date='2 seconds' archived")
         run.until("test /srv/etcd-archive/copied -nt archived")
         run("systemctl stop etcd")
-        assert not run.succeeds(restore)
-        run("rm -r fetched /var/lib/etcd/* /srv/etcd-archive/*\n" + restore + start)
+        run("rm -r /var/lib/etcd/* /srv/etcd-archive/*\n" + "".join(restore_steps(fetch)))
         assert run("etcdctl get a") == "a\nb\n"
         run("apt-get remove swift-etcd; ! systemctl is-active etcd-archive-copy")
 

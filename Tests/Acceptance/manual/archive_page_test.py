@@ -3,7 +3,7 @@
 
 import pytest
 
-from framework.commands.pages import MACHINES, PLACES, blocks, run_on_machines
+from framework.commands.pages import MACHINES, PLACES, blocks, on, restore_steps, run_on_machines
 from framework.host.rights import needs_namespaces
 
 # What happens before the first block under a heading.
@@ -41,6 +41,9 @@ def script():
     for heading, place, commands in [*blocks("install"), *blocks("archive")]:
         yield before.pop(heading, "")
         commands = commands.replace("REVISION=1041", "REVISION=${BEFORE_DELETION-}")
+        if "RESTORE_FROM=" in commands:
+            yield from (on(place, step) for step in restore_steps(commands))
+            continue
         for machines in PLACES.get(place, [place.removeprefix("on ")]):
             yield f"echo '== {heading}: {machines}'\n"
             if "etcdctl history" in commands:

@@ -2,13 +2,19 @@
 
 import pytest
 
-from framework.commands.pages import disaster_step, on, section, walk
+from framework.commands.pages import blocks, disaster_step, on, restore_steps, section, walk
 from framework.host.rights import needs_namespaces
 
 AUTO = "sed -i 's/STATE=.*/STATE=auto/' /usr/share/doc/*/three-nodes/*\n"
 MEMBERS_FILE = AUTO + r"""
 for number in 1 2 3; do echo "etcd$number=http://10.0.0.1$number:2380"; done | tee etcd{1,2,3}/members
 sed -i 's|^ETCD_INITIAL_CLUSTER=.*|ETCD_MEMBERS_FILE=/etc/etcd/members|' /usr/share/doc/*/three-nodes/*
+"""
+WAL_MOUNTS = """for name in etcd1 etcd2 etcd3; do
+  mount --mkdir -t tmpfs -o "mode=700,uid=$(id -u etcd)" tmpfs /var/lib/etcd/$name.wal
+  mkdir -m 700 /var/lib/etcd/$name.wal/lost+found
+  echo ETCD_WAL_DIR=/var/lib/etcd/$name.wal >>/usr/share/doc/swift-etcd/three-nodes/$name.conf
+done
 """
 in_every_mode = pytest.mark.parametrize("mode", [
     pytest.param("", id="new"), pytest.param(AUTO, id="auto", marks=pytest.mark.release),
@@ -57,14 +63,8 @@ def test_members_that_have_returned_to_a_forced_one_by_their_file_are_left_alone
 
 @needs_namespaces
 def test_a_backup_is_restored_onto_wal_directories_that_are_mount_points():
-    mounts = """for name in etcd1 etcd2 etcd3; do
-          mount --mkdir -t tmpfs -o "mode=700,uid=$(id -u etcd)" tmpfs /var/lib/etcd/$name.wal
-          mkdir -m 700 /var/lib/etcd/$name.wal/lost+found
-          echo ETCD_WAL_DIR=/var/lib/etcd/$name.wal >>/usr/share/doc/swift-etcd/three-nodes/$name.conf
-        done
-        """
     new_disk = "lose etcd3\nmount -t tmpfs -o mode=755 tmpfs /var/lib/etcd/etcd3.wal\n"
-    walk(mounts, *section("backup", "Back up"), "etcdctl put late value\n", new_disk, *section("backup", "Restore"),
+    walk(WAL_MOUNTS, *section("backup", "Back up"), "etcdctl put late value\n", new_disk, *section("backup", "Restore"),
          "is_whole early\nls /var/lib/etcd/etcd1.wal/{,old.*/}*.wal\n")
 
 
@@ -78,3 +78,14 @@ def test_members_are_added_removed_and_moved_in_the_automatic_modes(mode):
          "export ETCDCTL_ENDPOINTS=10.0.0.15:2379\netcdctl put late value\n",
          "until etcdctl doctor >report && grep '^3 members' report; do sleep 0.1; done\n",
          "etcdctl member list | grep 'etcd2, http://10.0.0.15:2380, .*false$'\n")
+
+
+@needs_namespaces
+@pytest.mark.slow
+def test_an_archive_is_restored_with_a_members_file_and_wal_directories():
+    choice = next(commands for heading, _, commands in blocks("archive") if heading == "Restore the whole cluster")
+    restore = [on("on every machine", step) for step in restore_steps(choice.replace("=1041", "=2"))]
+    walk(MEMBERS_FILE + WAL_MOUNTS, "mount -t tmpfs -o mode=755 tmpfs /srv\n", *section("archive", "Turn it on"),
+         "etcdctl put late value\n",
+         "until curl --silent 10.0.0.11:2379/metrics | grep -x 'etcd_archive_revision 3'; do sleep 0.1; done\n",
+         *restore, "is_whole early\n")

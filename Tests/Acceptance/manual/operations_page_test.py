@@ -17,7 +17,7 @@ def script(pages):
         for heading, place, commands in blocks(page):
             for machines in PLACES.get(place, [place.removeprefix("on ")]):
                 yield f"echo '== {page}, {heading}: {machines}'\non {machines} <<'BLOCK'\n{commands}BLOCK\n"
-                if not commands.endswith("systemctl stop etcd\n"):
+                if not commands.endswith("systemctl stop etcd\n") and "snapshot restore" not in commands:
                     yield (check if is_kept else keep) + f"{ask} put changed value\n"
                     is_kept = True
     yield "echo '== the end'\n"
@@ -41,14 +41,16 @@ def test_the_leadership_moves_and_a_learner_votes_once_it_is_promoted():
 
 
 @needs_namespaces
-def test_the_timer_saves_a_backup_and_deletes_none():
+def test_the_timer_saves_a_backup_even_without_space_and_deletes_none():
     fire = on("etcd1", """PATH=$OURS:$PATH
         $(sed -n 's/^ExecStart=//p' /etc/systemd/system/etcd-backup.service) || touch failed\n""")
     verify = """mount -t tmpfs tmpfs /run
         systemd-analyze verify /etc/systemd/system/etcd-backup.{service,timer} &>complaints
         if grep etcd-backup complaints; then exit 1; fi
         """
+    no_space = """curl --fail 10.0.0.11:2379/v3/maintenance/alarm -d '{"action":1,"memberID":1,"alarm":"NOSPACE"}'\n"""
     age = "touch --date='8 days ago' /var/backups/etcd/old.db\n"
     walk("", *section("backup", "Back up every hour"), on("etcd1", verify + "\n"),
          age, fire, "[ ! -e failed -a -e /var/backups/etcd/old.db ]\netcdutl snapshot status /var/backups/etcd/2*\n",
+         "rm /var/backups/etcd/2*\n", no_space, fire, "rm failed\netcdutl snapshot status /var/backups/etcd/2*\n",
          "crash etcd1\nexport ETCDCTL_COMMAND_TIMEOUT=100ms\n", fire, "ls failed /var/backups/etcd/old.db\n")

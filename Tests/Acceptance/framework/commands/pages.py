@@ -157,6 +157,12 @@ def section(page, heading):
     return found
 
 
+def restore_steps(choice: str) -> list[str]:
+    """The blocks of a restore, with the commands of another page that choose what is restored."""
+    stop, restore, start = (commands for heading, _, commands in blocks("backup") if heading == "Restore")
+    return [stop, choice + restore, start]
+
+
 def walk(mode, *parts):
     """Runs the commands `mode`, installs three members, writes the key `early`, and runs the parts."""
     script = [MACHINES, HELPERS, mode, *section("install", "Three members"), disaster_step("export ETCDCTL_ENDPOINTS"),
