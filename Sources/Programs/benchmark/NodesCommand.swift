@@ -14,8 +14,8 @@ struct NodesCommand: ParsableCommand {
             mod revision. Three apiservers watch everything with prev_kv, and list it once between two \
             compactions. Unless more are asked for, there are 3 connections and 1000 clients.
 
-            It compacts the whole store, so all other keys lose their history too. Do not run it on a cluster \
-            that is in use.
+            It compacts the whole store, so all other keys lose their history too. Do not run it on a \
+            cluster that is in use.
             """)
 
     private static let apiservers = 3
@@ -75,9 +75,7 @@ struct NodesCommand: ParsableCommand {
             profile, eventTTL: eventTTL.value, clients: options.clients, seed: options.seed)
         try KubernetesLoad.fill(bench, with: workload, count: profile.objectCount)
         let apiservers = try startApiservers(bench, profile)
-        let origin = (versions: serverVersions(bench), date: utcTimestamp())
         var result = try measure(bench, workload, rate: profile.rate, beside: apiservers)
-        result.origin = origin
         var lists = LoadResult.Kind(name: "list of everything")
         for apiserver in apiservers {
             apiserver.close()
@@ -86,22 +84,13 @@ struct NodesCommand: ParsableCommand {
         }
         result.kinds.append(lists)
         let events = apiservers.map(\.events).reduce(0, +)
+        let origin = result.origin.map { ["Server version: \($0.versions)", "Date: \($0.date)"] } ?? []
         try bench.report(
             result,
-            notes: [
-                "Server version: \(origin.versions)", "Date: \(origin.date)",
+            notes: origin + [
                 "Conflicts: \(workload.conflicts)",
                 "Events received by \(apiservers.count) apiservers: \(events)",
             ])
-    }
-
-    /// With authentication, etcd may tell its status only to root.
-    private func serverVersions(_ bench: Bench) -> String {
-        let versions = bench.channels.map { channel in
-            let status: StatusResponse? = try? bench.session.ask(channel, .status, StatusRequest())
-            return status?.version ?? "unknown"
-        }
-        return Set(versions).sorted().joined(separator: ", ")
     }
 
     /// Their lists are spread evenly over a period.
@@ -129,12 +118,16 @@ struct NodesCommand: ParsableCommand {
         let meter = SizeMeter(
             bench.session, endpoints, security: try bench.options.tls.context(endpoints, for: "http/1.1"),
             pids: bench.options.pids, duration: time)
+        let date = utcTimestamp()
         var result = bench.run(workload, plan) { _ in
             for apiserver in apiservers { apiserver.tick() }
             compaction.tick()
             meter.tick()
         }
         result.sizes = meter.samples.filter { !$0.bytes.isEmpty }
+        result.origin = (
+            meter.versions.isEmpty ? "unknown" : meter.versions.sorted().joined(separator: ", "), date
+        )
         return result
     }
 }

@@ -33,7 +33,7 @@ def test_each_resource_is_written_at_its_rate_and_the_sizes_are_reported(program
         assert any(set(each) == kinds for each in report["sizes"])
         page = (tmp_path / "report.html").read_text()
         assert "Memory of the largest member" in page and "Database of the largest member" in page
-        assert report["serverVersion"] == server.versions()["etcdserver"]
+        assert report["serverVersion"].startswith("swift-etcd 1." if program == OURS else "etcd 3.")
         assert datetime.datetime.fromisoformat(report["date"]) < datetime.datetime.now(datetime.UTC)
         assert all(report[fact] in each for fact in ("serverVersion", "date") for each in (text, page))
         assert count_keys(server) == 0

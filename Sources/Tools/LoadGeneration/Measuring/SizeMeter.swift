@@ -37,6 +37,8 @@ package final class SizeMeter {
     private let interval: Duration
     private let began = MonotonicTime.now()
     package private(set) var samples: [SizeSample] = []
+    /// What the members say they are, such as `etcd 3.5.30`.
+    package private(set) var versions: Set<String> = []
 
     /// `security` is for HTTP/1.1. A run of `duration` gets a sample each second, but at most 600.
     package init(
@@ -62,8 +64,17 @@ package final class SizeMeter {
     }
 
     private func read(_ page: WebPage, into place: Int) {
+        var version: String?
+        defer { if let version { versions.insert(version) } }
         for line in page.body.split(separator: UInt8(ascii: "\n")) where line.count < 80 {
             let words = String(decoding: line, as: UTF8.self).split(separator: " ")
+            if let parts = words.first?.split(separator: "\""), parts.count == 3 {
+                // This server has both metrics.
+                if parts[0] == "etcd_server_release{release=" { version = "swift-etcd \(parts[1])" }
+                if parts[0] == "etcd_server_version{server_version=" {
+                    version = version ?? "etcd \(parts[1])"
+                }
+            }
             guard words.count == 2, let kind = Self.metrics[words[0]],
                 let value = Double(words[1]).flatMap({ Int(exactly: $0.rounded()) })
             else { continue }
