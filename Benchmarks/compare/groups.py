@@ -3,6 +3,7 @@
 import clusters_of_three
 import cold
 import disks
+import far
 import lasting
 import leases
 import one_member
@@ -35,6 +36,7 @@ GROUPS = {
     "transactions": ("Txn, and Range of 1000 keys, on one member.", one_member.transactions_and_ranges),
     "ranges": ("Ranges of 100,000 keys.", ranges.whole),
     "cluster": ("Three members of each, all of a kind on one core.", clusters_of_three.throughput),
+    "far": ("One connection with a round trip of 30 ms and 1 Gbit/s.", far.one_connection),
     "fan-out": ("Many watchers.", watches.fan_out),
     "leases": ("Leases granted and kept alive.", leases.rates),
 }
