@@ -164,7 +164,7 @@ subject(
         tests("SchedulingTests", ["Scheduling"]),
         tests("NetTests", ["Net", "CPlatform"]),
         tests("TLSTests", ["TLS", "Net", "COpenSSL", "EtcdClient", "HTTP"]),
-        tests("HTTPTests", ["HTTP", "Net", "CNgHTTP2", "CPlatform"]),
+        tests("HTTPTests", ["HTTP", "Net", "Scheduling", "CNgHTTP2", "CPlatform"]),
     ])
 
 subject(

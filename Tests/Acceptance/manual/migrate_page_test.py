@@ -128,3 +128,12 @@ etcd --check
 chown root /var/lib/etcd/default.etcd/member/wal/*.wal
 (! etcd --check) | grep 'problem: the user etcd cannot use'
 """))
+
+
+@pytest.mark.slow
+def test_the_package_keeps_a_copied_binary_and_unit_that_it_overwrites(tmp_path, packages):
+    run(tmp_path, packages, on("etcd1", """dpkg --purge etcd-server etcd-client
+echo binary >/usr/bin/etcd
+echo unit >/usr/lib/systemd/system/etcd.service
+for _ in install upgrade; do dpkg --install /media/swift-etcd_*.deb; done
+[ "$(cat /opt/etcd-before-deb/* | xargs)" = "binary unit" ]"""))

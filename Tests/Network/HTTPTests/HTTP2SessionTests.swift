@@ -217,6 +217,7 @@ import Testing
             Frames.headers(1, Frames.request("/test.Echo/Unary")) + Frames.data(1, most)
                 + Frames.headers(3, Frames.request("/test.Echo/Unary")) + Frames.data(3, most))
         #expect(harness.reader.status(3) == 8)
+        #expect(harness.reader.goAway != nil && harness.reported == [.unfinishedRequests])
         harness.exchange(Frames.data(1, [UInt8](repeating: 2, count: 100), end: true))
         #expect(harness.reader.status(1) == 0)
         #expect(harness.session.partialBytes == 0)

@@ -103,6 +103,8 @@ final class ClientConnection {
         if isRoot, member.cluster.serving.hasUsers { serverSocket.peerCommonName = Array(Accounts.root.utf8) }
         var limits = HTTPLimits()
         limits.windowBytes = window
+        // A small window stands for a slow client, so it must not grow.
+        limits.windowFactorMax = 1
         client = HTTP2ClientSession(limits: limits, host: clientSocket)
         server = HTTP2ServerSession(
             configuration: member.cluster.http, application: loop.services, host: serverSocket)

@@ -12,6 +12,7 @@ final class SessionHarness: SessionHost {
     private(set) var isClosing = false
     private(set) var isClosed = false
     private(set) var wakeTime: MonotonicTime?
+    private(set) var reported: [ClientLimit] = []
     let application = EchoApplication()
     let reader = FrameReader()
     private(set) var session: HTTP2ServerSession!
@@ -80,6 +81,7 @@ final class SessionHarness: SessionHost {
     }
 
     func readClock() -> MonotonicTime { now + passTime }
+    func report(_ limit: ClientLimit) { reported.append(limit) }
     func pauseReading() {}
     func resumeReading() {}
     func requestFlush() { wantsFlush = true }

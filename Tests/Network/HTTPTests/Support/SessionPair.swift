@@ -57,7 +57,8 @@ final class SessionPair {
     let caller = Caller()
     let answerer = Answerer()
 
-    init(_ clientLimits: HTTPLimits, _ serverLimits: HTTPLimits) {
+    init(_ clientLimits: HTTPLimits, _ serverLimits: HTTPLimits, clients: ClientLedger? = nil) {
+        answerer.clients = clients
         client = End(self)
         server = End(self)
         client.session = HTTP2ClientSession(limits: clientLimits, host: client)
@@ -106,6 +107,7 @@ final class SessionPair {
 
     /// Keeps a server's calls for the test to answer; the token names the client's call.
     final class Answerer: GRPCApplication, GRPCHandler {
+        var clients: ClientLedger?
         var open: [GRPCCall] = []
         var tags: [UInt64: Int] = [:]
         var messages: [Int: [[UInt8]]] = [:]
