@@ -40,7 +40,9 @@ struct DumpLogs: ParsableCommand {
     var summary = false
     @Flag(help: "No progress on standard error.")
     var quiet = false
-    @Argument(help: ArgumentHelp("A data directory, the directory of a WAL, or one .wal file.", valueName: "data-dir"))
+    @Argument(
+        help: ArgumentHelp(
+            "A data directory, the directory of a WAL, or one .wal file.", valueName: "data-dir"))
     var directories: [String] = []
 
     func validate() throws {
@@ -66,7 +68,9 @@ struct DumpLogs: ParsableCommand {
         options.startSnap = startSnap
         options.startIndex = startIndex
         if walDirectory == nil, LogPath(directories[0]) != .dataDirectory {
-            if startSnap != nil { throw Failure("start-snap needs the data directory, which has the snapshots.") }
+            if startSnap != nil {
+                throw Failure("start-snap needs the data directory, which has the snapshots.")
+            }
             options.walDirectory = directories[0]
             options.startIndex = startIndex ?? 0
         }

@@ -32,7 +32,7 @@ package struct LogReader: ~Copyable {
     package init(file path: String, disk: any Disk = SystemDisk()) {
         let name = String(path.split(separator: "/").last ?? "")
         let segment = SegmentName(name) ?? SegmentName(sequence: 0, firstIndex: LogIndex(0))
-        self.init([segment], in: String(path.dropLast(name.count)), disk: disk)
+        self.init([segment], in: name == path ? "." : String(path.dropLast(name.count)), disk: disk)
         self.path = path
         isLoneFile = true
     }

@@ -30,8 +30,8 @@ package struct DatabaseDump {
     static func warnIfInUse(_ database: String) {
         guard (try? ProcessLock.isHeld(database: database)) == true else { return }
         report(
-            "A member is running on \(database). The writes of its last seconds may be only in the WAL, and are "
-                + "then not shown. A file from `etcdctl snapshot save` has them.")
+            "A member is running on \(database). The writes of its last seconds may be only in the WAL, "
+                + "and are then not shown. A file from `etcdctl snapshot save` has them.")
     }
 
     /// The names of the buckets, one a line.
