@@ -44,9 +44,12 @@ struct Sockets: Sendable {
     func logServing(to logger: Logger) {
         for (ports, traffic) in [(client, web.isEmpty ? "grpc+http" : "grpc"), (web, "http")] {
             for port in ports {
-                let fields: Logger.Metadata = ["traffic": "\(traffic)", "address": "\(port.socket.boundAddress)"]
+                let fields: Logger.Metadata = [
+                    "traffic": "\(traffic)", "address": "\(port.socket.boundAddress)",
+                ]
                 if port.takesPlain {
-                    logger.info("serving client traffic insecurely; this is strongly discouraged!", metadata: fields)
+                    logger.info(
+                        "serving client traffic insecurely; this is strongly discouraged!", metadata: fields)
                 }
                 if port.takesTLS { logger.info("serving client traffic securely", metadata: fields) }
             }

@@ -43,7 +43,8 @@ final class Forwarder {
         listener.whenExhausted = { [loop, log = LimitLog(logger)] in
             log.write(
                 limit: "connections",
-                "no file descriptor is left, so new connections wait. Raise LimitNOFILE or ulimit -n", who: [:],
+                "no file descriptor is left, so new connections wait. Raise LimitNOFILE or ulimit -n",
+                who: [:],
                 at: loop.now.nanoseconds)
         }
         logger.info("ready to proxy client requests", metadata: ["address": "\(options.address)"])

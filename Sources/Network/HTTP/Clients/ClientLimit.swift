@@ -19,7 +19,7 @@ package enum ClientLimit: String, Sendable {
         case .concurrentStreams: "its further calls wait until it ends one of its open calls"
         case .unreadResponses: "it leaves too much unread, and is asked to use a new connection"
         case .unfinishedRequests:
-            "too many of its requests are unfinished, so one is refused and it is asked to use a new connection"
+            "it leaves too many requests unfinished, and is asked to use a new connection"
         case .stalledResponse: "it has stopped reading a large response, which is cancelled"
         case .headers: "the headers of a request are too large, so it is refused"
         case .frames: "it sends too many pings, resets or requests without reading, and is disconnected"
