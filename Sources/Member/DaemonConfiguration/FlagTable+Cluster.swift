@@ -76,7 +76,8 @@ extension FlagTable {
             "Silence before a ping to v3 discovery.", file: client + ["keepalive-time"], idle: unkept),
         Flag(
             "discovery-keepalive-timeout", .duration(\.configuration.cluster.discovery.keepAliveTimeout),
-            "Wait for the answer to that ping.", file: client + ["keepalive-timeout"], idle: unkept),
+            "Time that v3 discovery has to answer a keepalive ping.", file: client + ["keepalive-timeout"],
+            idle: unkept),
         Flag(
             "discovery-insecure-transport",
             .boolean(\.configuration.cluster.discovery.credentials.insecureTransport),
@@ -91,7 +92,7 @@ extension FlagTable {
             "Client certificate for v3 discovery.", file: client + ["secure", "cert"]),
         Flag(
             "discovery-key", .string(\.configuration.cluster.discovery.credentials.keyFile),
-            "Key of that certificate.", file: client + ["secure", "key"]),
+            "Private key for --discovery-cert.", file: client + ["secure", "key"]),
         Flag(
             "discovery-cacert", .string(\.configuration.cluster.discovery.credentials.trustedCAFile),
             "CA that signs v3 discovery.", file: client + ["secure", "cacert"]),
@@ -100,10 +101,10 @@ extension FlagTable {
             "User (user or user:password) at v3 discovery.", file: client + ["auth", "username"]),
         Flag(
             "discovery-password", .string(\.configuration.cluster.discovery.credentials.password),
-            "Password of that user.", file: client + ["auth", "password"]),
+            "Password for --discovery-user.", file: client + ["auth", "password"]),
     ]
 
-    private static let noVersionTwo = "this server has no v2"
+    private static let noVersionTwo = "this server has no v2 API"
 
     static let versionTwo: [Flag] = [
         Flag("enable-v2", .boolean(\.versionTwo.enabled), "Serve the v2 API.", idle: noVersionTwo),
@@ -116,21 +117,28 @@ extension FlagTable {
                 \.versionTwo.deprecation,
                 of: ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"]),
             "Phase of the removal of v2.", idle: noVersionTwo),
-        Flag("proxy", .choice(\.versionTwo.proxy, of: ["off", "readonly", "on"]), "v2 proxy: only off."),
         Flag(
-            "proxy-failure-wait", .milliseconds(\.versionTwo.proxyFailureWait), "Of that.", idle: noVersionTwo
+            "proxy", .choice(\.versionTwo.proxy, of: ["off", "readonly", "on"]),
+            "Mode of etcd's proxy for the v2 API. This server accepts only off."),
+        Flag(
+            "proxy-failure-wait", .milliseconds(\.versionTwo.proxyFailureWait),
+            "Milliseconds for which etcd's v2 proxy avoids a member that has failed.", idle: noVersionTwo
         ),
         Flag(
-            "proxy-refresh-interval", .milliseconds(\.versionTwo.proxyRefreshInterval), "Of that.",
+            "proxy-refresh-interval", .milliseconds(\.versionTwo.proxyRefreshInterval),
+            "Milliseconds between updates of the member list in etcd's v2 proxy.",
             idle: noVersionTwo),
         Flag(
-            "proxy-dial-timeout", .milliseconds(\.versionTwo.proxyDialTimeout), "Of that.", idle: noVersionTwo
+            "proxy-dial-timeout", .milliseconds(\.versionTwo.proxyDialTimeout),
+            "Milliseconds that etcd's v2 proxy waits to connect to a member.", idle: noVersionTwo
         ),
         Flag(
-            "proxy-write-timeout", .milliseconds(\.versionTwo.proxyWriteTimeout), "Of that.",
+            "proxy-write-timeout", .milliseconds(\.versionTwo.proxyWriteTimeout),
+            "Milliseconds that etcd's v2 proxy waits for a write.",
             idle: noVersionTwo),
         Flag(
-            "proxy-read-timeout", .milliseconds(\.versionTwo.proxyReadTimeout), "Of that.", idle: noVersionTwo
+            "proxy-read-timeout", .milliseconds(\.versionTwo.proxyReadTimeout),
+            "Milliseconds that etcd's v2 proxy waits for a read.", idle: noVersionTwo
         ),
     ]
 }

@@ -43,7 +43,7 @@ extension FlagTable {
             "Set the log file aside when it is full."),
         Flag(
             "log-rotation-config-json", .string(\.configuration.logs.rotationConfiguration),
-            "When that is: maxsize (MB), maxage (days), maxbackups, localtime, compress."),
+            "Rules of log rotation: maxsize (MB), maxage (days), maxbackups, localtime, compress."),
         Flag(
             "audit-log", .string(\.configuration.logs.audit),
             "File that gets a JSON line for every change and who made it."),
@@ -86,7 +86,7 @@ extension FlagTable {
             "Revisions a compaction visits at once (0: 1000).", experimental: true),
         Flag(
             "compaction-sleep-interval", .duration(\.configuration.compaction.sleepInterval),
-            "Time from one such step to the next (0: 10ms).", experimental: true),
+            "Time from one batch of a compaction to the next (0: 10ms).", experimental: true),
         Flag(
             "downgrade-check-time", .duration(\.configuration.diagnostics.downgradeCheckTime),
             "Time between looks at a downgrade under way.", experimental: true,

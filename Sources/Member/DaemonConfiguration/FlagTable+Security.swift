@@ -7,14 +7,14 @@ extension FlagTable {
             "cert-file", .string(\.configuration.security.client.certificateFile),
             "Certificate shown to clients.", file: client("cert-file")),
         Flag(
-            "key-file", .string(\.configuration.security.client.keyFile), "Key of that certificate.",
+            "key-file", .string(\.configuration.security.client.keyFile), "Private key for --cert-file.",
             file: client("key-file")),
         Flag(
             "client-cert-file", .string(\.configuration.security.client.clientCertificateFile),
             "Certificate the server shows when it calls itself.", file: client("client-cert-file")),
         Flag(
             "client-key-file", .string(\.configuration.security.client.clientKeyFile),
-            "Key of that certificate.", file: client("client-key-file")),
+            "Private key for --client-cert-file.", file: client("client-key-file")),
         Flag(
             "client-cert-auth", .boolean(\.configuration.security.client.clientCertificateAuth),
             "Require certificates of clients.", file: client("client-cert-auth")),
@@ -52,14 +52,15 @@ extension FlagTable {
             "peer-cert-file", .string(\.configuration.security.peer.certificateFile),
             "Certificate shown to members.", file: peer("cert-file")),
         Flag(
-            "peer-key-file", .string(\.configuration.security.peer.keyFile), "Key of that certificate.",
+            "peer-key-file", .string(\.configuration.security.peer.keyFile),
+            "Private key for --peer-cert-file.",
             file: peer("key-file")),
         Flag(
             "peer-client-cert-file", .string(\.configuration.security.peer.clientCertificateFile),
             "Certificate shown when calling members.", file: peer("client-cert-file")),
         Flag(
             "peer-client-key-file", .string(\.configuration.security.peer.clientKeyFile),
-            "Key of that certificate.", file: peer("client-key-file")),
+            "Private key for --peer-client-cert-file.", file: peer("client-key-file")),
         Flag(
             "peer-client-cert-auth", .boolean(\.configuration.security.peer.clientCertificateAuth),
             "Require certificates of members.", file: peer("client-cert-auth")),
