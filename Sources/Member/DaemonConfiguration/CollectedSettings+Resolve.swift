@@ -6,6 +6,7 @@ extension CollectedSettings {
     ) throws(ConfigurationFailure) -> ServerConfiguration {
         adoptRetired(&notices)
         adjustForGiven()
+        try settings.normalizeLogging()
         if case let web = settings.configuration.web, web.consoleEnabled, web.allowedOrigins.contains("*") {
             notices.append(.warning("--cors=* lets every page in a browser of the console send requests"))
         }
@@ -66,7 +67,6 @@ extension CollectedSettings {
         if !isFromFile && given.contains("listen-client-urls") && !given.contains("advertise-client-urls") {
             settings.configuration.cluster.advertiseClientURLs = []
         }
-        if settings.configuration.logs.outputs.isEmpty { settings.configuration.logs.outputs = ["default"] }
         if settings.configuration.web.consoleEnabled {
             // The console brings browsers to the client port, and with them every page that they have open.
             if !given.contains("cors") { settings.configuration.web.allowedOrigins = [] }
@@ -82,6 +82,8 @@ extension CollectedSettings {
         }
         if settings.configuration.web.allowedHosts.isEmpty { settings.configuration.web.allowedHosts = ["*"] }
         if settings.autoCompactionRetention.isEmpty { settings.autoCompactionRetention = "0" }
+        // Up to etcd 3.5 the mode may be empty.
+        if settings.autoCompactionMode.isEmpty { settings.autoCompactionMode = "periodic" }
     }
 
     /// A member that listens elsewhere must say where its clients reach it.

@@ -13,15 +13,28 @@ extension InitialCluster {
             // The text is copied before any other call of this thread can reuse its buffer.
             throw problem(unsafe String(cString: strerror(error.number)))
         }
-        let lines = content.split(whereSeparator: \.isNewline).map { GoValue.trimmed(String($0)) }
-        do throws(Problem) {
-            self = try Self.parse(lines.filter { !$0.hasPrefix("#") }.joined(separator: ","))
-        } catch {
-            throw problem(error.description)
+        let lines = content.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+            .map { GoValue.trimmed(String($0)) }.map { $0.hasPrefix("#") ? "" : $0 }
+        var urls: Set<ListenURL> = []
+        for (number, line) in zip(1..., lines) {
+            let listed: InitialCluster
+            do throws(Problem) { listed = try Self.parse(line) } catch {
+                throw problem("line \(number): \(Self.slip(in: line) ?? error.description)")
+            }
+            for url in listed.members.flatMap(\.peerURLs) where !urls.insert(url).inserted {
+                throw problem("line \(number): it names a URL twice: \(url)")
+            }
         }
-        let urls = members.flatMap(\.peerURLs)
         if urls.isEmpty { throw problem("it names no member") }
-        if Set(urls).count != urls.count { throw problem("it names a URL twice") }
+        self = try Self.parse(lines.joined(separator: ","))
+    }
+
+    /// The usual reasons for which a line cannot be read, each with its remedy.
+    private static func slip(in line: String) -> String? {
+        if line.contains("#") { return "a comment follows the member; give it a line of its own" }
+        if line.contains(where: "\"'“”„‘’".contains) { return "it has quotes; write NAME=URL without them" }
+        let isIncomplete = line.split(separator: ",").contains { $0.split(separator: "=").count < 2 }
+        return isIncomplete ? "a name or a URL is missing; write NAME=URL" : nil
     }
 }
 

@@ -69,7 +69,9 @@ extension Settings {
             throw .invalid("unknown log format: \(logs.format), supported values json, console")
         }
         let files = logs.outputs.filter { !["default", "stderr", "stdout", "systemd/journal"].contains($0) }
-        if logs.rotationEnabled && (files.count != 1 || logs.outputs.count != 1) {
+        // etcd lets a list without any file pass, unless that is just one of the standard streams.
+        let isOneStream = [["default"], ["stderr"], ["stdout"]].contains(logs.outputs)
+        if logs.rotationEnabled && (files.count > 1 || isOneStream) {
             throw .invalid(
                 "--log-outputs requires a single file path when --log-rotate-config-json is defined")
         }

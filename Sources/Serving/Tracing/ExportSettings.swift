@@ -36,7 +36,7 @@ package struct ExportSettings: Sendable {
         }
 
         for (key, value) in Self.pairs(variable("RESOURCE_ATTRIBUTES")) {
-            attributes[key] = Self.unescaped(value).map { String(decoding: $0, as: UTF8.self) } ?? value
+            attributes[key] = GoValue.unescaped(value).map { String(decoding: $0, as: UTF8.self) } ?? value
         }
         for (name, value) in Self.pairs(exporter("HEADERS")) { addHeader(name.lowercased(), value) }
         let (certificate, key) = (exporter("CLIENT_CERTIFICATE"), exporter("CLIENT_KEY"))
@@ -55,7 +55,7 @@ package struct ExportSettings: Sendable {
     /// Keeps a header that gRPC can carry. The value of a name that ends in `-bin` is sent in base64.
     private mutating func addHeader(_ name: String, _ escaped: String) {
         guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }),
-            !Self.reserved.contains(name), !name.hasPrefix("grpc-"), let bytes = Self.unescaped(escaped)
+            !Self.reserved.contains(name), !name.hasPrefix("grpc-"), let bytes = GoValue.unescaped(escaped)
         else { return }
         let value = GoValue.trimmed(String(decoding: bytes, as: UTF8.self))
         if name.hasSuffix("-bin") {
@@ -72,22 +72,5 @@ package struct ExportSettings: Sendable {
                 .map { GoValue.trimmed(String($0)) }
             return parts.count == 2 && !parts[0].isEmpty ? (parts[0], parts[1]) : nil
         }
-    }
-
-    /// The bytes of a text with escapes such as `%20`; nil if a `%` begins none.
-    private static func unescaped(_ text: String) -> [UInt8]? {
-        var rest = text.utf8[...]
-        var bytes: [UInt8] = []
-        while let byte = rest.popFirst() {
-            guard byte == UInt8(ascii: "%") else {
-                bytes.append(byte)
-                continue
-            }
-            guard let high = rest.popFirst().flatMap(GoValue.hexDigit),
-                let low = rest.popFirst().flatMap(GoValue.hexDigit)
-            else { return nil }
-            bytes.append(UInt8(high << 4 | low))
-        }
-        return bytes
     }
 }

@@ -113,4 +113,21 @@ package enum GoValue {
         while scalars.last?.properties.isWhitespace == true { scalars.removeLast() }
         return String(Substring(scalars))
     }
+
+    /// The bytes of a text with escapes such as `%20`; nil if a `%` begins none.
+    package static func unescaped(_ text: String) -> [UInt8]? {
+        var rest = text.utf8[...]
+        var bytes: [UInt8] = []
+        while let byte = rest.popFirst() {
+            guard byte == UInt8(ascii: "%") else {
+                bytes.append(byte)
+                continue
+            }
+            guard let high = rest.popFirst().flatMap(hexDigit),
+                let low = rest.popFirst().flatMap(hexDigit)
+            else { return nil }
+            bytes.append(UInt8(high << 4 | low))
+        }
+        return bytes
+    }
 }
