@@ -63,6 +63,16 @@ package final class TemporaryDirectory {
 
     package let path: String
 
+    /// Where the tools keep temporary files: in `TMPDIR`, or else in the first usual place that is writable.
+    /// In a pod with a read-only root that is the working directory, which is the member's volume.
+    package static var defaultParent: String {
+        func variable(_ name: String) -> String {
+            unsafe getenv(name).map { unsafe String(cString: $0) } ?? ""
+        }
+        if case let chosen = variable("TMPDIR"), !chosen.isEmpty { return chosen }
+        return ["/tmp", ".", variable("HOME")].first { unsafe access($0, W_OK | X_OK) == 0 } ?? "/tmp"
+    }
+
     /// Made inside `parent`, where the space is.
     package init(in parent: String) throws(TransferError) {
         var template = Array((parent + "/.transfer-XXXXXX").utf8CString)

@@ -20,7 +20,7 @@ package enum OfflineDatabase {
         _ path: String, revision: Int64, progress: (UInt64) -> Void
     ) throws(TransferError) -> KeyspaceHash {
         let source = try StateSource(path: StateSource.databasePath(path))
-        let temporary = source.kind == .database ? nil : try TemporaryDirectory(in: "/tmp")
+        let temporary = source.kind == .database ? nil : try scratch(for: source.path)
         let environment: Environment
         if let temporary {
             try DatabaseLoad.run(source, to: temporary.database, progress: progress)
@@ -58,6 +58,12 @@ package enum OfflineDatabase {
             throw .backend(error)
         }
         return (true, cluster)
+    }
+
+    /// etcd needs no temporary files for a hash, so the folder of the file itself is the last resort.
+    private static func scratch(for file: String) throws(TransferError) -> TemporaryDirectory {
+        if let usual = try? TemporaryDirectory(in: TemporaryDirectory.defaultParent) { return usual }
+        return try TemporaryDirectory(in: file.lastIndex(of: "/").map { String(file[...$0]) } ?? ".")
     }
 
     private static func open(_ dataDirectory: String) throws(TransferError) -> Environment {

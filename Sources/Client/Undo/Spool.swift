@@ -2,11 +2,11 @@ import EtcdAPI
 import Glibc
 import Journal
 import SwiftProtobuf
+import Transfer
 
 /// Returns a new name for a temporary file or folder, which nobody else can guess.
 package func temporaryPath() -> String {
-    let chosen = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? ""
-    return "\(chosen.isEmpty ? "/tmp" : chosen)/etcd-undo-\(UInt64.random(in: 0 ... .max))"
+    "\(TemporaryDirectory.defaultParent)/etcd-undo-\(UInt64.random(in: 0 ... .max))"
 }
 
 /// A list of tagged pairs that moves to a temporary file when it grows. The file has no name, so its values

@@ -94,7 +94,7 @@ struct ArchiveCommand: ParsableCommand {
         func validate() throws { try refuseEmpty(remote) }
 
         func run() throws {
-            let scratch = try TemporaryDirectory(in: variable("TMPDIR") ?? "/tmp")
+            let scratch = try TemporaryDirectory(in: TemporaryDirectory.defaultParent)
             defer { withExtendedLifetime(scratch) {} }
             let store = Rclone(remote: remote)
             do {
