@@ -282,7 +282,7 @@ subject(
                 "Pacing", "MemberCore", "Archive", "FileOwner", "Scheduling", "Doctor", "EtcdClient", "Undo",
                 "Services", "Peers", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
                 "HTTP", "TLS", "Gateway", "Profiling", "Tracing", "DaemonConfiguration", "Console",
-                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", logging, protobuf,
+                "Net", "EtcdAPI", "Wire", "Telemetry", "CPlatform", "COpenSSL", "GoFlags", logging, protobuf,
             ]),
         module(
             "Simulation",

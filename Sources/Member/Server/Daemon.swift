@@ -21,14 +21,14 @@ package enum Daemon {
     package static func main(commit: String) -> Never {
         var inputs = StartInputs.process()
         inputs.commit = commit
-        StartCheck.addServiceSettings(to: &inputs)
+        let sources = StartCheck.addServiceSettings(to: &inputs)
         switch StartCommand.parse(inputs) {
         case .print(let text):
             write(text, to: STDOUT_FILENO)
             exit(0)
         case .fail(let failure): fail(failure)
         case .check(let configuration, let notices):
-            let report = StartCheck.report(configuration, notices)
+            let report = StartCheck.report(configuration, notices, sources: sources)
             write(report.text, to: STDOUT_FILENO)
             exit(report.isFine ? 0 : 1)
         case .run(let configuration, let notices): run(configuration, [.release(commit: commit)] + notices)

@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Glibc
+import GoFlags
 import Journal
 
 /// The `etcd.service` that runs this server, with its drop-ins: the settings that it gives the member,
@@ -11,6 +12,9 @@ struct ServiceUnit {
     private static let folders = ["/etc", "/run", "/usr/lib", "/lib"].map { $0 + "/systemd/system/" }
 
     private let assignments: [Assignment]
+    private(set) var environment: [String: String] = [:]
+    /// Which files of variables were read, and what is wrong with them.
+    private(set) var sources = CheckPoint("flags")
 
     /// Nil if there is no such unit, or if it is that of another etcd.
     init?() {
@@ -20,17 +24,44 @@ struct ServiceUnit {
         let names = Self.folders.flatMap { (try? SystemDisk().list($0 + "etcd.service.d")) ?? [] }
         let dropIns = Set(names).filter { $0.hasSuffix(".conf") }.sorted().map { "etcd.service.d/" + $0 }
         assignments = (["etcd.service"] + dropIns).flatMap(first)
+        for (name, value) in list("Environment").compactMap({ Self.assignment($0[...]) }) {
+            environment[name] = value
+        }
+        for setting in values("EnvironmentFile") { readEnvironment(setting) }
         let isShipped = list("Documentation").contains { $0.split(separator: "/").contains("swift-etcd") }
         let runsThisBinary = command.first.map(resolved) == resolved("/proc/self/exe")
-        guard runsThisBinary || isShipped && environment["ETCD_DATA_DIR"] != nil else { return nil }
+        let hasSettings = environment["ETCD_DATA_DIR"] != nil || !sources.isFine
+        guard runsThisBinary || isShipped && hasSettings else { return nil }
     }
 
-    var environment: [String: String] {
-        let files = paths("EnvironmentFile").flatMap { Self.read($0) ?? [] }
-        let pairs =
-            list("Environment").compactMap { Self.assignment($0[...]) }
-            + files.map { ($0.name, Self.words($0.value).joined(separator: " ")) }
-        return Dictionary(pairs.map { ($0.0, $0.1) }) { _, later in later }
+    /// Reads the files of one `EnvironmentFile=`: a path or a pattern, after `-` if it is optional.
+    private mutating func readEnvironment(_ setting: String) {
+        for path in Self.matches(of: String(setting.trimmingPrefix("-"))) {
+            do throws(StartInputs.FileError) {
+                let file = EnvironmentFile(try StartInputs.systemBytes(path))
+                environment.merge(file.variables) { _, later in later }
+                sources.add(.fact, "etcd.service reads \(path)")
+                for mistake in file.mistakes { sources.add(.problem, "\(path), \(mistake)") }
+            } catch {
+                let reason = unsafe String(cString: strerror(error.number))
+                let text = "the check cannot read \(path), which etcd.service names: \(reason)"
+                switch error.number {
+                case EACCES: sources.add(.problem, text + ". Run the check as root")
+                case _ where setting.hasPrefix("-"): sources.add(.warning, text)
+                default: sources.add(.problem, text + ". systemd does not start the member without it")
+                }
+            }
+        }
+    }
+
+    /// The paths that match, in order, or the pattern itself if there is none.
+    private static func matches(of pattern: String) -> [String] {
+        // The paths are copied before they are freed.
+        var found = unsafe glob_t()
+        defer { unsafe globfree(&found) }
+        guard unsafe glob(pattern, 0, nil, &found) == 0 else { return [pattern] }
+        let paths = unsafe UnsafeBufferPointer(start: found.gl_pathv, count: Int(found.gl_pathc))
+        return unsafe paths.compactMap { unsafe $0.map { unsafe String(cString: $0) } }
     }
 
     /// The server's binary and its arguments in `ExecStart`, also if that hands them to a shell with `-c`.
@@ -92,12 +123,12 @@ struct ServiceUnit {
         !["no", "false", "off", "0"].contains(list(name).last ?? "no")
     }
 
-    /// The words of all assignments of a name since the last empty one.
-    private func list(_ name: String) -> [String] {
-        assignments.filter { $0.name == name }.reduce([]) {
-            $1.value.isEmpty ? [] : $0 + Self.words($1.value)
-        }
+    /// The values of all assignments of a name since the last empty one.
+    private func values(_ name: String) -> [String] {
+        assignments.filter { $0.name == name }.reduce([]) { $1.value.isEmpty ? [] : $0 + [$1.value] }
     }
+
+    private func list(_ name: String) -> [String] { values(name).flatMap(Self.words) }
 
     private func paths(_ name: String) -> [String] {
         list(name).map { String($0.drop { "-+".contains($0) }) }
@@ -108,9 +139,32 @@ struct ServiceUnit {
         var lines: [Substring] = []
         for line in text.split(whereSeparator: \.isNewline).map({ $0.drop(while: \.isWhitespace) })
         where !line.hasPrefix("#") && !line.hasPrefix(";") {
-            lines.append(lines.last?.last == "\\" ? lines.removeLast().dropLast() + line : line)
+            lines.append(lines.last?.last == "\\" ? lines.removeLast().dropLast() + " \(line)" : line)
         }
-        return lines.compactMap(assignment)
+        return lines.compactMap(assignment).map { ($0.name, resolvingSpecifiers(GoValue.trimmed($0.value))) }
+    }
+
+    /// What `%p` and its like stand for in `etcd.service`. Source: systemd.unit(5).
+    private static let specifiers: [Character: String] = {
+        func line(of path: String) -> String { GoValue.trimmed((try? StartInputs.systemFile(path)) ?? "") }
+        let host = line(of: "/proc/sys/kernel/hostname")
+        return [
+            "n": "etcd.service", "N": "etcd", "p": "etcd", "P": "etcd", "j": "etcd", "J": "etcd", "i": "",
+            "I": "",
+            "H": host, "l": String(host.prefix { $0 != "." }), "m": line(of: "/etc/machine-id"), "%": "%",
+            "E": "/etc", "S": "/var/lib", "L": "/var/log", "C": "/var/cache", "t": "/run", "T": "/tmp",
+            "V": "/var/tmp", "h": "/root", "u": "root", "g": "root",
+        ]
+    }()
+
+    private static func resolvingSpecifiers(_ text: String) -> String {
+        var (result, rest) = ("", text[...])
+        while let character = rest.popFirst() {
+            let meaning = character == "%" ? rest.first.flatMap { specifiers[$0] } : nil
+            if meaning != nil { rest.removeFirst() }
+            result += meaning ?? String(character)
+        }
+        return result
     }
 
     private static func assignment(_ line: Substring) -> Assignment? {

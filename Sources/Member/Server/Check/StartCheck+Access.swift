@@ -10,14 +10,16 @@ extension StartCheck {
         "fuse.ceph-fuse", "fuse.s3fs", "fuse.rclone", "fuse.juicefs",
     ]
 
-    /// Gives an `etcd --check` without any settings those of the service, if that is installed.
-    static func addServiceSettings(to inputs: inout StartInputs) {
+    /// Gives an `etcd --check` without any settings those of the service, if that is installed. Returns what
+    /// was found about their files.
+    static func addServiceSettings(to inputs: inout StartInputs) -> CheckPoint? {
         guard inputs.arguments.dropFirst() == ["--check"],
             !inputs.environment.keys.contains(where: { $0.hasPrefix("ETCD_") }), let unit = ServiceUnit()
-        else { return }
+        else { return nil }
         inputs.environment = unit.environment
         inputs.arguments += unit.flags
         _ = unsafe chdir(unit.workingDirectory)
+        return unit.sources
     }
 
     /// If the data directory is that of the service, all later checks are made as its user.

@@ -44,9 +44,10 @@ struct StartCheck {
 
     /// Checks all points. Returns the text for the operator, and whether all are fine.
     static func report(
-        _ configuration: Result<ServerConfiguration, ConfigurationFailure>, _ notices: [ConfigurationNotice]
+        _ configuration: Result<ServerConfiguration, ConfigurationFailure>, _ notices: [ConfigurationNotice],
+        sources: CheckPoint?
     ) -> (text: String, isFine: Bool) {
-        var flags = CheckPoint("flags")
+        var flags = sources ?? CheckPoint("flags")
         for notice in notices where notice.level == .warning {
             let fields = notice.fields.map { "\($0.name): \($0.value)" }.joined(separator: ", ")
             flags.add(.warning, notice.message + (fields.isEmpty ? "" : " (\(fields))"))
