@@ -63,8 +63,10 @@ let package = Package(
         // The load generator's latencies; it brings swift-numerics, neither needs Foundation.
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
     ],
-    // The example, the micro benchmarks (Benchmarks/README.md), and what tests share.
+    // The examples, the micro benchmarks (Benchmarks/README.md), and what tests share.
     targets: [
+        .executableTarget(name: "worker", dependencies: ["EtcdClient"], path: "Examples/Worker"),
+        .executableTarget(name: "swift-client", dependencies: ["EtcdClient"], path: "Tests/Client/SwiftClient"),
         .executableTarget(
             name: "getting-started", dependencies: ["EtcdClient"], path: "Examples/GettingStarted",
             swiftSettings: common),
@@ -306,8 +308,7 @@ subject(
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
                 "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", logging,
             ]),
-        tests(
-            "SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["Mutations"]),
+        tests("SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["Mutations"]),
     ])
 
 subject(
@@ -354,8 +355,7 @@ subject(
             name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
             swiftSettings: strict, plugins: ["CommitPlugin"]
         ),
-        .executableTarget(
-            name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
+        .executableTarget(name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),
         .executableTarget(
             name: "etcdutl", dependencies: ["OfflineCommands", "Terminal"], swiftSettings: strict),
         .executableTarget(

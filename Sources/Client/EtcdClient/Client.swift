@@ -14,7 +14,7 @@ import SwiftProtobuf
 /// Its connection closes with the last reference to it, or by `close()`.
 public final class Client: Sendable {
     let transport: Transport
-    private let timeout: Duration?
+    let timeout: Duration?
 
     /// Endpoints as `Configuration.endpoints` has them. Throws where one cannot be read.
     public convenience init(_ endpoints: String...) throws(EtcdError) {

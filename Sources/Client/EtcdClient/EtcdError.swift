@@ -15,6 +15,7 @@ public struct EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
         case permissionDenied = 7
         case resourceExhausted = 8
         case failedPrecondition = 9
+        /// A lock, a leadership or the claim to an item was lost.
         case aborted = 10
         /// A revision that was compacted, or does not exist yet.
         case outOfRange = 11
@@ -46,6 +47,20 @@ public struct EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
 
     static let cancelled = EtcdError(.cancelled, "context canceled")
     static let closed = EtcdError(.cancelled, "grpc: the client connection is closing")
+    static let sessionExpired = EtcdError(.aborted, "mutex: session is expired")
+    static let locked = EtcdError(.alreadyExists, "mutex: Locked by another session")
+    static let notLeader = EtcdError(.failedPrecondition, "election: not leader")
+
+    /// Whether the same call may succeed later: no server responded, or it had no leader or too much to do.
+    /// A write may have happened all the same.
+    public var isTransient: Bool {
+        // etcd sends the timeouts of its own contexts without a code.
+        code == .unavailable || code == .deadlineExceeded || message == "context deadline exceeded"
+            || isOverload
+    }
+
+    /// The server has refused the call for now, and has done nothing. Only the text tells that.
+    var isOverload: Bool { message == "etcdserver: too many requests" || message == "raft proposal dropped" }
 
     /// As etcd's own client has it: the server's words alone where etcd itself speaks.
     public var description: String {

@@ -8,7 +8,7 @@ import Testing
 @testable import EtcdClient
 
 /// What a server was asked, in order.
-private final class Record<Element: Sendable>: Sendable {
+final class Record<Element: Sendable>: Sendable {
     private let elements = Mutex<[Element]>([])
 
     /// Answers how many there are now.
@@ -148,16 +148,16 @@ private func header(_ revision: Int64) -> ResponseHeader {
             if question.method == Method.leaseGrant.path {
                 var response = LeaseGrantResponse()
                 response.id = 7
-                response.ttl = 1
+                response.ttl = 3
                 return try .message(response)
             }
             var response = LeaseKeepAliveResponse()
             let request: LeaseKeepAliveRequest = try question.message()
-            response.ttl = renewals.append(request.id) < 3 ? 1 : 0
+            response.ttl = renewals.append(request.id) < 3 ? 3 : 0
             return try .message(response)
         }
         let lease = try await Client(.patient(server.endpoint)).grantLease(timeToLive: .milliseconds(200))
-        #expect(lease.timeToLive == .seconds(1))
+        #expect(lease.timeToLive == .seconds(3))
         await lease.ended()
         #expect(renewals.all == [7, 7, 7])
     }

@@ -20,6 +20,7 @@ final class FakeServer: Sendable {
     struct Reply {
         var messages: [[UInt8]] = []
         var end: GRPCStatus? = .ok
+        var delay: Duration?
 
         static func message(_ message: some Message) throws -> Reply {
             Reply(messages: [try message.serializedBytes()])
@@ -63,7 +64,7 @@ final class FakeServer: Sendable {
 
     private static func serve(_ answer: @escaping Answer, _ ending: Ending, _ tell: (UInt16) -> Void) throws {
         let loop = try EventLoop(doorbell: try Doorbell())
-        let service = Service(answer)
+        let service = Service(answer, loop)
         let server = HTTPServer(
             loop: loop,
             configuration: HTTPConfiguration(
@@ -81,8 +82,9 @@ final class FakeServer: Sendable {
 
     private final class Service: GRPCApplication, GRPCHandler {
         private let answer: Answer
+        private let loop: EventLoop
 
-        init(_ answer: @escaping Answer) { self.answer = answer }
+        init(_ answer: @escaping Answer, _ loop: EventLoop) { (self.answer, self.loop) = (answer, loop) }
 
         func opened(_ call: GRPCCall) { call.handler = self }
         func cancelled(_ call: GRPCCall) {}
@@ -93,8 +95,11 @@ final class FakeServer: Sendable {
                 token: call.metadata("token").map { String(decoding: $0, as: UTF8.self) })
             do {
                 let reply = try answer(question)
-                for message in reply.messages { call.send(message) }
-                if let end = reply.end { call.finish(end) }
+                let respond = {
+                    for message in reply.messages { call.send(message) }
+                    if let end = reply.end { call.finish(end) }
+                }
+                if let delay = reply.delay { loop.schedule(after: delay, respond) } else { respond() }
             } catch {
                 call.finish(GRPCStatus(.unknown, "\(error)"))
             }

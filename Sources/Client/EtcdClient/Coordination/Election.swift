@@ -1,28 +1,29 @@
 import EtcdAPI
 import FoundationEssentials
 
-/// An election that was won. It is lost when its lease is, which keeps itself alive.
+/// An election that was won. It is lost with its key or with its lease, which keeps itself alive.
 public struct Leadership: Sendable {
     let client: Client
-    let place: Queue.Place
+    let place: LeasedKey
 
     /// The key that holds what the leader says.
     public var key: Bytes { place.key }
     public var revision: Int64 { place.revision }
+    /// Holds in a transaction only while nobody else can lead.
+    public var isHeld: Condition { place.isHeld }
+    package var lease: Lease { place.lease }
 
     /// Says something else; throws when the leadership is lost.
     public func proclaim(_ value: Bytes) async throws(EtcdError) {
-        let isLeader = Condition.createRevision(of: key, .equal, revision)
-        let response = try await client.transaction(
-            if: [isLeader], then: [.put(key, value, lease: place.lease.id)])
-        if !response.succeeded { throw EtcdError(.failedPrecondition, "election: not leader") }
+        let response = try await client.transaction(if: [isHeld], then: [.put(key, value, lease: lease.id)])
+        if !response.succeeded { throw .notLeader }
     }
 
     /// Lets the next candidate lead.
     public func resign() async throws(EtcdError) { try await place.lease.revoke() }
 
-    /// Returns when the leadership is over.
-    public func ended() async { await place.lease.ended() }
+    /// Returns when the leadership is over or about to expire, or when the task is cancelled.
+    public func ended() async { await place.ended() }
 }
 
 extension Client {
@@ -36,6 +37,26 @@ extension Client {
     ) async throws(EtcdError) -> Leadership {
         Leadership(
             client: self, place: try await Queue(self, election).enter(value, timeToLive: timeToLive))
+    }
+
+    /// Runs `body` while this program leads, and resigns when it ends.
+    ///
+    /// `body` is cancelled before the leadership can expire, and when its key is seen to be gone. The program
+    /// then campaigns again, and runs `body` anew when it wins. So it does after a transient error of `body`.
+    public func whileLeading<Result>(
+        _ election: Bytes, as value: Bytes, timeToLive: Duration = .seconds(60),
+        isolation: isolated (any Actor)? = #isolation, _ body: (Leadership) async throws -> Result
+    ) async throws -> Result {
+        // Wrong endpoints or certificates must not look like an election that another has won.
+        _ = try await read(.key(Queue(self, election).prefix), within: timeout)
+        while true {
+            do {
+                let leadership = try await campaign(in: election, as: value, timeToLive: timeToLive)
+                return try await leadership.place.holding { try await body(leadership) }
+            } catch let error as EtcdError {
+                try await recover(from: error)
+            }
+        }
     }
 
     /// The key of the one who leads; nil: nobody does.
@@ -77,6 +98,8 @@ package actor ElectionObserver {
     private let queue: Queue
     /// Of the leader's key; nil: the leader is to be looked for.
     private var watcher: Watcher?
+    /// Once a server has responded, the observer waits through outages.
+    private var hasBegun = false
     /// What was read and is not told yet, the next one last.
     private var waiting: [RangeResponse] = []
 
@@ -91,7 +114,10 @@ package actor ElectionObserver {
             if let watcher {
                 try await read(watcher)
             } else {
-                let found = try await queue.first()
+                let found = try await queue.client.retrying(within: hasBegun ? nil : queue.client.timeout) {
+                    @Sendable [queue] () async throws(EtcdError) in try await queue.first()
+                }
+                hasBegun = true
                 let range = found.kvs.first.map { KeyRange.key(Bytes($0.key)) } ?? .prefix(queue.prefix)
                 var request = WatchCreateRequest()
                 request.key = .init(range.key)

@@ -1,18 +1,29 @@
-/// A lock that is held. It is lost when its lease is, which keeps itself alive.
+/// A lock that is held. It is lost with its key or with its lease, which keeps itself alive.
 public struct Lock: Sendable {
-    let place: Queue.Place
+    let place: LeasedKey
 
     /// The key that stands for it; a transaction that checks that it exists is done under the lock only.
     public var key: Bytes { place.key }
     /// Grows with every holder: storage that refuses lower numbers is safe from one that lost the lock
     /// unnoticed.
     public var revision: Int64 { place.revision }
+    /// Holds in a transaction only while nobody else can have the lock.
+    public var isHeld: Condition { place.isHeld }
+    package var lease: Lease { place.lease }
+
+    /// Runs `body`, and then unlocks. `body` is cancelled before the lease can expire, and when the key is
+    /// seen to be gone. This then throws `EtcdError.Code.aborted`, whatever `body` returns.
+    public func run<Result>(
+        isolation: isolated (any Actor)? = #isolation, _ body: (Lock) async throws -> Result
+    ) async throws -> Result {
+        try await place.holding { try await body(self) }
+    }
 
     /// Gives the lock to the next who waits for it.
     public func unlock() async throws(EtcdError) { try await place.lease.revoke() }
 
-    /// Returns when the lock is held no more.
-    public func ended() async { await place.lease.ended() }
+    /// Returns when the lock is held no more or is about to expire, or when the task is cancelled.
+    public func ended() async { await place.ended() }
 }
 
 extension Client {
@@ -23,19 +34,21 @@ extension Client {
         Lock(place: try await Queue(self, name).enter("", timeToLive: timeToLive))
     }
 
-    /// Runs `body` under a lock, and gives it back.
+    /// Takes a lock if it is free, and returns nil otherwise.
+    public func tryLock(_ name: Bytes, timeToLive: Duration = .seconds(60)) async throws(EtcdError) -> Lock? {
+        do throws(EtcdError) {
+            return Lock(place: try await Queue(self, name).enterIfEmpty(timeToLive: timeToLive))
+        } catch {
+            if error == .locked { return nil }
+            throw error
+        }
+    }
+
+    /// Waits for a lock, and runs `body` under it as `Lock.run` does.
     public func withLock<Result>(
         _ name: Bytes, timeToLive: Duration = .seconds(60), isolation: isolated (any Actor)? = #isolation,
         _ body: (Lock) async throws -> Result
     ) async throws -> Result {
-        let lock = try await lock(name, timeToLive: timeToLive)
-        do {
-            let result = try await body(lock)
-            try await lock.unlock()
-            return result
-        } catch {
-            await Task { do throws(EtcdError) { try await lock.unlock() } catch {} }.value
-            throw error
-        }
+        try await lock(name, timeToLive: timeToLive).run(body)
     }
 }

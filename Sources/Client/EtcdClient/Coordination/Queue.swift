@@ -4,14 +4,6 @@ import FoundationEssentials
 /// Who has the oldest key of a queue has its turn: what locks and elections are made of (as in
 /// etcd's client/v3/concurrency, so that programs in Go can stand in the same queue).
 struct Queue: Sendable {
-    /// A key with a lease of its own in the queue.
-    struct Place: Sendable {
-        let key: Bytes
-        /// The revision that created the key.
-        let revision: Int64
-        let lease: Lease
-    }
-
     let client: Client
     /// What the keys of all places begin with.
     let prefix: Bytes
@@ -22,60 +14,51 @@ struct Queue: Sendable {
     }
 
     /// Stands in line, and returns when it is its turn. Who gives up or fails while waiting leaves the queue.
-    func enter(_ value: Bytes, timeToLive: Duration) async throws(EtcdError) -> Place {
-        let lease = try await client.grantLease(timeToLive: timeToLive)
-        do throws(EtcdError) {
-            let key = Bytes(
-                prefix.array + Array(String(UInt64(bitPattern: lease.id.rawValue), radix: 16).utf8))
-            let put = try await client.put(key, value, lease: lease.id)
-            try await waitForTurn(put.revision)
-            if try await client.get(.key(key)).isEmpty {
-                throw EtcdError(.aborted, "mutex: session is expired")
+    func enter(_ value: Bytes, timeToLive: Duration) async throws(EtcdError) -> LeasedKey {
+        try await client.acquire(timeToLive: timeToLive) { lease async throws(EtcdError) in
+            guard let place = try await join(value, lease) else { return nil }
+            // Each waits for the one just ahead, so a deletion wakes only one.
+            while case let found = try await last(before: place.revision), let ahead = found.first {
+                try await client.waitForChange(of: .key(ahead.key), after: found.revision, only: .delete)
             }
-            return Place(key: key, revision: put.revision, lease: lease)
-        } catch {
-            // Not as part of the task, which may be cancelled. Without a server the lease ends by itself.
-            await Task { do throws(EtcdError) { try await lease.revoke() } catch {} }.value
-            throw error
+            return try await client.get(.key(place.key)).first?.createRevision == place.revision ? place : nil
         }
     }
 
-    /// Waits until all that came before `revision` are gone: for the youngest of them, which is woken by its
-    /// own.
-    private func waitForTurn(_ revision: Int64) async throws(EtcdError) {
-        while true {
-            let range = KeyRange.prefix(prefix)
-            var request = RangeRequest()
-            request.key = Data(range.key)
-            request.rangeEnd = Data(range.end)
-            request.sortTarget = .create
-            request.sortOrder = .descend
-            request.limit = 1
-            request.maxCreateRevision = revision - 1
-            let response: RangeResponse = try await client.ask(.range, request)
-            guard let ahead = response.kvs.first else { return }
-            try await waitForDeletion(of: Bytes(ahead.key), after: response.header.revision)
+    /// Takes the turn if nobody is in the queue, and throws `EtcdError.locked` otherwise.
+    func enterIfEmpty(timeToLive: Duration) async throws(EtcdError) -> LeasedKey {
+        try await client.acquire(timeToLive: timeToLive) { lease async throws(EtcdError) in
+            guard let place = try await join("", lease) else { return nil }
+            guard try await first().kvs.first?.createRevision == place.revision else { throw .locked }
+            return place
         }
     }
 
-    private func waitForDeletion(of key: Bytes, after revision: Int64) async throws(EtcdError) {
-        do throws(EtcdError) {
-            for try await update in try await client.watch(.key(key), from: revision + 1, only: .delete)
-            where !update.events.isEmpty { return }
-        } catch {
-            if error.code != .outOfRange { throw error }  // compacted meanwhile: whoever is ahead now tells
-        }
+    private func join(_ value: Bytes, _ lease: Lease) async throws(EtcdError) -> LeasedKey? {
+        let key = Bytes(prefix.array + String(UInt64(bitPattern: lease.id.rawValue), radix: 16).utf8)
+        return try await lease.hold(key, value, if: [.isMissing(key)])
+    }
+
+    /// The youngest key that was created before `revision`.
+    private func last(before revision: Int64) async throws(EtcdError) -> GetResponse {
+        var request = requestForOne(.descend)
+        request.maxCreateRevision = revision - 1
+        return GetResponse(try await client.ask(.range, request))
     }
 
     /// The oldest key: whose turn it is.
     func first() async throws(EtcdError) -> RangeResponse {
+        try await client.ask(.range, requestForOne(.ascend))
+    }
+
+    private func requestForOne(_ order: RangeRequest.SortOrder) -> RangeRequest {
         let range = KeyRange.prefix(prefix)
         var request = RangeRequest()
         request.key = Data(range.key)
         request.rangeEnd = Data(range.end)
         request.sortTarget = .create
-        request.sortOrder = .ascend
+        request.sortOrder = order
         request.limit = 1
-        return try await client.ask(.range, request)
+        return request
     }
 }

@@ -1,6 +1,3 @@
-import EtcdAPI
-import Net
-
 /// A lease that keeps itself alive until it is revoked, or nobody holds this object any more. Keys that were
 /// put with it are deleted when it is over.
 ///
@@ -10,45 +7,69 @@ public final class Lease: Sendable {
     public let id: LeaseID
     /// How long it lasts after it was last renewed, as the server granted it.
     public let timeToLive: Duration
-    private let client: Client
+    let client: Client
+    /// Opened when work begins that must have stopped before the lease expires.
+    let working = Latch()
+    private let ending = Latch()
     private let keeping: Task<Void, Never>
 
-    init(_ client: Client, _ id: LeaseID, seconds: Int64) {
+    /// How long a task that has failed or is cancelled still waits for the revocation of its lease.
+    private static let releaseTimeout: Duration = .seconds(1)
+
+    init(_ client: Client, _ id: LeaseID, _ term: LeaseTerm) async {
         self.client = client
         self.id = id
-        timeToLive = .seconds(seconds)
-        let (transport, timeToLive) = (client.transport, timeToLive)
-        keeping = Task { await Self.keepAlive(id, timeToLive, transport) }
+        timeToLive = term.timeToLive
+        keeping = await client.transport.keepAlive(id, from: term, working: working, ending: ending)
     }
 
     deinit { keeping.cancel() }
 
-    /// Returns when the lease is over: revoked, or not renewed in time because no server answered.
-    public func ended() async { await keeping.value }
+    /// Returns when the lease is revoked, as soon as it can expire because no server has renewed it, or
+    /// when the task is cancelled.
+    public func ended() async { await ending.wait() }
 
-    /// Ends the lease, and deletes its keys.
+    /// Ends the lease, and deletes its keys. A cancelled task still tries that, for a second at most.
     public func revoke() async throws(EtcdError) {
-        keeping.cancel()
-        try await client.revokeLease(id)
+        do throws(EtcdError) { try await revoke(within: client.timeout) } catch {
+            if Task.isCancelled { await release() }
+            throw error
+        }
     }
 
-    /// Renews the lease three times in its time, as etcd's own client does.
-    private static func keepAlive(_ id: LeaseID, _ timeToLive: Duration, _ transport: Transport) async {
-        var request = LeaseKeepAliveRequest()
-        request.id = id.rawValue
-        let bytes = encoded(request)
-        var end = MonotonicTime.now() + timeToLive
-        while true {
-            await transport.rest(timeToLive / 3)
-            if Task.isCancelled { return }
-            do throws(EtcdError) {
-                let answer = try await transport.ask(
-                    .leaseKeepAlive, bytes, within: max(end - MonotonicTime.now(), .zero))
-                let renewed: LeaseKeepAliveResponse = try decoded(answer)
-                if renewed.ttl <= 0 { return }
-                end = MonotonicTime.now() + .seconds(renewed.ttl)
-            } catch {
-                return
+    /// Runs `body`, and cancels it when the lease ends. It has then failed, whatever it returns.
+    func whileAlive<Value>(
+        isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Value
+    ) async -> Result<Value, any Error> {
+        if !ending.isOpen, case let result = await ending.cancelling(body), !ending.isOpen { return result }
+        return .failure(await client.transport.isClosed ? EtcdError.closed : EtcdError.sessionExpired)
+    }
+
+    /// Stops the renewals, and cancels the work under the lease.
+    func end() {
+        keeping.cancel()
+        ending.open()
+    }
+
+    /// Revokes the lease in the background, and waits briefly for that even if the task is cancelled.
+    func release() async {
+        let waiting = Task { await client.rest(Self.releaseTimeout) }
+        Task {
+            // Without a server the lease expires by itself.
+            try? await revoke(within: timeToLive)
+            waiting.cancel()
+        }
+        await waiting.value
+    }
+
+    private func revoke(within time: Duration?) async throws(EtcdError) {
+        end()
+        var mayBeRevoked = false
+        try await client.retrying(within: time) { () async throws(EtcdError) in
+            do throws(EtcdError) { try await client.revokeLease(id) } catch {
+                if error.code == .notFound, mayBeRevoked { return }
+                mayBeRevoked = true
+                throw error
             }
         }
     }

@@ -61,10 +61,20 @@ extension Transport {
         while true {
             switch tokenState {
             case .known, .notWanted: return
-            case .asking: await withCheckedContinuation { awaitingToken.append($0) }
+            case .asking: try await waitForLogin(deadline)
             case .unknown: return try await authenticate(credentials, deadline)
             }
         }
+    }
+
+    /// Waits for the login that another call has begun, whose deadline may be later.
+    private func waitForLogin(_ deadline: MonotonicTime?) async throws(EtcdError) {
+        let number = nextNumber()
+        awaitingToken.insert(number)
+        await rest(number: number, until: deadline)
+        awaitingToken.remove(number)
+        if Task.isCancelled { throw .cancelled }
+        if let deadline, .now() >= deadline { throw EtcdError(GRPCStatus.deadlineExceeded) }
     }
 
     private func authenticate(
@@ -75,10 +85,7 @@ extension Transport {
         request.name = credentials.name
         request.password = credentials.password
         let outcome = await persist(.authenticate, encoded(request), deadline)
-        defer {
-            for continuation in awaitingToken { continuation.resume() }
-            awaitingToken = []
-        }
+        defer { for number in awaitingToken { endRest(number) } }
         if outcome.status.message == Self.authenticationIsOff {
             tokenState = .notWanted
             return

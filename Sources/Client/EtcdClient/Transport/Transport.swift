@@ -30,15 +30,15 @@ actor Transport {
     let configuration: Configuration
     let endpoints: [Endpoint]
     private var opened: Channel?
-    private var isClosed = false
+    private(set) var isClosed = false
     /// What is under way, for those who give it up.
     var calls: [Int: GRPCClientCall] = [:]
     var streams: [Int: MessageStream] = [:]
-    private var rests: [Int: CheckedContinuation<Void, Never>] = [:]
+    private var rests: [Int: (sleeper: CheckedContinuation<Void, Never>, timer: Timer?)] = [:]
     private var lastNumber = 0
     // See `Transport+Token`.
     var tokenState = TokenState.unknown
-    var awaitingToken: [CheckedContinuation<Void, Never>] = []
+    var awaitingToken: Set<Int> = []
 
     /// Between two tries; each is twice as long as the one before.
     static let pauseMin: Duration = .milliseconds(25)
@@ -113,6 +113,7 @@ actor Transport {
         isClosed = true
         opened?.close()
         opened = nil
+        for number in rests.keys { endRest(number) }
     }
 
     /// Asks until it is answered, or until it must not be asked again.
@@ -146,6 +147,8 @@ actor Transport {
 
     /// The call itself, once.
     private func attempt(_ method: Method, _ request: [UInt8], _ deadline: MonotonicTime?) async -> Outcome {
+        // Work that was cancelled for the loss of its lock must not write any more.
+        if Task.isCancelled { return Outcome(status: GRPCStatus(.cancelled, EtcdError.cancelled.message)) }
         let number = nextNumber()
         defer { calls[number] = nil }
         var dial = 0
@@ -185,19 +188,28 @@ actor Transport {
     /// Returns after `pause`, at the deadline where that is sooner, or when the task is cancelled.
     func rest(_ pause: Duration, until deadline: MonotonicTime? = nil) async {
         let end = min(MonotonicTime.now() + pause, deadline ?? MonotonicTime(nanoseconds: .max))
-        let number = nextNumber()
+        await rest(number: nextNumber(), until: end)
+    }
+
+    /// The same for a rest that `endRest` may cut short.
+    func rest(number: Int, until end: MonotonicTime?) async {
         await withTaskCancellationHandler {
             await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
                 if Task.isCancelled { return continuation.resume() }
-                rests[number] = continuation
-                loop.schedule(at: end) { [self] in endRest(number) }
+                var timer: Timer?
+                if let end { timer = loop.schedule(at: end) { [self] in endRest(number) } }
+                rests[number] = (continuation, timer)
             }
         } onCancel: {
             Task { await endRest(number) }
         }
     }
 
-    private func endRest(_ number: Int) { rests.removeValue(forKey: number)?.resume() }
+    func endRest(_ number: Int) {
+        guard let rest = rests.removeValue(forKey: number) else { return }
+        if let timer = rest.timer { loop.cancel(timer) }
+        rest.sleeper.resume()
+    }
 }
 
 /// Hears the one message of a call, and its end.

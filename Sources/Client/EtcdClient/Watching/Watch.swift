@@ -41,6 +41,15 @@ public struct Watch: AsyncSequence, Sendable {
 
     /// Reads on where the last reader stopped; one reads at a time.
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(watcher: watcher) }
+
+    /// Returns nil if the next events are compacted.
+    func nextEvents() async throws(EtcdError) -> [Event]? {
+        var updates = makeAsyncIterator()
+        do throws(EtcdError) { return try await updates.next(isolation: nil)?.events } catch {
+            if error.code == .outOfRange { return nil }
+            throw error
+        }
+    }
 }
 
 /// A write that a watch tells.
@@ -82,6 +91,14 @@ extension Client {
         let watcher = self.watcher(request)
         try await watcher.begin()
         return Watch(watcher: watcher)
+    }
+
+    /// Returns when the keys have changed after `revision`, or when a compaction hides whether they have.
+    func waitForChange(
+        of range: KeyRange, after revision: Int64, only kind: Event.Kind? = nil
+    ) async throws(EtcdError) {
+        let changes = try await watch(range, from: revision + 1, only: kind)
+        while try await changes.nextEvents()?.isEmpty == true {}
     }
 
     /// A watch that begins when it is first read.

@@ -61,7 +61,7 @@ package actor Watcher {
             number = call
         } else {
             do throws(EtcdError) { number = try await open() } catch {
-                guard error.code == .unavailable || error.code == .deadlineExceeded else { throw error }
+                guard error.isTransient else { throw error }
                 return try await rest()
             }
         }
@@ -75,13 +75,13 @@ package actor Watcher {
             waiting = told.reversed()
         case .ended(let status):
             call = nil
-            if status.code == .cancelled { throw EtcdError(status) }
             let mayGoOn = status.code == .unavailable || status.code == .internal
             if mayGoOn {
                 await transport.abandon(number)
             } else {
                 await transport.release(number)
-                guard await transport.forgetToken(after: status) else { throw EtcdError(status) }
+                let error = EtcdError(status)
+                guard await transport.forgetToken(after: status) || error.isTransient else { throw error }
             }
             try await rest()
         }

@@ -23,7 +23,7 @@ extension Etcdctl {
         let program = Array(invocation.arguments.dropFirst())
         guard program.isEmpty else { return try await run(program, under: lock) }
         try printer.print(try await entry(lock.key, client))
-        guard await Interruption.comes(before: { await lock.ended() }) else {
+        guard await Interruption.comes(before: { await lock.lease.ended() }) else {
             throw Exit(.error, "session expired")
         }
         try await lock.unlock()
@@ -77,7 +77,7 @@ extension Etcdctl {
             try await client.campaign(in: Bytes(arguments[0]), as: Bytes(arguments[1]))
         }
         try printer.print(try await entry(leadership.key, client))
-        guard await Interruption.comes(before: { await leadership.ended() }) else {
+        guard await Interruption.comes(before: { await leadership.lease.ended() }) else {
             throw Exit(.error, "elect: session expired")
         }
         try await leadership.resign()

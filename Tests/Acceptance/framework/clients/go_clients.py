@@ -10,14 +10,18 @@ import pytest
 from framework.members.servers import TEST_PROGRAMS
 
 
-@pytest.fixture(scope="module")
-def go_client(tmp_path_factory):
-    """The program of the folder GoClient, built with Debian's Go and its packages of etcd's client."""
-    program = tmp_path_factory.mktemp("go") / "client"
+def build(name, folder):
+    """Builds the program of that name with Debian's Go and its packages of etcd's client."""
+    program = folder / "client"
     environment = {**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "CGO_ENABLED": "0"}
-    source = TEST_PROGRAMS / "GoClient/main.go"
+    source = TEST_PROGRAMS / name / "main.go"
     subprocess.run(["/usr/bin/go", "build", "-o", program, source], env=environment, check=True)
     return program
+
+
+@pytest.fixture(scope="module")
+def go_client(tmp_path_factory):
+    return build("GoClient", tmp_path_factory.mktemp("go"))
 
 
 @contextlib.contextmanager

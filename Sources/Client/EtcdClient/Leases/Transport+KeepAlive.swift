@@ -1,0 +1,55 @@
+import EtcdAPI
+import Net
+
+/// The times that follow from one grant or renewal of a lease.
+struct LeaseTerm {
+    /// When the request was made. The server counts from a later time, however late its response comes.
+    let start: MonotonicTime
+    let timeToLive: Duration
+
+    /// A lease is renewed three times in its time to live, as by etcd's own client.
+    var renewal: MonotonicTime { start + timeToLive / 3 }
+    /// When work under the lease is cancelled, so that it has the last sixth of the time to stop.
+    var endOfWork: MonotonicTime { start + timeToLive * 5 / 6 }
+    var end: MonotonicTime { start + timeToLive }
+}
+
+/// Renewals run on the client's own thread, so a busy program does not delay them.
+extension Transport {
+    /// Renews a lease until the returned task is cancelled or the lease is lost, and then opens `ending`.
+    /// Once `working` is open, the lease counts as lost at `LeaseTerm.endOfWork`.
+    func keepAlive(
+        _ lease: LeaseID, from first: LeaseTerm, working: Latch, ending: Latch
+    ) -> Task<Void, Never> {
+        Task {
+            var current: LeaseTerm? = first
+            while let term = current, !ending.isOpen {
+                let timer = loop.schedule(at: term.endOfWork) { if working.isOpen { ending.open() } }
+                await rest(term.timeToLive, until: term.renewal)
+                current = await renew(lease, within: term)
+                loop.cancel(timer)
+            }
+            ending.open()
+        }
+    }
+
+    /// Tries until the term ends. Returns the next term, or nil if the lease is lost.
+    func renew(_ lease: LeaseID, within term: LeaseTerm) async -> LeaseTerm? {
+        var request = LeaseKeepAliveRequest()
+        request.id = lease.rawValue
+        // A member that has fallen silent must not use up the time in which another could renew the lease.
+        let timeout = endpoints.count > 1 ? max(term.timeToLive / 4, .seconds(2)) : term.timeToLive
+        while case let start = MonotonicTime.now(), start < term.end, let dial = try? channel().dialCount {
+            do throws(EtcdError) {
+                let response: LeaseKeepAliveResponse = try decoded(
+                    await ask(.leaseKeepAlive, encoded(request), within: min(timeout, term.end - start)))
+                return response.ttl > 0 ? LeaseTerm(start: start, timeToLive: .seconds(response.ttl)) : nil
+            } catch {
+                if Task.isCancelled { return nil }
+                if error.code == .deadlineExceeded, endpoints.count > 1 { leaveEndpoint(of: dial) }
+                await rest(min(term.timeToLive / 30, Self.pauseMax), until: term.end)
+            }
+        }
+        return nil
+    }
+}
