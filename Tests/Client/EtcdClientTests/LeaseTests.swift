@@ -66,8 +66,8 @@ extension FakeServer.Reply {
 
     @Test func `a cancelled task stops waiting for the end of a lease`() async throws {
         let asked = Record<String>()
-        let server = try await lessor(seconds: 180, asked: asked) { _ in try .renewed(0) }
-        let lease = try await Client(.patient(server.endpoint)).grantLease(timeToLive: .seconds(180))
+        let server = try await lessor(seconds: 900, asked: asked) { _ in try .renewed(0) }
+        let lease = try await Client(.patient(server.endpoint)).grantLease(timeToLive: .seconds(900))
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await lease.ended() }
             group.cancelAll()
@@ -132,9 +132,8 @@ extension FakeServer.Reply {
             asked.append(question.method)
             return .silence
         }
-        var configuration = Configuration(endpoints: [server.endpoint])
+        var configuration = Configuration.patient(server.endpoint)
         configuration.credentials = .init(name: "root", password: "secret")
-        configuration.timeout = .seconds(60)
         let client = try Client(configuration)
         let first = Task { try await client.get("a") }
         while asked.all.isEmpty { await client.rest(.milliseconds(10)) }

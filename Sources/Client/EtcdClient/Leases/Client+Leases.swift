@@ -1,5 +1,4 @@
 import EtcdAPI
-import Net
 
 /// What a server says of a lease.
 public struct LeaseStatus: Sendable {
@@ -16,16 +15,7 @@ extension Client {
     public func grantLease(timeToLive: Duration) async throws(EtcdError) -> Lease {
         var request = LeaseGrantRequest()
         request.ttl = timeToLive.components.seconds + (timeToLive.components.attoseconds > 0 ? 1 : 0)
-        let start = MonotonicTime.now()
-        let response: LeaseGrantResponse = try await ask(.leaseGrant, request)
-        let id = LeaseID(rawValue: response.id)
-        var term = LeaseTerm(start: start, timeToLive: .seconds(response.ttl))
-        if .now() > term.renewal {
-            // The time may have gone into connecting or into an election, while the lease is fresh.
-            let longest = LeaseTerm(start: .now(), timeToLive: term.timeToLive)
-            term = await transport.renew(id, within: longest) ?? term
-        }
-        return await Lease(self, id, term)
+        return try await transport.grant(request, for: self)
     }
 
     /// Ends a lease, and deletes its keys.

@@ -16,11 +16,11 @@ public final class Lease: Sendable {
     /// How long a task that has failed or is cancelled still waits for the revocation of its lease.
     private static let releaseTimeout: Duration = .seconds(1)
 
-    init(_ client: Client, _ id: LeaseID, _ term: LeaseTerm) async {
+    init(_ client: Client, _ id: LeaseID, _ term: LeaseTerm, on transport: isolated Transport) {
         self.client = client
         self.id = id
         timeToLive = term.timeToLive
-        keeping = await client.transport.keepAlive(id, from: term, working: working, ending: ending)
+        keeping = transport.keepAlive(id, from: term, working: working, ending: ending)
     }
 
     deinit { keeping.cancel() }

@@ -16,6 +16,21 @@ struct LeaseTerm {
 
 /// Renewals run on the client's own thread, so a busy program does not delay them.
 extension Transport {
+    /// Grants a lease, and begins to renew it.
+    func grant(_ request: LeaseGrantRequest, for client: Client) async throws(EtcdError) -> Lease {
+        let start = MonotonicTime.now()
+        let response: LeaseGrantResponse = try decoded(
+            await ask(.leaseGrant, encoded(request), within: client.timeout))
+        let id = LeaseID(rawValue: response.id)
+        var term = LeaseTerm(start: start, timeToLive: .seconds(response.ttl))
+        if .now() > term.renewal {
+            // The time may have gone into connecting or into an election, while the lease is fresh.
+            let longest = LeaseTerm(start: .now(), timeToLive: term.timeToLive)
+            term = await renew(id, within: longest) ?? term
+        }
+        return Lease(client, id, term, on: self)
+    }
+
     /// Renews a lease until the returned task is cancelled or the lease is lost, and then opens `ending`.
     /// Once `working` is open, the lease counts as lost at `LeaseTerm.endOfWork`.
     func keepAlive(
@@ -34,7 +49,7 @@ extension Transport {
     }
 
     /// Tries until the term ends. Returns the next term, or nil if the lease is lost.
-    func renew(_ lease: LeaseID, within term: LeaseTerm) async -> LeaseTerm? {
+    private func renew(_ lease: LeaseID, within term: LeaseTerm) async -> LeaseTerm? {
         var request = LeaseKeepAliveRequest()
         request.id = lease.rawValue
         // A member that has fallen silent must not use up the time in which another could renew the lease.
