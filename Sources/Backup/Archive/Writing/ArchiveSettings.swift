@@ -11,7 +11,7 @@ package struct ArchiveSettings: Sendable {
     package var retention = Retention()
     /// The member's WAL, from which the archive takes its entries.
     package var logDirectory: String
-    package var logDisk: any Disk = SystemDisk()
+    package var logDisk: any Disk = SystemDisk(sparesCache: true)
     /// The folders whose file systems the archive must not fill.
     package var sparedDirectories: [String] = []
 

@@ -69,7 +69,8 @@ final class ArchiveLink: Sendable {
         }
         let mayResume = !configuration.cluster.forceNewCluster
         try Thread(name: "archive") { [settings] in
-            let archiver = Archiver(settings, timeline: timeline, mayResume: mayResume, on: SystemDisk())
+            let disk = SystemDisk(sparesCache: true)
+            let archiver = Archiver(settings, timeline: timeline, mayResume: mayResume, on: disk)
             var thread = ArchiveThread(archiver, link)
             if link.waitUntilHealed(directory) { thread.run() }
             link.hasEnded.store(true, ordering: .releasing)
