@@ -66,7 +66,7 @@ let package = Package(
     // The examples, the micro benchmarks (Benchmarks/README.md), and what tests share.
     targets: [
         .executableTarget(name: "worker", dependencies: ["EtcdClient"], path: "Examples/Worker"),
-        .executableTarget(name: "swift-client", dependencies: ["EtcdClient"], path: "Tests/Client/SwiftClient"),
+        .executableTarget(name: "swift-client", dependencies: ["EtcdClient"], path: "Tests/Client/Recipes"),
         .executableTarget(
             name: "getting-started", dependencies: ["EtcdClient"], path: "Examples/GettingStarted",
             swiftSettings: common),

@@ -30,7 +30,7 @@ def values(server, prefix):
 
 def test_the_program_has_the_code_of_the_page():
     first, *blocks = re.findall(r"```swift\n(.*?)```", (REPOSITORY / "docs/client-library.md").read_text(), re.DOTALL)
-    compiled = "".join((REPOSITORY / "Tests/Client/SwiftClient/Page.swift").read_text().split())
+    compiled = "".join((REPOSITORY / "Tests/Client/Recipes/Page.swift").read_text().split())
     for block in [first.split('2379")')[1], *blocks]:
         assert "".join(block.split()) in compiled
 

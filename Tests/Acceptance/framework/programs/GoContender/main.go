@@ -1,4 +1,4 @@
-// Takes the lock, stands for the election and registers itself beside SwiftClient's contenders, with the
+// Takes the lock, stands for the election and registers itself beside swift-client's contenders, with the
 // recipes of etcd's Go client, and prints the same lines. Its argument is a list of endpoints.
 package main
 
