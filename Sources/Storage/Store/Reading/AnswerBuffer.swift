@@ -44,16 +44,18 @@ struct AnswerBuffer {
 
     func needsPrefetch(_ limits: ReadLimits) -> Bool { readySize < min(size, limits.portionBytes) }
 
-    /// Makes about the bytes of one portion ready, or throws `notInMemory`.
+    /// Makes about the bytes of one portion ready. It throws `notInMemory` only if it gets no further at all,
+    /// because `DiskWait` counts the attempts that do.
     mutating func prefetch(_ limits: ReadLimits) throws(MVCCError) {
-        var (next, reached) = (unchecked.first, readySize)
+        let first = unchecked.first
+        var (next, reached) = (first, readySize)
         // It goes on after a miss, so that all that is missing is read together.
         while next < portions.count, reached < limits.portionBytes {
             let (_, pairs, size) = portions[next]
             if pairs.isInMemory, next == unchecked.first { unchecked = (next + 1, unchecked.size - size) }
             (next, reached) = (next + 1, max(reached + size, readySize))
         }
-        if next > unchecked.first { throw .notInMemory }
+        if next > first, unchecked.first == first { throw .notInMemory }
     }
 
     /// Lets `body` append bytes, and returns how many.
