@@ -8,6 +8,8 @@ struct CatchUpChecker {
     /// The snapshots that were sent and have arrived in the calm.
     private var arrivals: [(receiver: BootID, term: Term)] = []
 
+    var arrivalCount: Int { arrivals.count }
+
     /// What is wrong with the arrival of this snapshot, or nil. Another leader may lack the entries behind a
     /// snapshot, and so may one whose files were touched.
     mutating func verdict(
@@ -18,7 +20,9 @@ struct CatchUpChecker {
         }
         let term = stream.message.term
         defer { arrivals.append((receiver, term)) }
-        guard arrivals.contains(where: { $0 == (receiver, term) }) else { return nil }
+        // The transport ends a transfer when the next begins, so two that overlap count as one.
+        let earlier = arrivals.prefix(stream.earlierArrivalCount)
+        guard earlier.contains(where: { $0 == (receiver, term) }) else { return nil }
         return "member \(receiver.member) gets a second snapshot from the leader of term \(term.rawValue)"
     }
 

@@ -133,6 +133,7 @@ extension Member {
         let stream = SnapshotStream(
             sender: running.boot, message: message, metadata: metadata, bytes: bytes, tree: tree)
         stream.isOfCalm = cluster.phase == .calm
+        stream.earlierArrivalCount = cluster.catchUp.arrivalCount
         if let receiver = cluster.member(message.to), cluster.network.reaches(from: place, to: receiver.place)
         {
             receiver.expect(stream)
@@ -252,6 +253,8 @@ final class SnapshotStream {
     var isGivenUp = false
     /// True if it was sent after the faults had ended.
     var isOfCalm = false
+    /// The snapshots that `CatchUpChecker` had seen arrive when this one was sent.
+    var earlierArrivalCount = 0
 
     init(sender: BootID, message: Message, metadata: SnapshotMetadata, bytes: [UInt8], tree: [UInt8]?) {
         self.tree = tree
