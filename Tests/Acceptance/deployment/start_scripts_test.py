@@ -1,14 +1,16 @@
 """What the start scripts of Bitnami's image and the manifests of kubeadm expect of etcd and its tools."""
 
+import contextlib
 import re
 import subprocess
+import urllib.error
 import urllib.request
 
 import pytest
 
 from framework.commands.tools import run
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, Server, free_ports
+from framework.members.servers import OURS, REAL, Server, eventually, free_ports
 
 BOTH = pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
 QUICK = ("--heartbeat-interval=30", "--election-timeout=300")
@@ -69,10 +71,16 @@ def test_the_flags_and_probes_of_kubeadm_work(binary, flags):
     if binary == REAL and flags.partition("=")[0] not in subprocess.getoutput(f"{REAL} --help"):
         flags = ""  # kubeadm gives these flags to other releases.
     metrics = f"http://127.0.0.1:{free_ports(1)[0]}"
+
+    def succeeds(probe):
+        # Another event loop than the first may answer, which can begin to serve a moment later.
+        with contextlib.suppress(urllib.error.HTTPError):
+            return urllib.request.urlopen(metrics + probe, timeout=20).status == 200
+
     with Server(binary, *QUICK, *flags.split(), "--snapshot-count=10000", f"--listen-metrics-urls={metrics}") as server:
         server.start()
         for probe in ("/livez", "/readyz", "/health?exclude=NOSPACE&serializable=true", "/health?serializable=false"):
-            assert urllib.request.urlopen(metrics + probe, timeout=20).status == 200
+            eventually(lambda probe=probe: succeeds(probe), 5)
 
 
 def test_the_image_of_bitnami_turns_authentication_on():

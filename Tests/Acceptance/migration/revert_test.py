@@ -107,14 +107,17 @@ def test_entries_that_a_new_leader_has_replaced_do_not_come_back():
             each.stop()
             restart_as(each, OURS)
         old, others = cluster.leader(), cluster.followers()
+        # The Puts have to reach the leader before it steps down, so their connection is made first.
+        client = old.client()
+        client.kv("Range", message("RangeRequest")(key=b"never"))
         for each in others:
             each.kill()
-        client = old.client()
         put = client.channel.unary_unary("/etcdserverpb.KV/Put")
         request = message("PutRequest")(key=b"never").SerializeToString()
-        for answer in [put.future(request, timeout=1) for _ in range(40)]:
-            assert outcome(answer.result)[0] == "error"
+        answers = [put.future(request, timeout=30) for _ in range(40)]
+        eventually(lambda: segments(old)[-1].read_bytes().count(b"never") == 40)
         old.kill()
+        assert all(outcome(answer.result)[0] == "error" for answer in answers)
         for each in others:
             each.start(wait=False)
         cluster.leader()
