@@ -8,6 +8,8 @@ package struct PageLoader {
     /// While all of the file is being loaded, a client's request reads this much around what it lacks. That
     /// takes about twice as long, and leaves no holes that would cut the later requests into pieces.
     private static let widenedSize = 128 << 10
+    /// A read of so many requests is widened even while warming pauses, because it fills the rounds anyway.
+    private static let longReadCount = 16
     /// How often the pages by which the file has grown are locked.
     private static let lockingInterval = Duration.milliseconds(250)
     /// Warming gets a round after so many for clients.
@@ -57,9 +59,10 @@ package struct PageLoader {
     private mutating func serveClients() -> Bool {
         var (round, served) = (ReadRound(), [PageRequests.Job]())
         let loading = warming.flatMap { $0.walk.aim != .survey && $0.walk.fits ? $0.walk : nil }
-        let widens = loading != nil && pacer.now >= pausedUntil
+        let isWarming = loading != nil && pacer.now >= pausedUntil
         while !round.isFull, var job = requests.next() {
             guard job.read.state == .pending, var request = job.requests.popFirst() else { continue }
+            let widens = isWarming || job.requests.endIndex >= Self.longReadCount
             if widens, let loading, loading.file === job.file, request.upperBound <= loading.rest.upperBound {
                 request = request.aligned(to: Self.widenedSize).clamped(to: 0..<loading.rest.upperBound)
             }
@@ -73,7 +76,7 @@ package struct PageLoader {
             job.read.end(as: isRead ? .done : .failed)
             job.ended()
         }
-        if widens { pay(for: size) }
+        if isWarming { pay(for: size) }
         return !served.isEmpty
     }
 
