@@ -6,6 +6,8 @@ import MVCC
 final class SimulatedRecordCache: RecordCache {
     /// The longest time of a read, in microseconds.
     private static let readTimeMax: UInt64 = 4_000
+    /// The same for a few beside careless clients, which cancel calls meanwhile.
+    private static let slowReadTimeMax: UInt64 = 500_000
 
     private unowned let member: Member
     private let boot: BootID
@@ -62,7 +64,8 @@ final class SimulatedRecordCache: RecordCache {
     }
 
     func readMissing() -> DiskRead? {
-        let (read, time) = (DiskRead(), chance.skewed(10, Self.readTimeMax))
+        let isSlow = member.cluster.scenario.isCrowded && member.cluster.phase == .wild && chance.happens(100)
+        let (read, time) = (DiskRead(), chance.skewed(10, isSlow ? Self.slowReadTimeMax : Self.readTimeMax))
         reads.append((read, exchange(&missing, with: []), member.cluster.now + time))
         member.plan(.pass(boot), in: time)
         member.cluster.count(.readWaitsForTheDisk)
