@@ -10,8 +10,8 @@ from run import FLAGS, Options
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.members.clusters import Cluster
 from framework.host.devices import Counts, device_counts, on_own_device, throttled
+from framework.members.clusters import Cluster
 
 KEYS, SECONDS, SNAPSHOT_COUNT = 5000, 20, "--snapshot-count=10000"
 # Longer than a member puts off a write.

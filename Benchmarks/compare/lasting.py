@@ -16,9 +16,9 @@ from run import FLAGS, Options
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.members.clusters import Cluster
-from framework.host.devices import device_counts
 from framework.clients.rpc import Client, message
+from framework.host.devices import device_counts
+from framework.members.clusters import Cluster
 from framework.members.servers import Server
 
 # The second is as kubeadm sets it.

@@ -11,8 +11,8 @@ from run import FLAGS, Options, check_calls, wait_until_idle
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.members.clusters import Cluster
 from framework.host.devices import device_counts
+from framework.members.clusters import Cluster
 
 KEYS, VALUE_SIZE, RATE, SECONDS = 60_000, 4100, 1000, 40
 # As kubeadm sets it.

@@ -15,8 +15,8 @@ from run import Options
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.members.clusters import Cluster, Member
 from framework.clients.rpc import message
+from framework.members.clusters import Cluster, Member
 from framework.members.servers import eventually
 
 AWAY_SECONDS = 8

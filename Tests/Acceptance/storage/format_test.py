@@ -7,8 +7,6 @@ import os
 import shutil
 import subprocess
 
-import pytest
-
 from framework.commands.tools import run
 from framework.faults.damage import refused
 from framework.faults.small_disks import leave_free, on_small_disk, space_asked_for
