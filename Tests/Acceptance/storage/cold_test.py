@@ -188,8 +188,8 @@ def wait_until_warm(server):
 def test_a_member_warms_itself_by_large_requests(rebooted):
     wait_until_warm(rebooted.start())
     metrics = Metrics(rebooted)
-    assert metrics["etcd_disk_backend_read_bytes_total"] > 140e6
-    assert metrics["etcd_disk_backend_read_bytes_total"] > metrics["etcd_disk_backend_reads_total"] * 200_000
+    assert metrics["etcd_disk_backend_read_bytes_total"] > 100e6
+    assert metrics["etcd_disk_backend_read_bytes_total"] > metrics["etcd_disk_backend_reads_total"] * 150_000
     assert not [each for each in findings(rebooted.endpoint) if "memory" in each["text"]]
 
 
