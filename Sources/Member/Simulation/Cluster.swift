@@ -359,6 +359,7 @@ final class Cluster {
         switch phase {
         case .beginning: break
         case .wild:
+            if scenario.liveness?.isAutomatic == true { for member in members { member.isAutomatic = true } }
             queue.add(.torment, at: now)
             queue.add(.chase(turn: 0), at: now)
             if scenario.damageInterval > 0 { queue.add(.damage, at: now + 300_000) }

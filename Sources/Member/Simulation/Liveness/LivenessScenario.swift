@@ -32,6 +32,8 @@ struct LivenessScenario {
     let opening: Opening
     let fate: Fate
     let isCourteous: Bool
+    /// Whether the members run with --initial-cluster-state=auto and --members-file once the faults begin.
+    let isAutomatic: Bool
 
     /// Seeds 5, 13, 21 and so on have the openings in turn. It is nil for others.
     init?(seed: UInt64) {
@@ -40,6 +42,7 @@ struct LivenessScenario {
         opening = Opening.allCases[Int(seed / 8) % Opening.allCases.count]
         fate = opening == .preferredVoter ? .halfConnected : chance.pick(Fate.allCases)
         isCourteous = opening == .stop || opening == .preferredVoter || chance.happens(500)
+        isAutomatic = chance.happens(500)
     }
 
     /// So many of the first members have the priority 1, and the others 0. Nil if priorities are drawn.
@@ -58,6 +61,8 @@ extension Scenario {
     mutating func allowLiveness() {
         (isPreVoting, restartPermille, damagesMajority) = (true, 1_000, false)
         (voters, electionTicks, wildTime) = (max(voters, 3), 10, min(wildTime, 12_000_000))
+        // A member that lost its files would be replaced, which is a change of the members.
+        if liveness?.isAutomatic == true { damageInterval = 0 }
         guard liveness?.opening == .transfer else { return }
         (segmentSize, snapshotCounts, snapshotTime) = (2 << 10, [20], 20_000)
         (replica.catchUpEntries, replica.compactionStride) = (5, 1)

@@ -171,9 +171,8 @@ extension Member {
 extension Cluster {
     /// The --members-file of all machines, once the members are started with --initial-cluster-state=auto.
     var list: MemberList? {
-        guard let listed = administrator?.members, members.contains(where: \.isAutomatic) else {
-            return drillList
-        }
+        let listed = scenario.liveness == nil ? administrator?.members : members
+        guard let listed, members.contains(where: \.isAutomatic) else { return drillList }
         return MemberList(peers: listed.map(\.line), checksum: listed.map(\.name).joined())
     }
 
