@@ -23,7 +23,7 @@ package enum ReplicaInput: Sendable {
     /// The snapshot file of this position is complete and has to be recorded in the log.
     case record(SnapshotMetadata)
     /// The segments that were kept for the archive can go, without waiting for the next snapshot.
-    case archiveCaughtUp
+    case archiveAdvanced
     /// The `Scrubber` has found the log damaged, and the member is to heal.
     case logDamaged(reason: String)
     case stop

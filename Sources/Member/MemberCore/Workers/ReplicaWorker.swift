@@ -245,7 +245,7 @@ package struct ReplicaWorker: ~Copyable {
                 sendClaims(into: &outbox)
                 outbox.send(.journal(.snapshot(metadata)))
             }
-        case .archiveCaughtUp:
+        case .archiveAdvanced:
             if hasJournal { outbox.send(.journal(.claims(claims.indexes))) } else { try journaler?.keep([]) }
         case .logDamaged(let reason): throw .logDamaged(reason: reason, replica.promises)
         case .stop: isStopping = true

@@ -19,11 +19,14 @@ struct ArchiveBaseThread {
     private static let patienceAtStart = Duration.seconds(10)
     private static let pauseAfterFailure = Duration.seconds(10)
     private static let pollInterval = Duration.milliseconds(250)
+    private static let purgeInterval = Duration.seconds(5)
 
     private let link: ArchiveLink
     private let links: MemberLinks
     private let folder: String
     private var nextTry = MonotonicTime.now()
+    /// The claims for which the WAL was last asked to drop segments, and until when it is not asked again.
+    private var told = (claims: [LogIndex](), until: MonotonicTime.now())
 
     init(_ link: ArchiveLink, links: MemberLinks, folder: String) {
         self.link = link
@@ -58,10 +61,15 @@ struct ArchiveBaseThread {
         }
     }
 
-    private func watchBacklog() {
+    private mutating func watchBacklog() {
         do throws(DiskError) { try link.timeline.saveIfDue() } catch { link.status.notSaved(error) }
+        link.status.checkLag()
+        guard case let claims = link.claims, claims != told.claims, MonotonicTime.now() >= told.until else {
+            return
+        }
+        told = (claims, MonotonicTime.now() + Self.purgeInterval)
         // If the mailbox is full, the segments go with the next snapshot.
-        if link.status.checkLag() { links.switchboard.replica.push(.archiveCaughtUp) }
+        links.switchboard.replica.push(.archiveAdvanced)
     }
 
     private mutating func write(_ kept: ArchiveBase?, atLeast index: LogIndex, isUrgent: Bool) {
@@ -82,7 +90,7 @@ struct ArchiveBaseThread {
         }
     }
 
-    private func write(_ view: ArchiveBase, isUrgent: Bool) throws(TransferError) -> FileHandle {
+    private mutating func write(_ view: ArchiveBase, isUrgent: Bool) throws(TransferError) -> FileHandle {
         var (work, timer) = (PacedWork(links.backlogs.pacer), StepTimer())
         return try view.write(near: folder + "/tmp-archive", on: links.disk) { size throws(TransferError) in
             // As much stays free as the file has taken, for the log and the database.

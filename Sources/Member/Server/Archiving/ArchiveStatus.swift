@@ -67,20 +67,19 @@ final class ArchiveStatus: Sendable {
 
     var isBehind: Bool { Self.lag(of: timeline) >= Self.lagMax }
 
-    /// Returns true when the archive has just caught up.
-    func checkLag() -> Bool {
+    /// Logs when the archive has fallen behind, and when it has caught up.
+    func checkLag() {
         // Segments are kept while twice their size is free, so they can take a third of what they share.
         let backlog = Double(timeline.size)
         let free = backlog > 0 ? SystemDisk().freeBytes(at: walDirectory) : nil
         backlogRatio.set(free.map { 3 * backlog / (backlog + Double($0)) } ?? 0)
         let isBehind = isBehind
-        guard wasBehind.exchange(isBehind, ordering: .relaxed) != isBehind else { return false }
+        guard wasBehind.exchange(isBehind, ordering: .relaxed) != isBehind else { return }
         if isBehind {
             logger.warning("the archive is behind: new entries wait in the WAL")
         } else {
             logger.info("the archive has caught up")
         }
-        return !isBehind
     }
 
     func notSaved(_ error: DiskError) {
