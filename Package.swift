@@ -101,6 +101,7 @@ subject(
         .systemLibrary(name: "CLMDB", providers: [.apt(["liblmdb-dev"])]),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CDeflate", providers: [.apt(["libdeflate-dev"])]),
+        .systemLibrary(name: "CLZ4", providers: [.apt(["liblz4-dev"])]),
         .systemLibrary(name: "COpenSSL", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CCrypt", providers: [.apt(["libcrypt-dev"])]),
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
@@ -173,12 +174,15 @@ subject(
     "Storage",
     [
         module("Pacing", ["CPlatform"]),
-        module("Backend", ["Pacing", "FileOwner", "CLMDB", "CPlatform"]),
+        module("Backend", ["Pacing", "FileOwner", "CLMDB", "CLZ4", "CPlatform"]),
         module("Bolt", ["Wire", "CPlatform"]),
         module("MVCC", ["Pacing", "Backend", "Wire", "CPlatform", "Scheduling", deque]),
         module(
             "Journal",
-            ["Pacing", "FileOwner", "Raft", "Wire", "CDeflate", "CPlatform", "COpenSSL", "COpenSSLStart"]),
+            [
+                "Pacing", "FileOwner", "Raft", "Wire", "CDeflate", "CLZ4", "CPlatform", "COpenSSL",
+                "COpenSSLStart",
+            ]),
         module(
             "Store", ["MVCC", "Backend", "EtcdAPI", "Wire", "Raft", "COpenSSL", "CCrypt", protobuf, heap]),
         tests("PacingTests", ["Pacing"]),
@@ -199,8 +203,7 @@ subject(
             "Transfer",
             [
                 "Pacing", "Archive", "Bolt", "Backend", "MVCC", "Journal", "Store", "Raft", "Wire",
-                "COpenSSL",
-                "CPlatform", "FileOwner",
+                "COpenSSL", "CPlatform", "FileOwner",
             ]),
         tests("ArchiveTests", ["Archive", "Journal", "Raft"]),
         tests("TransferTests", ["Transfer", "Backend", "Journal", "MVCC", "Raft", "Store"]),
@@ -222,8 +225,7 @@ subject(
             "Peers",
             [
                 "Pacing", "Net", "HTTP", "TLS", "Transfer", "Raft", "Journal", "Store", "EtcdAPI", "Wire",
-                "Telemetry",
-                logging,
+                "Telemetry", logging,
             ]),
         tests("GatewayTests", ["Gateway", "HTTP", "EtcdAPI", "Wire", protobuf]),
         tests("ProfilingTests", ["Profiling", "Wire"]),
@@ -275,8 +277,7 @@ subject(
             "MemberCore",
             [
                 "Pacing", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend", "Wire",
-                "Telemetry",
-                logging,
+                "Telemetry", logging,
             ]),
         module(
             "Server",
@@ -290,9 +291,8 @@ subject(
             "Simulation",
             [
                 "Pacing", "MemberCore", "Transfer", "Replication", "Raft", "Journal", "Store", "MVCC",
-                "Backend",
-                "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", "Scheduling", logging,
-                heap,
+                "Backend", "EtcdAPI", "Wire", "Telemetry", "Archive", "Services", "HTTP", "Net", "Scheduling",
+                logging, heap,
             ]),
         tests("DaemonConfigurationTests", ["DaemonConfiguration", "GoFlags", "Net", "Telemetry", "Wire"]),
         tests(

@@ -2,11 +2,13 @@ import Backend
 
 @_cdecl("LLVMFuzzerInitialize")
 public func begin(_: UnsafeMutableRawPointer?, _: UnsafeMutableRawPointer?) -> CInt {
-    // Twice, for the kinds of page: leaves alone; branches, overflow pages and a free list.
-    for (name, count) in [("small.db", 3), ("large.db", 90)] {
+    // For the kinds of page: leaves alone; branches, overflow pages and a free list; compressed blocks.
+    for (name, count) in [("small.db", 3), ("large.db", 90), ("compressed.db", 20)] {
         let path = Scratch.directory + "/seed-" + name
         do {
-            let environment = try Environment(path: path)
+            var options = Environment.Options()
+            if name == "compressed.db" { options.compression = ValueCompression(sizeMin: 50) }
+            let environment = try Environment(path: path, options: options)
             for round in 0..<3 {
                 var transaction = try environment.write()
                 // Revisions are only appended.

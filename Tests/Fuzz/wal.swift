@@ -1,4 +1,19 @@
+import Raft
+
 @testable import Journal
+
+/// The fixtures are of etcd, so a compressed segment is made here.
+@_cdecl("LLVMFuzzerInitialize")
+public func begin(_: UnsafeMutableRawPointer?, _: UnsafeMutableRawPointer?) -> CInt {
+    var buffer = RecordBuffer(checksum: 0)
+    buffer.beginSegment()
+    let entries = (1...4).map {
+        Entry(id: EntryID(term: Term(1), index: LogIndex($0)), data: [UInt8](repeating: 7, count: 200))
+    }
+    buffer.append(entries, compressingFrom: 1)
+    Scratch.seed("compressed.wal", records(of: &buffer))
+    return 0
+}
 
 /// The segment as it is, then with the checksums of its records made right, or no mutation of what a record
 /// says would ever be decoded.
@@ -41,17 +56,20 @@ private func resealed(_ bytes: [UInt8]) -> [UInt8] {
         let (size, padding) = (word & ((1 << 56) - 1), word >> 56 & 7)
         guard size > 0, size + padding <= UInt64(bytes.count - position - 8) else { break }
         let record = bytes[(position + 8)..<(position + 8 + Int(size))]
-        guard case .head(let head) = unsafe RecordHead.read(Array(record).span.bytes, recordSize: size),
-            let kind = RecordKind(rawValue: head.kind)
+        guard case .head(let head) = unsafe RecordHead.read(Array(record).span.bytes, recordSize: size)
         else { break }
         let data = Array(record.dropFirst(head.size))
-        unsafe buffer.append(kind, data: data.span.bytes)
+        unsafe buffer.append(kind: head.kind, head: FieldBytes(), body: data.span.bytes)
         position += 8 + Int(size + padding)
     }
+    return records(of: &buffer) + bytes[position...]
+}
+
+private func records(of buffer: inout RecordBuffer) -> [UInt8] {
     let size = Int(buffer.end)
     var records: [UInt8] = []
     buffer.withBlocks { _, blocks in
         unsafe blocks.extracting(first: size).withUnsafeBytes { unsafe records += $0 }
     }
-    return records + bytes[position...]
+    return records
 }

@@ -11,13 +11,17 @@ package final class IncomingSnapshot {
     private var file: ReceivedSnapshot?
     private var load: BulkLoad?
     private let database: String
+    private let loaded: LoadedSnapshot
     private var recordCount: UInt64 = 0
 
     /// `database` is a temporary path on the file system of the member's database. One thread owns this.
-    package init(in directory: SnapshotDirectory, number: UInt64, database: String) throws(JournalError) {
+    package init(
+        in directory: SnapshotDirectory, number: UInt64, database: String, for loaded: LoadedSnapshot
+    ) throws(JournalError) {
+        self.loaded = loaded
         self.database = database
         file = try ReceivedSnapshot(in: directory, number: number)
-        load = try? BulkLoad(replacing: database)
+        load = try? BulkLoad(replacing: database, compression: loaded.compression)
     }
 
     package func append(_ bytes: [UInt8]) throws(JournalError) {
@@ -32,7 +36,7 @@ package final class IncomingSnapshot {
     }
 
     /// As `ReceivedSnapshot.finish`. The database goes to `loaded`.
-    package func finish(position: EntryID, into loaded: LoadedSnapshot) throws(JournalError) {
+    package func finish(position: EntryID) throws(JournalError) {
         guard let summary = try file.take()?.finish(position: position), summary.recordCount == recordCount,
             let load = load.take()
         else { return }
@@ -46,8 +50,12 @@ package final class LoadedSnapshot: Sendable {
     private typealias Database = (path: String, position: EntryID)
 
     private let database = Mutex<Database?>(nil)
+    /// That of the member's database.
+    fileprivate let compression: ValueCompression?
 
-    package init() {}
+    package init(compression: ValueCompression?) { self.compression = compression }
+
+    package convenience init() { self.init(compression: nil) }
 
     fileprivate func keep(_ path: String, of position: EntryID) {
         let earlier = database.withLock { exchange(&$0, with: (path, position)) }

@@ -11,7 +11,7 @@ package enum OfflineDatabase {
     package static func defragment(_ dataDirectory: String) throws(TransferError) -> (UInt64, UInt64) {
         let environment = try open(dataDirectory)
         let before = UInt64(environment.sizeOnDisk)
-        try backend { () throws(BackendError) in try environment.defragment() }
+        try backend { () throws(BackendError) in try environment.defragment(keepsCompression: true) }
         return (before, UInt64(environment.sizeOnDisk))
     }
 

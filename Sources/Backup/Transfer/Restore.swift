@@ -162,7 +162,7 @@ package struct Restore {
             try makeDirectory(path)
         }
         do throws(DiskError) {
-            try FormatFile.write(inMember: plan.dataDirectory + "/member", on: SystemDisk())
+            try FormatFile.write(FormatFile.plain, inMember: plan.dataDirectory + "/member", on: SystemDisk())
         } catch {
             throw .journal(.disk(error))
         }

@@ -52,10 +52,14 @@ package struct Takeover {
     }
 
     /// Nobody may have the target `db` open. `progress` gets the bytes of the records read so far.
-    package func run(progress: (UInt64) -> Void) throws(TransferError) -> Report {
+    package func run(compression: ValueCompression? = nil, progress: (UInt64) -> Void) throws(TransferError)
+        -> Report
+    {
         let target = snapshots.path + "/db"
         let (position, members) = try position()
-        var load = try backend { () throws(BackendError) in try BulkLoad(replacing: target) }
+        var load = try backend { () throws(BackendError) in
+            try BulkLoad(replacing: target, compression: compression)
+        }
         try DatabaseLoad.add(database.source, to: &load, except: Self.isReplaced, progress: progress)
         do throws(BackendError) {
             let version = database.clusterVersion ?? members.clusterVersion.flatMap { ClusterVersion($0) }

@@ -10,6 +10,8 @@ extension Examination {
     private static let filesMax = 0.8
     /// A short burst slows writes down for a smaller share of the last minute.
     private static let slowedShareMax = 0.25
+    /// Compression that saves less is not worth its processor time.
+    private static let savedShareMin = 0.33
     /// Fewer entries behind is the usual delay.
     private static let entriesBehindMax: UInt64 = 5000
     private static let daysLeftMin = 30.0
@@ -102,18 +104,36 @@ extension Examination {
         }
         guard let delay = delays.first else { return [] }
         return [
-            .warning(name, "has a slow disk: \(delay)", next: "iostat -x 1 5  # on the machine of \(name)")
+            .warning(
+                name, "has a slow disk: \(delay)" + compressionAdvice,
+                next: "iostat -x 1 5  # on the machine of \(name)")
         ]
     }
 
+    /// A further sentence for a finding about the disk or the memory; empty unless the values shrink.
+    private var compressionAdvice: String {
+        guard let share = metrics.value("etcd_disk_backend_compressible_ratio"), share >= Self.savedShareMin
+        else { return "" }
+        return ". With --storage-compression=lz4 it would write and store about "
+            + "\(Int(min(share, 1) * 100)) % less"
+    }
+
+    /// The bytes of the database file that hold data. The two sizes of etcd count values as uncompressed.
+    private var storedBytesInUse: Double? {
+        let total = metrics.value("etcd_mvcc_db_total_size_in_bytes") ?? 0
+        let saved = total - (metrics.value("etcd_mvcc_db_file_size_in_bytes") ?? total)
+        return metrics.value("etcd_mvcc_db_total_size_in_use_in_bytes").map { $0 - saved }
+    }
+
     private func memory(_ etcdctl: SuggestedCommand) -> [Finding] {
-        guard let size = metrics.value("etcd_mvcc_db_total_size_in_use_in_bytes"),
+        guard let size = storedBytesInUse,
             let room = metrics.value("etcd_disk_backend_memory_room_bytes"), room > 0, size > room,
             size < 1e18
         else { return [] }
         let text =
             "has a database of \(Int(size) >> 20) MiB and memory for about \(Int(room) >> 20) MiB of it, "
             + "so reads wait for the disk. Give it more memory, or keep less data or history"
+            + compressionAdvice
         return [.warning(name, text, next: etcdctl("top", at: endpoint))]
     }
 
@@ -123,7 +143,7 @@ extension Examination {
         }
         let text =
             "gets more writes than its disk and processors can sustain, and has slowed them down for "
-            + "\(Int(min(share, 1) * 100)) % of the last minute"
+            + "\(Int(min(share, 1) * 100)) % of the last minute" + compressionAdvice
         return [.warning(name, text, next: etcdctl("top", at: endpoint))]
     }
 

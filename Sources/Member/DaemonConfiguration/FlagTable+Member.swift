@@ -39,6 +39,9 @@ extension FlagTable {
             "reclaim-space", .boolean(\.configuration.storage.reclaimsSpace),
             "Defragment when half of the database is free, and disarm NOSPACE when all members have room."),
         Flag(
+            "storage-compression", .string(\.configuration.storage.compression),
+            "Compress what this member writes to its database and WAL: none or lz4."),
+        Flag(
             "backend-bbolt-freelist-type", .string(\.configuration.storage.freelistType),
             "How bbolt lists its free pages.", experimental: true, idle: "the database is not bbolt"),
         Flag(

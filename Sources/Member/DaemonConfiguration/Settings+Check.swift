@@ -16,6 +16,9 @@ extension Settings {
         if !["periodic", "revision"].contains(autoCompactionMode) {
             throw .invalid("unknown auto-compaction-mode \(goQuoted(autoCompactionMode))")
         }
+        if case let codec = configuration.storage.compression, !["", "none", "lz4"].contains(codec) {
+            throw .invalid("--storage-compression \(goQuoted(codec)) is unknown: use none or lz4")
+        }
         let features = configuration.features
         if features[.leaseCheckpointPersist] && !features[.leaseCheckpoint] {
             throw .invalid("enabling feature gate LeaseCheckpointPersist requires enabling LeaseCheckpoint")

@@ -49,7 +49,9 @@ extension ReceivedState {
             return state
         }
         var load: BulkLoad
-        do throws(BackendError) { load = try BulkLoad(replacing: environment.path) } catch {
+        do throws(BackendError) {
+            load = try BulkLoad(replacing: environment.path, compression: environment.compression)
+        } catch {
             throw .backend(error)
         }
         try load.add(contentsOf: path, on: disk)

@@ -1,3 +1,4 @@
+import Backend
 import Console
 import DaemonConfiguration
 import EtcdAPI
@@ -92,6 +93,10 @@ struct LoopSetup: Sendable {
         let budget = configuration.inflightBytes(in: .own)
         limits.reads.sortedPairsMax = budget / SortRoom.budgetBytesPerPair
         limits.serving.budgetBytes = budget / loopCount
+        if configuration.storage.isCompressing || store.keyspace.environment.savedSize > 0 {
+            // A loop expands one value at a time, and no request keeps one while it waits.
+            limits.serving.budgetBytes -= min(ValueCompression.bufferSizeMax, budget / loopCount / 2)
+        }
         limits.serving.proposalsMax /= loopCount
         var context = ServicesContext(
             member: store.membership.localID, clusterID: store.membership.clusterID,

@@ -21,6 +21,7 @@ package enum LongPath: CaseIterable, Sendable {
     case readWaitsForTheDisk
     case diskReadIsCancelled
     case databaseIsDefragmented
+    case compressedDatabaseIsOpened
     case answerIsSpooled
     case pinLapses
     case answerIsCutOff

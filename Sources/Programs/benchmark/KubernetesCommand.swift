@@ -98,6 +98,7 @@ struct KubernetesLoad {
         var plan = LoadPlan()
         plan.clients = bench.options.clients
         plan.total = count
+        plan.outlastsOverload = true
         let filled = bench.run(fill, plan, title: "registry")
         if let (status, _) = filled.errors.byCount.first { throw Failure(status.goText) }
         if filled.isInterrupted { throw Failure("interrupted before the load began") }

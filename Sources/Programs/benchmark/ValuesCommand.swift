@@ -10,7 +10,7 @@ struct ContentOptions: ParsableArguments {
         name: .customLong("val-content"),
         help: """
             random: cut from one short random text, so large values overlap. kubernetes: they differ, and \
-            compress like its objects.
+            compress like its objects. encrypted: they differ, and do not compress.
             """)
     var content = Values.Content.random
 }

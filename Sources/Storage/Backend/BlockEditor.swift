@@ -10,6 +10,7 @@ import CPlatform
     private typealias Edits = ArraySlice<RecordEdits.Edit>
 
     private let tree: Tree
+    private let compression: ValueCompression?
     private(set) var ledger: Ledger
     private(set) var removed: [RemovedRecords.Record] = []
     /// The run. Its bytes are those of the edits, or copies in `arena`: LMDB may reuse what was taken out.
@@ -22,7 +23,8 @@ import CPlatform
     /// Records after which other threads may run: some 100 us.
     private static let yieldRecords = 128
 
-    init(_ tree: consuming Tree, ledger: Ledger) {
+    init(_ tree: consuming Tree, ledger: Ledger, compression: ValueCompression?) {
+        self.compression = compression
         self.tree = tree
         self.ledger = ledger
     }
@@ -58,15 +60,20 @@ import CPlatform
             unsafe bound = floor
             unsafe append(&edits)
             if unsafe records.isEmpty { return }
-            // The last block stays as it is if it would end there in any case.
-            if let last = try unsafe blockBelow(),
-                unsafe Packing.firstCount(of: (Self.shares(of: last) + shares)[...]) != last.count
-            {
-                try unsafe prepend(last)
-            }
+            if let last = try unsafe blockBelow(), unsafe isContinued(last) { try unsafe prepend(last) }
         }
         try write()
     }
+
+    /// The last block stays as it is if it would end there in any case.
+    private func isContinued(_ last: Block) -> Bool {
+        if unsafe last.isCompressed { return unsafe compression != nil && BlockCompressor.isUnfinished(last) }
+        // Records that come one by one may save a page only together.
+        if isCompressible, unsafe BlockCompressor.isShort(last) { return true }
+        return unsafe Packing.firstCount(of: (Self.shares(of: last) + shares)[...]) != last.count
+    }
+
+    private var isCompressible: Bool { unsafe compression?.covers(anyOf: records) ?? false }
 
     /// Keeps blocks from which records were deleted from getting ever emptier.
     private mutating func joinNeighbours() throws(BackendError) {
@@ -84,7 +91,8 @@ import CPlatform
     }
 
     private func isWorthJoining(_ block: Block, making joined: [Int]) -> Bool {
-        unsafe Packing.isWorthJoining(
+        if unsafe block.isCompressed { return unsafe isCompressible && BlockCompressor.isShort(block) }
+        return unsafe Packing.isWorthJoining(
             block.bytes.count, joined: Packing.pages(of: joined), alone: Packing.pages(of: shares))
     }
 
@@ -117,6 +125,7 @@ import CPlatform
 
     /// Adds the block above to the run, with the edits that it covers.
     private mutating func take(_ block: Block, _ edits: inout Edits) throws(BackendError) {
+        let expander = unsafe block.isCompressed ? ValueExpander() : nil
         for index in unsafe 0..<block.count {
             let record = unsafe block[index]
             var isReplaced = false
@@ -126,26 +135,36 @@ import CPlatform
             }
             if isReplaced {
                 unsafe ledger[.key].remove(record.checksum)
+                let size = unsafe block.plainSize(ofValue: index)
                 unsafe removed.append(
-                    .init(key: Array(record.key), valueSize: record.value.count, checksum: record.checksum))
+                    .init(key: Array(record.key), valueSize: size, checksum: record.checksum))
             } else {
-                unsafe records.append(copy(record))
+                try unsafe records.append(copy(index, of: block, expander))
             }
         }
         while let edit = unsafe edits.first, unsafe edit.key.order(to: block.bound) <= 0 {
             unsafe add(edits.removeFirst())
         }
         unsafe bound = arena.copy(block.bound)
-        try unsafe tree.verifyPages(of: block)
-        try unsafe tree.delete(bound)
+        try unsafe delete(block, under: bound)
     }
 
     /// Adds the block below to the run.
     private mutating func prepend(_ block: Block) throws(BackendError) {
-        unsafe records.insert(contentsOf: (0..<block.count).map { unsafe copy(block[$0]) }, at: 0)
+        let expander = unsafe block.isCompressed ? ValueExpander() : nil
+        let copies = try unsafe (0..<block.count).map { (index) throws(BackendError) in
+            try unsafe copy(index, of: block, expander)
+        }
+        unsafe records.insert(contentsOf: copies, at: 0)
         let key = unsafe floor
         unsafe floor = arena.copy(block.floor)
+        try unsafe delete(block, under: key)
+    }
+
+    /// `key` is a copy of the block's bound.
+    private mutating func delete(_ block: Block, under key: UnsafeRawBufferPointer) throws(BackendError) {
         try unsafe tree.verifyPages(of: block)
+        ledger.savedSize -= unsafe block.savedSize
         try unsafe tree.delete(key)
     }
 
@@ -165,21 +184,37 @@ import CPlatform
         ledger[.key].add(checksum)
     }
 
-    private func copy(_ record: StoredRecord) -> StoredRecord {
-        unsafe StoredRecord(
+    private func copy(_ index: Int, of block: Block, _ expander: ValueExpander?) throws(BackendError)
+        -> StoredRecord
+    {
+        guard let record = unsafe expander == nil ? block[index] : expander?.record(index, of: block) else {
+            throw unsafe tree.generation.damage(at: block.bytes.baseAddress)
+        }
+        return unsafe StoredRecord(
             key: arena.copy(record.key), value: arena.copy(record.value), checksum: record.checksum)
     }
 
     /// Writes the run as blocks; as one without records if it has none.
     private mutating func write() throws(BackendError) {
         let (shares, isAppending) = unsafe (shares, isLast(bound))
+        let compressor = isCompressible ? compression.map(BlockCompressor.init) : nil
         var (start, floor) = unsafe (0, floor)
+        // Records are tried only once, even if they then make several plain blocks.
+        var tried = 0
         repeat {
-            let end = start + Packing.firstCount(of: shares[start...])
+            var draft: BlockCompressor?
+            if let compressor, start >= tried {
+                unsafe compressor.draft(records[start...], floorSize: floor.count)
+                tried = start + compressor.plainSizes.count
+                if compressor.isWorthwhile { draft = compressor }
+            }
+            let end = draft == nil ? start + Packing.firstCount(of: shares[start...]) : tried
             let bound = unsafe end == shares.count ? self.bound : records[end - 1].key
-            let size = shares[start..<end].reduce(Block.headerSize + floor.count, +)
+            let size = draft?.size ?? shares[start..<end].reduce(Block.headerSize + floor.count, +)
             let target = try unsafe tree.reserve(size, under: bound, isAppending: isAppending)
-            unsafe Block.write(records[start..<end], floor: floor, bound: bound, to: target)
+            let stored = unsafe draft?.records[...] ?? records[start..<end]
+            unsafe Block.write(stored, floor: floor, bound: bound, plainSizes: draft?.plainSizes, to: target)
+            ledger.savedSize += draft?.savedSize ?? 0
             writtenSinceYield += end - start
             if writtenSinceYield >= Self.yieldRecords {
                 writtenSinceYield = 0

@@ -23,10 +23,11 @@ package struct BulkLoad: ~Copyable {
     private static let editBytesMax = 4 << 20
 
     /// Begins a file beside `path`, which is left alone until the end and may be open meanwhile.
-    package init(replacing path: String) throws(BackendError) {
+    package init(replacing path: String, compression: ValueCompression? = nil) throws(BackendError) {
         let temporary = temporaryPath(for: path)
         var options = Environment.Options()
         options.isSynced = false
+        options.compression = compression
         self.init(try Environment(path: temporary, options: options), at: temporary, replacing: path)
     }
 
@@ -64,16 +65,18 @@ package struct BulkLoad: ~Copyable {
 
     /// Adds all records of a view.
     mutating func add(contentsOf source: borrowing ReadTransaction) throws(BackendError) {
+        let map = source.generation.map
         for bucket in Bucket.allCases {
             var failure: BackendError? = nil
             try source.forEach(bucket) { key, value in
-                // The view keeps the values of bucket `key` in their place until they are applied below.
+                // The view keeps the values that lie in its map there until they are applied below.
                 let (key, value) = unsafe (
                     key.withUnsafeBytes { unsafe $0 }, value.withUnsafeBytes { unsafe $0 }
                 )
                 do throws(BackendError) {
                     if bucket == .key {
-                        unsafe edits.put(key, borrowing: value)
+                        let isInMap = map.contains(UInt(bitPattern: value.baseAddress))
+                        unsafe isInMap ? edits.put(key, borrowing: value) : edits.put(key, copying: value)
                         try edited(key.count + value.count)
                     } else {
                         try unsafe add(bucket, key: Array(key), value: Array(value))

@@ -45,16 +45,18 @@ extension MDB_val {
 }
 
 /// Copies of bytes, which stay in their place as long as this object lives.
-@safe final class Arena {
+@safe package final class Arena {
     private var chunks: [UnsafeMutableRawBufferPointer] = unsafe []
     /// How much of the last chunk is taken.
     private var used = 0
 
     private static let chunkSize = 32 << 10
 
+    package init() {}
+
     deinit { for index in unsafe chunks.indices { unsafe chunks[index].deallocate() } }
 
-    func copy(_ bytes: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
+    package func copy(_ bytes: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
         if unsafe chunks.isEmpty || used + bytes.count > chunks[chunks.count - 1].count {
             unsafe chunks.append(.allocate(byteCount: max(Self.chunkSize, bytes.count), alignment: 8))
             used = 0

@@ -6,6 +6,8 @@ import CPlatform
 ///
 /// Every record that it returns has its checksum verified. In bucket `key` it also verifies that none was
 /// left out, and that a key which it does not find does not exist. Damage is thrown as `corrupted`.
+///
+/// A compressed value is expanded into memory of the cursor, and is valid only until that moves or ends.
 @safe package struct Cursor: ~Copyable {
     private let tree: Tree
     /// `ReadTransaction.commits`.
@@ -17,6 +19,7 @@ import CPlatform
     private var index = 0
     /// `find` verifies only its record, which is cheaper than the head of the block.
     private var isHeadVerified = false
+    private var expander: ValueExpander?
 
     /// A cursor of a read transaction, standing nowhere.
     package init(_ transaction: borrowing ReadTransaction, _ bucket: Bucket) throws(BackendError) {
@@ -29,6 +32,9 @@ import CPlatform
         self.commits = commits
         self.tree = tree
     }
+
+    /// False as long as every value that it has returned is valid until the transaction ends.
+    package var hasExpanded: Bool { expander != nil }
 
     /// The record of the smallest key.
     package mutating func first() throws(BackendError) -> StoredRecord? {
@@ -58,7 +64,7 @@ import CPlatform
     }
 
     /// `next` in bucket `key` that does not read the value, which is therefore not verified. The head of the
-    /// block vouches for the key, the size and the checksum.
+    /// block vouches for the key, the checksum and `valueSize`.
     mutating func skim() throws(BackendError) -> StoredRecord? {
         guard unsafe block != nil else { return try unsafe next() }
         index += 1
@@ -70,12 +76,17 @@ import CPlatform
         return nil
     }
 
+    /// The plain size of the value of the record that was returned last.
+    func valueSize(of record: StoredRecord) -> Int {
+        unsafe block?.plainSize(ofValue: index) ?? record.value.count
+    }
+
     /// The record before the present one, or the last when it stands nowhere.
     package mutating func previous() throws(BackendError) -> StoredRecord? {
         guard hasBlocks else { return try unsafe record(of: tree.step(MDB_PREV)) }
         while let block = try unsafe verifiedBlock() {
             index = max(-1, index - 1)
-            if index >= 0 { return try unsafe verified(block[index]) }
+            if index >= 0 { return try unsafe verifiedRecord(of: block) }
             if unsafe block.floor.isEmpty { return nil }
             try unsafe enterAtEnd(tree.step(MDB_PREV)) { unsafe $0.bound.elementsEqual(block.floor) }
         }
@@ -115,12 +126,19 @@ import CPlatform
         if let block = unsafe block {
             index = unsafe block.lowerBound(of: key)
             if unsafe index < block.count && block.key(index).order(to: key) == 0 {
-                return try unsafe verified(block[index])
+                return try unsafe verifiedRecord(of: block)
             }
         }
         // This proves that there is none.
         _ = try unsafe seek(key)
         return nil
+    }
+
+    /// A copy of the value of exactly this key.
+    mutating func value(of key: [UInt8]) throws(BackendError) -> [UInt8]? {
+        try unsafe key.withBuffer { (key) throws(BackendError) in
+            try unsafe find(key).map { unsafe [UInt8]($0.value) }
+        }
     }
 
     /// Goes to the block that should cover the key, or nowhere if LMDB has none.
@@ -134,7 +152,7 @@ import CPlatform
     /// The record at `index`, or where the block ends before it the first one of a later block.
     @inline(__always) private mutating func recordOrNext() throws(BackendError) -> StoredRecord? {
         while let block = try unsafe verifiedBlock() {
-            if unsafe index < block.count { return try unsafe verified(block[index]) }
+            if unsafe index < block.count { return try unsafe verifiedRecord(of: block) }
             index = unsafe block.count
             guard try unsafe enter(tree.step(MDB_NEXT), above: block.bound) else { break }
         }
@@ -166,9 +184,22 @@ import CPlatform
         return unsafe block
     }
 
-    @inline(__always) private func verified(_ record: StoredRecord) throws(BackendError) -> StoredRecord {
+    @inline(__always) private mutating func verifiedRecord(of block: Block) throws(BackendError)
+        -> StoredRecord
+    {
+        if unsafe block.hasCompressedValue(index) { return try unsafe expandedRecord(of: block) }
+        let record = unsafe block[index]
         guard unsafe record.isSound(in: .key) else {
             throw unsafe tree.generation.damage(at: record.value.baseAddress)
+        }
+        return unsafe record
+    }
+
+    @inline(never) private mutating func expandedRecord(of block: Block) throws(BackendError) -> StoredRecord
+    {
+        if expander == nil { expander = ValueExpander() }
+        guard let record = unsafe expander?.record(index, of: block), unsafe record.isSound(in: .key) else {
+            throw unsafe tree.generation.damage(at: block.bytes.baseAddress)
         }
         return unsafe record
     }

@@ -69,7 +69,8 @@ package final class DatabaseImage: DatabaseView {
                 let (key, value) = unsafe (
                     key.withUnsafeBytes { unsafe $0 }, value.withUnsafeBytes { unsafe $0 }
                 )
-                unsafe copied.append(key: key, value: value, checksum: 0)
+                unsafe copied.append(
+                    StoredRecord(key: key, value: value, checksum: 0), valueSize: value.count)
                 return true
             }
             copies[bucket] = copied

@@ -23,6 +23,8 @@ package struct DatabaseStatistics: Equatable, Sendable {
     /// Pages from the start of the file to the last in use.
     package var pages = 0
     package var fileSize = 0
+    /// `Environment.savedSize`.
+    package var savedSize = 0
     package var transaction = 0
     package var buckets: [Bucket: Tree] = [:]
     /// Pages that hold nothing, and how many of them no reader needs any more.
@@ -45,6 +47,7 @@ extension Environment {
         result.pages = unsafe information.me_last_pgno + 1
         result.transaction = unsafe information.me_last_txnid
         result.fileSize = sizeOnDisk
+        result.savedSize = savedSize
         result.format = generation.format
         for bucket in Bucket.allCases {
             var statistics = MDB_stat()

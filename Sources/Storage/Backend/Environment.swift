@@ -18,6 +18,8 @@ package final class Environment: Sendable {
         /// Virtual size of the map, halved until the kernel grants it. It bounds the file; nothing is
         /// allocated.
         package var mapSize = 1 << 40
+        /// For what is written from now on. Nil writes plain values.
+        package var compression: ValueCompression?
         package init() {}
     }
 
@@ -30,11 +32,13 @@ package final class Environment: Sendable {
     package let cache = PageCache()
     package let holds = RecordHolds()
     package let removed = RemovedRecords()
+    package let trial = CompressionTrial()
     /// What the opening has found, until it is taken.
     private let indexFile = Mutex<IndexFile?>(nil)
     private let isWriting = Atomic(false)
     private let fileBytes = Atomic(0)
     private let usedBytes = Atomic(0)
+    private let savedBytes = Atomic(0)
     /// When a long free list is counted again, in nanoseconds of the monotonic clock.
     private let recountDue = Atomic<Int64>(0)
     private let mappedBytes = Atomic(0)
@@ -136,6 +140,7 @@ package final class Environment: Sendable {
     var generation: Generation { current.withLock { $0 } }
 
     package var format: DatabaseFormat { generation.format }
+    package var compression: ValueCompression? { options.compression }
 
     /// A view of the newest commit. Cheap (a renewed slot); beyond 1024 at a time, those of other processes
     /// included, an `ordinary` claim throws `tooManyReaders`.
@@ -164,13 +169,20 @@ package final class Environment: Sendable {
     /// Bytes of the file. As of the last commit.
     package var sizeOnDisk: Int { fileBytes.load(ordering: .relaxed) }
 
+    /// The bytes by which compression has made the file smaller; 0 only if no value is compressed.
+    package var savedSize: Int { savedBytes.load(ordering: .relaxed) }
+
+    /// The size that the file would have with plain values. Clients are told this and `sizeInUse`.
+    package var totalSize: Int { sizeOnDisk + savedSize }
+
     /// Bytes that may be in use before the map is full, which leaves a quarter of it to free pages. The map
     /// is small only where the process has little address space (`ulimit -v`).
     package var capacity: Int { mappedBytes.load(ordering: .relaxed) / 4 * 3 }
 
     /// Bytes of the pages that hold data: all pages but the free ones. As of the last commits (at most
-    /// a second before the last when the free list is long).
-    package var sizeInUse: Int { usedBytes.load(ordering: .relaxed) }
+    /// a second before the last when the free list is long). Compressed values count as plain ones, so that
+    /// what fits the quota of one member fits that of all.
+    package var sizeInUse: Int { usedBytes.load(ordering: .relaxed) + savedSize }
 
     func beginWriting() {
         let wasWriting = isWriting.exchange(true, ordering: .acquiring)
@@ -188,6 +200,8 @@ package final class Environment: Sendable {
         let (environment, transaction) = unsafe (generation.environment, reader.handle.transaction)
         unsafe mdb_env_info(environment, &information)
         mappedBytes.store(unsafe Int(information.me_mapsize), ordering: .relaxed)
+        let saved = unsafe Ledger.stored(in: transaction).flatMap(Ledger.savedSize)
+        savedBytes.store(saved ?? 0, ordering: .relaxed)
         guard unsafe mdb_stat(transaction, 0, &statistics) == 0 else { return }
         let pageSize = Int(statistics.ms_psize)
         let pages = unsafe information.me_last_pgno + 1
@@ -205,15 +219,21 @@ package final class Environment: Sendable {
     /// Flush thread only, no write transaction open: commits wait for the copy; readers do not, each stays on
     /// the file it began on until it ends, and `HeldRecords` go on in the new one. After an error the old
     /// file is in use.
-    package func defragment() throws(BackendError) {
+    ///
+    /// All values are written as the options say. A tool does not know those of the member, and
+    /// `keepsCompression` instead.
+    package func defragment(keepsCompression: Bool = false) throws(BackendError) {
         beginWriting()
         defer { endWriting() }
-        try succeed(with: format == .plain ? compacted() : rewritten(), hasSameRecords: true) { $0() }
+        let compression = keepsCompression && savedSize > 0 ? ValueCompression() : compression
+        try succeed(with: format == .plain ? compacted() : rewritten(compression), hasSameRecords: true) {
+            $0()
+        }
     }
 
     /// A new file in the newest format with the records of the last commit, each verified on its way.
-    package func rewritten() throws(BackendError) -> Successor {
-        var load = try BulkLoad(replacing: path)
+    package func rewritten(_ compression: ValueCompression?) throws(BackendError) -> Successor {
+        var load = try BulkLoad(replacing: path, compression: compression)
         try readingAhead { () throws(BackendError) in try load.add(contentsOf: read(.vital)) }
         return try load.finish(beside: self)
     }

@@ -118,7 +118,7 @@ package final class HeldRecords {
         while let record = unsafe next {
             let order = unsafe end.withUnsafeBytes { unsafe record.key.order(to: $0) }
             if order > 0 { break }
-            unsafe copies.append(key: record.key, value: record.value, checksum: record.checksum)
+            unsafe copies.append(record, valueSize: cursor.valueSize(of: record))
             unsafe found.add(record.checksum)
             if order == 0 || copies.size >= Self.portion.size || copies.count >= Self.portion.count { break }
             unsafe prefetch.reached(record.key, in: transaction)

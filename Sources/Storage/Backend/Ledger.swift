@@ -9,6 +9,9 @@ import CLMDB
 ///     4    u64   the number of commits to this file
 ///     12   160   for each `Bucket`: u64 its records, u64 the sum of their checksums
 ///     172        the bound of the last `Block`
+///
+/// While any block is compressed, a u64 with `savedSize` follows the bound, and the checksum continues from 1
+/// instead of 0. So a release without compression cannot take such a file for sound.
 struct Ledger {
     struct Totals: Equatable {
         var count: UInt64 = 0
@@ -26,20 +29,33 @@ struct Ledger {
     var commits: UInt64 = 0
     private var totals = [Totals](repeating: Totals(), count: Bucket.allCases.count)
     var bound: [UInt8] = []
+    /// The sum of `Block.savedSize`.
+    var savedSize = 0
 
     init() {}
 
     /// Nil unless the bytes are sound.
     init?(_ bytes: UnsafeRawBufferPointer) {
-        guard (Self.boundStart...Self.boundStart + Block.keySizeMax).contains(bytes.count),
-            unsafe bytes.number(at: 0, UInt32.self) == Self.checksum(of: bytes)
-        else { return nil }
+        guard let savedSize = unsafe Self.savedSize(in: bytes) else { return nil }
+        let boundEnd = bytes.count - (savedSize > 0 ? 8 : 0)
+        guard (Self.boundStart...Self.boundStart + Block.keySizeMax).contains(boundEnd) else { return nil }
+        self.savedSize = savedSize
         commits = unsafe bytes.number(at: 4, UInt64.self)
         for index in totals.indices {
             totals[index].count = unsafe bytes.number(at: Self.totalsStart + 16 * index, UInt64.self)
             totals[index].sum = unsafe bytes.number(at: Self.totalsStart + 16 * index + 8, UInt64.self)
         }
-        bound = unsafe Array(bytes[Self.boundStart...])
+        bound = unsafe Array(bytes[Self.boundStart..<boundEnd])
+    }
+
+    /// Nil unless the checksum is right.
+    static func savedSize(in bytes: UnsafeRawBufferPointer) -> Int? {
+        guard bytes.count >= boundStart else { return nil }
+        let stored = unsafe bytes.number(at: 0, UInt32.self)
+        if unsafe stored == checksum(of: bytes, isCompressed: false) { return 0 }
+        let size = unsafe bytes.number(at: bytes.count - 8, Int.self)
+        let isSound = unsafe stored == checksum(of: bytes, isCompressed: true)
+        return isSound && (1..<1 << 56).contains(size) ? size : nil
     }
 
     subscript(bucket: Bucket) -> Totals {
@@ -47,20 +63,23 @@ struct Ledger {
         set { totals[Int(bucket.rawValue)] = newValue }
     }
 
-    private static func checksum(of bytes: UnsafeRawBufferPointer) -> UInt32 {
-        unsafe UnsafeRawBufferPointer(rebasing: bytes[4...]).checksum(after: 0)
+    private static func checksum(of bytes: UnsafeRawBufferPointer, isCompressed: Bool) -> UInt32 {
+        unsafe UnsafeRawBufferPointer(rebasing: bytes[4...]).checksum(after: isCompressed ? 1 : 0)
     }
 
     /// Returns LMDB's result.
     func store(in transaction: OpaquePointer?) -> Int32 {
         var bytes = [UInt8](repeating: 0, count: Self.boundStart) + bound
+        let isCompressed = savedSize > 0
+        if isCompressed { bytes += repeatElement(0, count: 8) }
         return unsafe bytes.withUnsafeMutableBytes { bytes in
+            if isCompressed { unsafe bytes.store(savedSize, at: bytes.count - 8) }
             unsafe bytes.store(commits, at: 4)
             for (index, each) in totals.enumerated() {
                 unsafe bytes.store(each.count, at: Self.totalsStart + 16 * index)
                 unsafe bytes.store(each.sum, at: Self.totalsStart + 16 * index + 8)
             }
-            unsafe bytes.store(Self.checksum(of: UnsafeRawBufferPointer(bytes)), at: 0)
+            unsafe bytes.store(Self.checksum(of: .init(bytes), isCompressed: isCompressed), at: 0)
             return unsafe Self.name.withUnsafeBytes { name in
                 var (key, value) = unsafe (MDB_val(name), MDB_val(UnsafeRawBufferPointer(bytes)))
                 return unsafe mdb_put(transaction, Generation.names, &key, &value, 0)

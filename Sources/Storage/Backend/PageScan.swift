@@ -114,10 +114,11 @@ package struct PageScan: ~Copyable {
     private func forEach(inBlock bytes: [UInt8], _ number: Int, _ body: Body) -> Bool {
         unsafe bytes.withUnsafeBytes { bytes in
             guard let block = unsafe Block(bytes, bound: .empty) else { return true }
+            let expander = ValueExpander()
             var isSound = true
             for index in unsafe 0..<block.count {
-                let record = unsafe block[index]
-                guard unsafe record.isSound(in: .key) else {
+                guard let record = unsafe expander.record(index, of: block), unsafe record.isSound(in: .key)
+                else {
                     isSound = false
                     continue
                 }

@@ -24,23 +24,6 @@ import Synchronization
         generation.cache.viewEnded(since: began)
     }
 
-    /// The bytes stored under `key`, which is shorter than 511 bytes, valid as long as this transaction; nil
-    /// when there are none.
-    package borrowing func find(
-        _ bucket: Bucket, _ key: UnsafeRawBufferPointer
-    ) throws(BackendError) -> UnsafeRawBufferPointer? {
-        guard key.count > 0 else { return nil }
-        if bucket == .key {
-            var cursor = Cursor(try Tree(keptBy: handle, of: generation), commits: commits)
-            return try unsafe cursor.find(key)?.value
-        }
-        var cursor = try Cursor(self, bucket)
-        if let record = try unsafe cursor.find(key) { return unsafe record.value }
-        // Only the totals of the bucket prove that no record is missing.
-        if generation.format == .checked { try forEach(bucket) { _, _ in true } }
-        return nil
-    }
-
     /// A copy of the bytes stored under `key`, of whatever length.
     package borrowing func value(_ bucket: Bucket, _ key: [UInt8]) throws(BackendError) -> [UInt8]? {
         if key.count < FoldedKeys.prefixSize { return try copy(bucket, key) }
@@ -48,10 +31,14 @@ import Synchronization
         return there?[key.dropFirst(FoldedKeys.prefixSize)]
     }
 
+    /// The key is shorter than 511 bytes.
     private borrowing func copy(_ bucket: Bucket, _ key: [UInt8]) throws(BackendError) -> [UInt8]? {
-        try unsafe key.withBuffer { (key) throws(BackendError) in
-            try unsafe find(bucket, key).map { unsafe [UInt8]($0) }
-        }
+        if key.isEmpty { return nil }
+        var cursor = try Cursor(self, bucket)
+        if let value = try cursor.value(of: key) { return value }
+        // Only the totals of such a bucket prove that no record is missing.
+        if bucket != .key, generation.format == .checked { try forEach(bucket) { _, _ in true } }
+        return nil
     }
 
     /// How many records the bucket holds; those of `FoldedKeys` that lie together count as one.
@@ -91,9 +78,10 @@ import Synchronization
         }
     }
 
-    /// A cursor of this transaction, standing nowhere; the caller ends it first.
-    package borrowing func cursor(_ bucket: Bucket) throws(BackendError) -> Cursor {
-        try Cursor(self, bucket)
+    /// A cursor in bucket `key` that costs no allocation. Only one may exist at a time, and it has to end
+    /// before the transaction.
+    package borrowing func keptCursor() throws(BackendError) -> Cursor {
+        Cursor(try Tree(keptBy: handle, of: generation), commits: commits)
     }
 
     /// Calls `body` with each record of the bucket, in the order of its keys, until it answers false.

@@ -18,8 +18,9 @@ struct RecordCopies {
     var size: Int { bytes.count }
     var lastKey: [UInt8] { Array(bytes[lastKeyPlace]) }
 
-    mutating func append(key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer, checksum: UInt32) {
-        slots.append(Slot(keySize: UInt32(key.count), valueSize: UInt32(value.count), checksum: checksum))
+    mutating func append(_ record: StoredRecord, valueSize: Int) {
+        let (key, value, checksum) = unsafe (record.key, record.value, record.checksum)
+        slots.append(Slot(keySize: UInt32(key.count), valueSize: UInt32(valueSize), checksum: checksum))
         lastKeyPlace = bytes.count..<(bytes.count + key.count)
         unsafe bytes.append(contentsOf: key)
         if hasValues { unsafe bytes.append(contentsOf: value) }

@@ -1,4 +1,5 @@
 /// A record where it lies in the database; valid until its transaction ends (read) or writes (write).
+/// `Cursor` says when a value is valid for less long.
 @unsafe package struct StoredRecord {
     package let key: UnsafeRawBufferPointer
     package let value: UnsafeRawBufferPointer

@@ -78,15 +78,14 @@ import Synchronization
 
     /// A copy of the value under a key of LMDB.
     private func stored(_ bucket: Bucket, _ key: [UInt8]) throws(BackendError) -> [UInt8]? {
-        try unsafe key.withBuffer { (key) throws(BackendError) in
-            try unsafe find(bucket, key).map { unsafe [UInt8]($0.value) }
-        }
+        var cursor = Cursor(try tree(bucket), commits: 0)
+        return try cursor.value(of: key)
     }
 
-    private func find(_ bucket: Bucket, _ key: UnsafeRawBufferPointer) throws(BackendError) -> StoredRecord? {
+    private func checksum(_ bucket: Bucket, _ key: UnsafeRawBufferPointer) throws(BackendError) -> UInt32? {
         guard key.count > 0 else { return nil }
         var cursor = Cursor(try tree(bucket), commits: 0)
-        return try unsafe cursor.find(key)
+        return try unsafe cursor.find(key)?.checksum
     }
 
     private func tree(_ bucket: Bucket) throws(BackendError) -> Tree {
@@ -95,7 +94,7 @@ import Synchronization
 
     private mutating func store(_ bucket: Bucket, _ key: [UInt8], _ value: [UInt8]) throws(BackendError) {
         try unsafe key.withBuffer { (key) throws(BackendError) in
-            if let old = try unsafe find(bucket, key) { unsafe ledger?[bucket].remove(old.checksum) }
+            if let old = try unsafe self.checksum(bucket, key) { ledger?[bucket].remove(old) }
             let size = value.count + (ledger == nil ? 0 : StoredRecord.trailerSize)
             let target = try unsafe tree(bucket).reserve(size, under: key)
             unsafe target.copyBytes(from: value)
@@ -111,7 +110,8 @@ import Synchronization
         guard let before = ledger else {
             fatalError("The keys of a database of format 1 were to be changed.")
         }
-        var editor = BlockEditor(try tree(.key), ledger: before)
+        if environment.compression == nil { environment.trial.note(edits) }
+        var editor = BlockEditor(try tree(.key), ledger: before, compression: environment.compression)
         try editor.apply(edits)
         ledger = editor.ledger
         removed += editor.removed
@@ -127,13 +127,13 @@ import Synchronization
     @discardableResult
     private mutating func remove(_ bucket: Bucket, _ key: [UInt8]) throws(BackendError) -> Bool {
         try unsafe key.withBuffer { (key) throws(BackendError) in
-            guard let old = try unsafe find(bucket, key) else { return false }
+            guard let old = try unsafe checksum(bucket, key) else { return false }
             if bucket == .key {
                 var edits = RecordEdits()
                 unsafe edits.delete(key)
                 try apply(edits)
             } else {
-                unsafe ledger?[bucket].remove(old.checksum)
+                ledger?[bucket].remove(old)
                 try unsafe tree(bucket).delete(key)
             }
             return true

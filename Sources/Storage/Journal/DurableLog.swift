@@ -99,9 +99,9 @@ package struct DurableLog: ~Copyable, Sendable {
             invariant(
                 entry.index <= lastIndex + 1 && entry.index > self.hardState.commit,
                 "Entry \(entry.index.rawValue) leaves a gap in the WAL or replaces a committed entry.")
-            buffer.append(entry)
             lastIndex = entry.index
         }
+        buffer.append(entries, compressingFrom: options.compressedSizeMin ?? .max)
         if var hardState, hardState != HardState() {
             // A snapshot that was recorded meanwhile may have a higher commit index than this save.
             hardState.commit = max(hardState.commit, self.hardState.commit)
@@ -152,9 +152,9 @@ package struct DurableLog: ~Copyable, Sendable {
     }
 
     /// Writes the buffer. The log ends if this fails.
-    private mutating func write(synced: Bool) throws(JournalError) {
+    mutating func write(synced: Bool, endsSegment: Bool = false) throws(JournalError) {
         do throws(JournalError) {
-            let isFull = buffer.end >= min(options.segmentSize, reuse.staleEnd ?? .max)
+            let isFull = endsSegment || buffer.end >= min(options.segmentSize, reuse.staleEnd ?? .max)
             if isFull {
                 do throws(DiskError) { try dropStaleSectors() } catch { throw JournalError.disk(error) }
             }

@@ -19,6 +19,11 @@ package struct LogOptions: Sendable {
     /// Whether the log keeps a `SyncMark`, which proves the loss of its end. It must not be set together
     /// with `unsafeNoFsync`.
     package var marksSyncs = false
+    /// The bytes of entries from which a save is compressed. With nil none is, and etcd can read the log.
+    package var compressedSizeMin: Int?
+
+    /// A smaller save could not spare the disk one block of 4 KiB, and so would only wait longer.
+    package static let usualCompressedSizeMin = 6 << 10
 
     /// Bytes of data of entries that recovery keeps although the database has them.
     var appliedDataMax = Limits.appliedDataMax

@@ -79,14 +79,13 @@ package struct LogReader: ~Copyable {
             if reader == nil {
                 guard try openNext() else { return nil }
             }
-            let start = offset
             record = try reader?.next()
             if let record {
                 count += 1
                 let dataOffset = reader?.dataOffset(of: record) ?? 0
                 return LogRecord(
-                    kind: record.kind, segment: position, offset: start, dataOffset: dataOffset,
-                    dataSize: record.data.count, checksum: checksum)
+                    kind: record.kind, segment: position, offset: record.offset, dataOffset: dataOffset,
+                    dataSize: record.data.count, checksum: checksum, isCompressed: record.isCompressed)
             }
             if position == segments.count - 1 { return nil }
             // Its checksum and metadata records. Without any, the chain would go unnoticed over the hole.
@@ -119,6 +118,7 @@ package struct LogReader: ~Copyable {
         self.reader = try SegmentReader(
             disk: disk, file: file, isLast: position == segments.count - 1, checksum: reader.checksum,
             from: reader.offset)
+        self.reader?.expanded = reader.expanded
         return !new.isEmpty
     }
 
@@ -149,6 +149,8 @@ package struct LogRecord: Equatable, Sendable {
     package var dataSize: Int
     /// The running checksum up to and with it.
     package var checksum: UInt32
+    /// Entries that are compressed together have the offset and the checksum of the record that holds them.
+    package var isCompressed = false
 }
 
 /// What the data of a record says.

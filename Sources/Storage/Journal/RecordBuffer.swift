@@ -117,13 +117,38 @@ struct RecordBuffer: ~Copyable, Sendable {
         append(kind, head: FieldBytes(), body: data)
     }
 
-    /// Appends a record whose data is `head` followed by `body`.
+    /// Appends the entries, with `CompressedRecords` in place of each group of at least `sizeMin` bytes that
+    /// shrinks. An entry that replaces another begins a group, so that offset and index name one record.
+    mutating func append(_ entries: [Entry], compressingFrom sizeMin: Int) {
+        var group = (start: count, checksum: checksum)
+        for (place, entry) in entries.enumerated() {
+            append(entry)
+            let isContinued = place + 1 < entries.count && entries[place + 1].index > entry.index
+            if isContinued, count - group.start < CompressedRecords.groupSize { continue }
+            let records = unsafe UnsafeRawBufferPointer(rebasing: memory.bytes[group.start..<count])
+            if records.count >= sizeMin,
+                let data = unsafe CompressedRecords.data(of: records, checksums: (group.checksum, checksum))
+            {
+                let expected = checksum
+                (count, checksum) = (group.start, group.checksum)
+                unsafe append(kind: CompressedRecords.kind, head: FieldBytes(), body: data.span.bytes)
+                invariant(checksum == expected, "Compressed records have changed the checksum of the WAL.")
+            }
+            group = (count, checksum)
+        }
+    }
+
     private mutating func append(_ kind: RecordKind, head: FieldBytes, body: borrowing RawSpan) {
+        append(kind: kind.rawValue, head: head, body: body)
+    }
+
+    /// Appends a record whose data is `head` followed by `body`.
+    mutating func append(kind: UInt64, head: FieldBytes, body: borrowing RawSpan) {
         checksum = unsafe crc32c(checksum, head.storage.span.bytes.extracting(first: head.count))
         checksum = crc32c(checksum, body)
         let dataSize = head.count + body.byteCount
         var fields = FieldBytes()
-        fields.append(1, kind.rawValue)
+        fields.append(1, kind)
         fields.append(2, UInt64(checksum))
         if dataSize > 0 { fields.appendTag(3, length: dataSize) }
         let size = fields.count + dataSize

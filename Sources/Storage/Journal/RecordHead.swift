@@ -63,6 +63,7 @@ struct Record: Equatable {
     /// The offset of its length word in the segment.
     var offset: UInt64
     /// The place of its data in the buffer of the reader; see `SegmentReader.withData`.
-    ///
     var data: Range<Int>
+    /// Whether it is one of some `CompressedRecords`. They all have the offset of the record that holds them.
+    var isCompressed = false
 }

@@ -33,6 +33,8 @@ struct SegmentReader {
     private var buffer: [UInt8] = []
     /// The offset in the file of the first byte of the buffer.
     private var bufferOffset: UInt64
+    /// The last record of the file that was read, if that is a compressed one.
+    var expanded: CompressedRecords?
     /// It is read when a record is found wrong.
     private var loadedStaleSectors: StaleSectors??
 
@@ -54,11 +56,16 @@ struct SegmentReader {
     func withData<R, E: Error>(
         of record: Record, _ body: (borrowing RawSpan) throws(E) -> R
     ) throws(E) -> R {
-        try unsafe body(buffer.span.bytes.extracting(record.data))
+        if record.isCompressed, let bytes = expanded?.bytes {
+            return try unsafe body(bytes.span.bytes.extracting(record.data))
+        }
+        return try unsafe body(buffer.span.bytes.extracting(record.data))
     }
 
     /// The offset in the file of the data of the record that was returned last.
-    func dataOffset(of record: Record) -> UInt64 { bufferOffset + UInt64(record.data.lowerBound) }
+    func dataOffset(of record: Record) -> UInt64 {
+        record.isCompressed ? record.offset : bufferOffset + UInt64(record.data.lowerBound)
+    }
 
     /// Skips the record that `next` has found damaged, and continues with the checksum that it contains.
     /// Returns false if its length cannot be right. Programs that show damaged logs use this.
@@ -103,6 +110,8 @@ struct SegmentReader {
     /// Returns the next record, or nil at the end of the segment. Throws `.torn` if the log may be cut off
     /// here.
     mutating func next() throws(JournalError) -> Record? {
+        if let record = expanded?.next() { return record }
+        expanded = nil
         do throws(JournalError) { return try read() } catch {
             if case .disk = error { throw error }
             guard isLast, isStale(at: offset) else { throw error }
@@ -148,7 +157,8 @@ struct SegmentReader {
             case .head(let head) = unsafe RecordHead.read(
                 buffer.span.bytes.extracting(bytes), recordSize: UInt64(size))
         else { throw tornOrElse(malformed(.encoding), bytes) }
-        guard let kind = RecordKind(rawValue: head.kind) else {
+        let isCompressed = head.kind == CompressedRecords.kind
+        guard let kind = isCompressed ? .entry : RecordKind(rawValue: head.kind) else {
             throw tornOrElse(malformed(.unknownKind(head.kind)), bytes)
         }
         let data = (start + head.size)..<bytes.upperBound
@@ -177,8 +187,13 @@ struct SegmentReader {
             let isTorn = isLast && isStale(at: bufferOffset + UInt64(bytes.upperBound))
             throw isTorn ? .torn(path: file.path, offset: offset) : malformed(.padding)
         }
+        if isCompressed {
+            expanded = unsafe CompressedRecords(
+                buffer.span.bytes.extracting(data), at: offset, checksums: (checksum, head.checksum))
+            if expanded == nil { throw malformed(.encoding) }
+        }
         checksum = head.checksum
-        let record = Record(kind: kind, offset: offset, data: data)
+        let record = expanded?.next() ?? Record(kind: kind, offset: offset, data: data)
         offset += UInt64(8 + size + padding)
         return record
     }

@@ -40,7 +40,7 @@ extension Keyspace {
             }
         }
         var records = RecordCursor(self)
-        records.open(view, isForMany: walk.matches.count > 1)
+        records.open(view)
         return Selection(walk, currentRevision: top, records)
     }
 

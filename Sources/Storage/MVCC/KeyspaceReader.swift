@@ -30,7 +30,7 @@ package final class KeyspaceReader {
         viewRevision = 0
         let current = currentRevision
         let view = try keyspace.lock.read { () throws(MVCCError) -> View in try View(keyspace) }
-        records.open(view, isForMany: true)
+        records.open(view)
         viewRevision = current
     }
 

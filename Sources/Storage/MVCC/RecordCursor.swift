@@ -1,14 +1,13 @@
 import Backend
 
-/// Finds the records of matches in a `View`. The bytes that it returns are valid until `close`, which its
-/// owner must call: the cursor of LMDB has to end before its transaction.
+/// Finds the records of matches in a `View`. The bytes that it returns are valid until the next `find` or
+/// `close`. Its owner must call `close`: the cursor of LMDB has to end before its transaction.
 @safe struct RecordCursor: ~Copyable {
     private let keyspace: Keyspace
     private var tail = PendingTail()
     private var tailFirst: Revision?
     private var cursor: Cursor?
     private var transaction: ReadTransaction?
-    private var isForMany = false
     /// The record at which `cursor` stands. A large one is asked for part by part, and verified only once.
     private var lastRevision = Revision(main: -1)
     private var lastRecord = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
@@ -18,11 +17,15 @@ import Backend
 
     init(_ keyspace: Keyspace) { self.keyspace = keyspace }
 
-    mutating func open(_ view: consuming View, isForMany: Bool) {
+    /// False as long as all bytes that it has returned are valid until `close`.
+    var hasExpanded: Bool {
+        mutating get { cursor?.hasExpanded ?? false }
+    }
+
+    mutating func open(_ view: consuming View) {
         tail = view.tail
         tailFirst = view.tail.first
         transaction = view.takeTransaction()
-        self.isForMany = isForMany
     }
 
     mutating func close() {
@@ -45,6 +48,7 @@ import Backend
             revision.main == last.main + 1 && revision.sub == 0
                 || revision.main == last.main && revision.sub == last.sub + 1
         else { return revision == last }
+        lastRevision = Revision(main: -1)
         do throws(BackendError) {
             guard let record = try unsafe cursor?.next(), unsafe RevisionKey(record.key)?.revision == revision
             else { return false }
@@ -63,6 +67,7 @@ import Backend
             return unsafe record
         }
         guard transaction != nil else { throw .damagedRecord(revision) }
+        lastRevision = Revision(main: -1)
         let record: UnsafeRawBufferPointer?
         do throws(BackendError) { unsafe record = try stored(revision) } catch { throw .backend(error) }
         guard let record = unsafe record, record.count == match.size else {
@@ -74,12 +79,10 @@ import Backend
         return unsafe record
     }
 
-    /// A cursor costs an allocation, but searches faster on the page where it stands.
     private mutating func stored(_ revision: Revision) throws(BackendError) -> UnsafeRawBufferPointer? {
-        if isForMany, cursor == nil { cursor = try transaction?.cursor(.key) }
+        if cursor == nil { cursor = try transaction?.keptCursor() }
         return unsafe try RevisionKey(revision).withBytes { (key) throws(BackendError) in
-            if isForMany { return try unsafe cursor?.find(key)?.value }
-            return try unsafe transaction?.find(.key, key)
+            try unsafe cursor?.find(key)?.value
         }
     }
 }

@@ -1,3 +1,4 @@
+import Backend
 import Wire
 
 /// The result of a walk over the index. It belongs to the thread of its reader.
@@ -24,6 +25,8 @@ package final class Selection {
     private var ownRecords: RecordCursor
     /// Set for a selection of a `ReadPin`.
     private let reader: KeyspaceReader?
+    /// What `hold` has had to copy.
+    private var copies: Arena?
 
     init(
         _ walk: consuming RangeWalk, currentRevision: Int64, _ records: consuming RecordCursor,
@@ -83,9 +86,21 @@ package final class Selection {
     }
 
     /// The stored KeyValue of one of its matches, or of any that the same `ReadPin` has found. It is valid
-    /// until `release`, or until the reader closes its view or serves another pin.
+    /// until the next record is read.
     package func find(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
         try unsafe withCursor { (records) throws(MVCCError) in try unsafe records.find(match) }
+    }
+
+    /// As `find`, but the bytes are valid until the selection is released or ends, or until the reader closes
+    /// its view or serves another pin.
+    package func hold(_ match: Match) throws(MVCCError) -> UnsafeRawBufferPointer {
+        let record = try unsafe find(match)
+        guard try withCursor({ (records) throws(MVCCError) in records.hasExpanded }) else {
+            return unsafe record
+        }
+        let arena = copies ?? Arena()
+        copies = arena
+        return unsafe arena.copy(record)
     }
 
     /// Appends the stored KeyValue of a match.

@@ -12,6 +12,8 @@ package struct DiskMetrics: Sendable {
     package let defragsInFlight: Gauge
     package let databaseBytes: ComputedGauge
     package let databaseBytesInUse: ComputedGauge
+    package let databaseFileBytes: ComputedGauge
+    package let compressibleShare: ComputedGauge
     package let openReadTransactions: ComputedGauge
     package let databaseReads: Counter
     package let databaseReadBytes: Counter
@@ -43,12 +45,17 @@ package struct DiskMetrics: Sendable {
                 "Phases of a commit that this database does not have.", usual)
         }
         databaseBytes = r.computed(
-            "etcd_mvcc_db_total_size_in_bytes", "Size of the database file in bytes.")
+            "etcd_mvcc_db_total_size_in_bytes", "Size of the database in bytes, before any compression.")
         r.alias(
             "etcd_debugging_mvcc_db_total_size_in_bytes",
             "Older name of etcd_mvcc_db_total_size_in_bytes.", of: databaseBytes)
         databaseBytesInUse = r.computed(
             "etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of the database that hold data.")
+        databaseFileBytes = r.computed(
+            "etcd_mvcc_db_file_size_in_bytes", "Size of the database file, after --storage-compression.")
+        compressibleShare = r.computed(
+            "etcd_disk_backend_compressible_ratio",
+            "Share of the recent values' bytes that --storage-compression would save; 0 while it is on.")
         openReadTransactions = r.computed(
             "etcd_mvcc_db_open_read_transactions", "Read transactions that are open.")
         databaseReads = r.counter(

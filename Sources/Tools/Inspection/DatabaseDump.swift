@@ -121,6 +121,7 @@ package struct DatabaseDump {
         output.line("kind: LMDB")
         output.line("format: \(statistics.format.rawValue)")
         output.line("file size: \(statistics.fileSize)")
+        if statistics.savedSize > 0 { output.line("saved by compression: \(statistics.savedSize)") }
         output.line("page size: \(statistics.pageSize)")
         output.line("transaction: \(statistics.transaction)")
         output.line("pages: \(statistics.pages)")

@@ -8,7 +8,8 @@ import os
 
 import pytest
 
-from framework.members.servers import OURS, eventually
+from framework.faults.damage import count_keys, put_many, refused
+from framework.members.servers import OURS, Server, eventually
 from framework.migration.moving import MovingCluster, MovingMember, under_load
 
 pytestmark = [pytest.mark.timed, pytest.mark.release]
@@ -67,3 +68,17 @@ def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path):
                 each.swap()
         assert cluster.ids() == identities
         cluster.assert_equal_hashes()
+
+
+def test_the_previous_release_refuses_a_compressed_directory_until_it_has_taken_the_way_back():
+    with Server(OURS, "--storage-compression=lz4") as server:
+        put_many(server.start(), 50, size=10_000)
+        server.stop()
+        server.binary, server.flags = os.environ["PREVIOUS_ETCD"], []
+        refused(server, "later release")
+        server.binary = OURS
+        assert server.start().etcdctl("defrag")[0] == 0
+        server.stop()
+        server.start().stop()
+        server.binary = os.environ["PREVIOUS_ETCD"]
+        assert count_keys(server.start()) == 50 and "rebuilt" not in server.log_text()

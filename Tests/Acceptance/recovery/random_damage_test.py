@@ -53,10 +53,12 @@ class Store:
         self.clients = {each: Client(each.endpoint, *RECONNECTING) for each in cluster.members}
         self.chance, self.model, self.revision = chance, {}, 0
 
+    def value(self):
+        return self.chance.randbytes(self.chance.choice([10, 100, 1700])) * 3
+
     def write(self, member, transactions):
         for _ in range(transactions):
-            changes = {b"k%d" % self.chance.randrange(150): self.chance.randbytes(self.chance.choice([30, 300, 5000]))
-                       for _ in range(4)}
+            changes = {b"k%d" % self.chance.randrange(150): self.value() for _ in range(4)}
             self.model.update(changes)
             puts = [{"request_put": {"key": key, "value": value}} for key, value in changes.items()]
             answer = answer_of(self.clients[member].kv, "Txn", message("TxnRequest")(success=puts))
@@ -80,7 +82,10 @@ class Store:
 
 def test_no_damage_of_one_member_gives_a_wrong_answer_or_needs_an_operator():
     chance = random.Random(int(os.environ.get("DAMAGE_SEED", "1")))
-    with Cluster(*FLAGS) as cluster:
+    cluster = Cluster(*FLAGS)
+    for member in cluster.members[1:]:
+        member.flags.append("--storage-compression=lz4")
+    with cluster:
         store = Store(cluster, chance)
         store.write(cluster.members[0], 40)
         for number in range(int(os.environ.get("DAMAGE_ROUNDS", "12"))):

@@ -67,7 +67,7 @@ class Replay:
 
 def draw(rng):
     """A method, its request, and the changes that it makes: keys and values, of which a deletion has none."""
-    changes = [(b"k%d" % key, rng.randbytes(rng.choice([10, 100, 1000]))) for key in rng.sample(range(200), 2)]
+    changes = [(b"k%d" % key, rng.randbytes(rng.choice([2, 20, 400])) * 5) for key in rng.sample(range(200), 2)]
     puts = [message("PutRequest")(key=key, value=value) for key, value in changes]
     return rng.choice([
         ("Put", puts[0], changes[:1]),
@@ -104,6 +104,7 @@ def test_no_acknowledged_write_is_lost_by_kill_9():
     replay = Replay()
     with Server(OURS, "--snapshot-count=2000") as server:
         for number in range(ROUNDS):
+            server.flags[1:] = [f"--storage-compression={rng.choice(['none', 'lz4'])}"]
             server.start()
             client = Client(server.endpoint)
             replay.catch_up(client)

@@ -86,7 +86,7 @@ def fill_segment(member, room):
         synced = int.from_bytes(last.with_name("synced").read_bytes()[16:24], "little")
         if (size := min(SEGMENT_SIZE - room - synced, 250_000)) <= 0:
             break
-        put = {"request_put": {"key": b"never", "value": b"v" * size}}
+        put = {"request_put": {"key": b"never", "value": os.urandom(size)}}
         outcome(client.kv, "Txn", message("TxnRequest")(failure=[put]))
     client.close()
 
@@ -107,15 +107,17 @@ def reach_reused_segment(cluster, writers):
     raise AssertionError("no segment was used again")
 
 
-@pytest.mark.parametrize("kind", FILE_SYSTEMS)
+@pytest.mark.parametrize("kind, compression", [("ext4", "none"), ("xfs", "none"), ("ext4", "lz4")])
 @pytest.mark.parametrize("size", [1, 3])
 @with_own_mounts
-def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(tmp_path, size, kind):
-    chance, cluster = random.Random(SEED), Cluster("--max-wals=2", "--snapshot-count=100", size=size)
+def test_no_acknowledged_write_is_lost_and_nothing_looks_damaged(tmp_path, size, kind, compression):
+    chance = random.Random(SEED)
+    cluster = Cluster(f"--storage-compression={compression}", "--max-wals=2", "--snapshot-count=100", size=size)
+    padding = os.urandom(1000) * 7 if compression == "lz4" else b""
     for member, folder in zip(cluster.members, Disks(tmp_path).folders, strict=False):
         member.data = folder
     with powered(tmp_path, kind) as disks, cluster:
-        with Writers(cluster.members, seed=SEED, timeout=5) as writers:
+        with Writers(cluster.members, seed=SEED, timeout=5, padding=padding) as writers:
             reach_reused_segment(cluster, writers)
             for number in range(ROUNDS):
                 writers.wait_for_more(20, seconds=120)

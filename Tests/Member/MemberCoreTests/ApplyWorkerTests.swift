@@ -17,13 +17,13 @@ import Transfer
         let file = try disk.open(directory.path(of: id), .read)
         defer { disk.close(file) }
         let incoming = try IncomingSnapshot(
-            in: directory, number: 1, database: directory.temporaryPath(of: "db"))
+            in: directory, number: 1, database: directory.temporaryPath(of: "db"), for: loaded)
         for offset in stride(from: 0, to: try disk.size(file), by: 50) {
             var piece: [UInt8] = []
             try disk.read(file, at: offset, count: 50, into: &piece)
             try incoming.append(piece)
         }
-        try incoming.finish(position: id, into: loaded)
+        try incoming.finish(position: id)
         try disk.remove(directory.path(of: id))
     }
 

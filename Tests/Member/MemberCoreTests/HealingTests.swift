@@ -98,14 +98,14 @@ import Testing
         #expect(LogSalvage(of: home.directory.wal + ".broken.1").last == home.id(3, 9))
     }
 
-    @Test(arguments: 0..<32, ["2\n", "3 3\n"])
+    @Test(arguments: 0..<32, ["2\n", "3 3\n", "4 4\n"])
     func `a flipped bit in the number of the format is no later release`(bit: Int, line: String) throws {
         let home = try home()
         var bytes = Array(line.utf8)
         bytes[bit / 8 % line.count] ^= 1 << (bit % 8)
         try SystemDisk().replace(home.directory.member + "/format", by: bytes)
         #expect(try home.boot().restart.amnesia == nil)
-        try SystemDisk().replace(home.directory.member + "/format", by: Array("4 4\n".utf8))
+        try SystemDisk().replace(home.directory.member + "/format", by: Array("5 5\n".utf8))
         #expect(throws: BootError.self) { _ = try home.boot() }
     }
 

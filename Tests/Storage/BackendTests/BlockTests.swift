@@ -4,11 +4,11 @@ import Testing
 
 /// Bucket `key`, whose records share blocks.
 @Suite struct BlockTests {
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
-    func `any edits leave the records that a dictionary has`(seed: UInt64) throws {
+    @Test(arguments: 1...4 as ClosedRange<UInt64>, [false, true])
+    func `any edits leave the records that a dictionary has`(seed: UInt64, isCompressing: Bool) throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
-        let environment = try Environment(path: scratch.database)
+        let environment = try Environment(path: scratch.database, isCompressing: isCompressing)
         var (random, model, next) = (Seeded(seed: seed), [Int: [UInt8]](), 1)
         for round in 0..<30 {
             var edits: [(Int, [UInt8]?)] = []
@@ -42,7 +42,7 @@ import Testing
         }
         #expect(up == numbers.map(revision) && down == up.reversed())
         #expect(try transaction.count(.key) == model.count)
-        var cursor = try transaction.cursor(.key)
+        var cursor = try Cursor(transaction, .key)
         var rest = numbers[...]
         for number in 0..<end {
             if rest.first == number - 1 { rest.removeFirst() }
@@ -72,10 +72,10 @@ import Testing
         }
     }
 
-    @Test func `deleted records leave nothing behind`() throws {
+    @Test(arguments: [false, true]) func `deleted records leave nothing behind`(isCompressing: Bool) throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
-        let environment = try Environment(path: scratch.database)
+        let environment = try Environment(path: scratch.database, isCompressing: isCompressing)
         try environment.edit((0..<3000).map { ($0, [UInt8](repeating: 1, count: 2000)) })
         var random = Seeded(seed: 1)
         let order = (0..<3000).shuffled(using: &random)
@@ -84,5 +84,6 @@ import Testing
         }
         let tree = try #require(try environment.statistics().buckets[.key])
         #expect(tree.records == 0 && tree.leafPages == 1 && tree.overflowPages == 0)
+        #expect(environment.savedSize == 0)
     }
 }

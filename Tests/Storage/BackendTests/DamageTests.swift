@@ -61,11 +61,13 @@ import Testing
         } catch BackendError.corrupted {}
     }
 
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
-    func `a damaged file gives the state of one of its commits, or an error`(seed: UInt64) throws {
+    @Test(arguments: 1...4 as ClosedRange<UInt64>, [false, true])
+    func `a damaged file gives the state of one of its commits, or an error`(
+        seed: UInt64, isCompressing: Bool
+    ) throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
-        let commits = try fill(Environment(path: scratch.database))
+        let commits = try fill(Environment(path: scratch.database, isCompressing: isCompressing))
         var (random, refused) = (Seeded(seed: seed), 0)
         let rounds = getenv("DAMAGE_ROUNDS").flatMap { Int(String(cString: $0)) } ?? 100
         for round in 0..<rounds {
@@ -128,7 +130,7 @@ import Testing
         overwrite(scratch.database, at: leaf + 12, with: [24])
         #expect(throws: BackendError.self) { try environment.read().value(.key, revision(2)) }
         let transaction = try environment.read()
-        var cursor = try transaction.cursor(.key)
+        var cursor = try Cursor(transaction, .key)
         _ = try revision(1).withUnsafeBytes { try cursor.seek($0) }
         #expect(throws: BackendError.self) { try cursor.next() }
         // And its last.

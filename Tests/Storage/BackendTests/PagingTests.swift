@@ -24,8 +24,9 @@ private func canCountPages() throws -> Bool { try Extent.kernelPageSize == 4096 
         try environment.edit(
             (1...300).map { ($0, [UInt8](repeating: 7, count: $0 == 300 ? 10_000 : 12_200)) })
         let transaction = try environment.read()
+        var cursor = try Cursor(transaction, .key)
         for number in 1...300 {
-            let address = try revision(number).withUnsafeBytes { try transaction.find(.key, $0)?.baseAddress }
+            let address = try revision(number).withUnsafeBytes { try cursor.find($0)?.value.baseAddress }
             let start = try #require(environment.generation.offset(of: UInt(bitPattern: address))) & ~4095
             blocks[number] = start..<start + 3 * 4096
         }

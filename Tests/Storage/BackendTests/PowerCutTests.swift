@@ -30,12 +30,12 @@ import Testing
         try transaction.commit()
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    @Test(arguments: 1...4 as ClosedRange<UInt64>)
     func `a cut inside a commit gives the state before it, after it the state it made`(seed: UInt64) throws {
         var random = Seeded(seed: seed)
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
-        let environment = try Environment(path: scratch.database)
+        let environment = try Environment(path: scratch.database, isCompressing: seed > 2)
         for round in 0..<25 {
             let (before, old) = (try environment.contents(), readFile(scratch.database))
             try commit(environment, &random, round: round)

@@ -3,6 +3,13 @@ import Glibc
 import TestSupport
 
 extension Environment {
+    convenience init(path: String, isCompressing: Bool) throws {
+        var options = Options()
+        options.isSynced = false
+        options.compression = isCompressing ? ValueCompression() : nil
+        try self.init(path: path, options: options)
+    }
+
     func put(_ bucket: Bucket, _ key: String, _ value: [UInt8]) throws {
         var transaction = try write()
         try transaction.put(bucket, bytes(key), value)

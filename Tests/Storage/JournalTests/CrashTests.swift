@@ -15,12 +15,16 @@ private struct Promises {
     var snapshots: [EntryID] = [.zero]
 }
 
+/// A log with segments of this size is compressed, and is expanded twice in its life.
+private let compressedSegmentSize: UInt64 = 1024
+
 /// Runs a log's whole life on a disk until the disk fails: creation, saves, cuts, an overwritten tail,
 /// snapshots, retention.
 private func live(on disk: SimulatedDisk, segmentSize: UInt64, _ promises: inout Promises)
     throws(JournalError)
 {
-    let options = LogOptions(segmentSize: segmentSize, preparation: .onTheSpot)
+    var options = LogOptions(segmentSize: segmentSize, preparation: .onTheSpot)
+    if segmentSize == compressedSegmentSize { options.compressedSizeMin = 100 }
     var log = try DurableLog.create(in: "/wal", metadata: someone, options: options, disk: disk)
     promises.isCreated = true
     let directory = SnapshotDirectory("/snap", disk: disk)
@@ -42,6 +46,7 @@ private func live(on disk: SimulatedDisk, segmentSize: UInt64, _ promises: inout
         try log.save(batch, hardState: new, mustSync: true)
         promises.entries += batch
         promises.state = new
+        if round % 7 == 0, segmentSize == compressedSegmentSize { try log.expand() }
         if round % 3 == 0 {
             try log.save([], hardState: state(term: term, vote: 9, commit: last), mustSync: false)
         }
@@ -106,7 +111,7 @@ private func check(
 
 @Suite struct CrashTests {
     /// Segments that are cut after two or three saves, and ones that hold the whole life in many blocks.
-    private static let sizes: [UInt64] = [2048, 32_768]
+    private static let sizes: [UInt64] = [2048, 32_768, compressedSegmentSize]
     private static let steps: [UInt64: Int] = Dictionary(
         uniqueKeysWithValues: sizes.map { size in
             let disk = SimulatedDisk()

@@ -15,10 +15,12 @@ private struct Sample {
     /// Offsets of the records, and the end of the last.
     var offsets: [Int]
 
-    init() throws {
+    init(isCompressed: Bool = false) throws {
+        var options = options
+        options.compressedSizeMin = isCompressed ? 100 : nil
         let disk = SimulatedDisk()
         var log = try DurableLog.create(in: "/wal", metadata: someone, options: options, disk: disk)
-        let data = (0..<300).map { UInt8($0 % 255) + 1 }
+        let data = (0..<300).map { UInt8($0 % (isCompressed ? 50 : 255)) + 1 }
         entries = [
             Entry(id: entryID(1, 1), kind: .configurationChange, data: [1, 2]), entry(2, term: 2),
             entry(3, term: 2, data), entry(4, term: 2, [5]),
@@ -37,7 +39,7 @@ private struct Sample {
             offset += 8 + Int(bytes[offset]) + Int(bytes[offset + 1]) << 8 + Int(bytes[offset + 7] & 7)
         }
         offsets.append(offset)
-        #expect(offsets.count == 11)
+        #expect(offsets.count == (isCompressed ? 10 : 11))
     }
 }
 
@@ -62,8 +64,9 @@ private func place(_ error: JournalError) -> (path: String, offset: UInt64)? {
 }
 
 @Suite struct DamageTests {
-    @Test func `every single flipped bit is refused, and named with file and offset`() throws {
-        let sample = try Sample()
+    @Test(arguments: [false, true])
+    func `every single flipped bit is refused, and named with file and offset`(isCompressed: Bool) throws {
+        let sample = try Sample(isCompressed: isCompressed)
         let end = try #require(sample.offsets.last)
         for position in 0..<end {
             let record = sample.offsets.lastIndex { $0 <= position } ?? 0

@@ -6,7 +6,7 @@ import Store
 
 /// The state of a member before its threads are started.
 package struct Boot: ~Copyable {
-    let log: DurableLog
+    var log: DurableLog
     package let metadata: LogMetadata
     package let start: Node.Start
     /// The index of the newest recorded snapshot, or 0 if there is none.

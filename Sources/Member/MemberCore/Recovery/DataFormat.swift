@@ -14,18 +14,21 @@ import Wire
 ///
 /// 3: the last segment of the log may be a reused one (`StaleSectors`). Files of format 2 stay as they are.
 ///
+/// 4: the database and the log may be compressed (`ValueCompression`, `CompressedRecords`). Only
+/// --storage-compression leads here, and a directory returns to 3 when nothing in its database is compressed.
+///
 /// A release that stores anything so that an earlier one would misread it raises `newest`, and converts what
 /// it finds of a lower number at start. `member/format` has the number; without that file it is 1. Every
 /// number has an archive in Tests/Acceptance/Formats that each later release must open whole.
 ///
 /// A flipped bit turns 2 into 3 or 6. So from format 3 on the line has the number twice, as in `3 3`.
 struct DataFormat {
-    static let newest = FormatFile.newest
+    static let newest = FormatFile.compressed
 
     private let directory: DataDirectory
     private let disk: any Disk
     /// What `member/format` says.
-    private let number: Int
+    private var number: Int
 
     /// Refuses what a later release has written, before anything is changed.
     init(of directory: DataDirectory, on disk: any Disk) throws(BootError) {
@@ -34,12 +37,12 @@ struct DataFormat {
         let path = FormatFile.path(inMember: directory.member)
         let bytes = try disk.beginning(of: path, size: 40) ?? Array("1".utf8)
         let found = String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
-        let isFlipped = ["2\n", "3 3\n"].contains { line in
+        let isFlipped = ["2\n", "3 3\n", "4 4\n"].contains { line in
             bytes.count == line.count
                 && zip(bytes, line.utf8).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount } == 1
         }
         if isFlipped {
-            // As without the file, the database tells its format, and the file is written anew.
+            // As without the file, database and log tell their format, and the file is written anew.
             number = 1
         } else if let number = Int(found), (1...Self.newest).contains(number) {
             self.number = number
@@ -52,12 +55,37 @@ struct DataFormat {
         }
     }
 
-    /// Has to be called before a member runs on a database of the newest format.
-    func declareNewest() throws(BootError) {
-        guard number < Self.newest else { return }
-        do throws(DiskError) { try FormatFile.write(inMember: directory.member, on: disk) } catch {
+    /// Has to be called before anything of that format is written.
+    mutating func declare(_ new: Int) throws(BootError) {
+        guard new != number else { return }
+        do throws(DiskError) { try FormatFile.write(new, inMember: directory.member, on: disk) } catch {
             throw .disk(error)
         }
+        number = new
+    }
+
+    /// Gives the directory of a member that does not compress the lowest format that it can have.
+    ///
+    /// The database is left as it is, because expanding it would take minutes and several times its space.
+    /// When that has nothing compressed any more, the log is expanded. The member can run without that.
+    mutating func declarePlain(_ boot: inout Boot, logger: Logger) throws(BootError) {
+        guard boot.environment.savedSize == 0 else {
+            logger.info(
+                "the data directory keeps format 4 until a defragmentation and a restart"
+            )
+            return try declare(FormatFile.compressed)
+        }
+        let (wasCompressed, isUnknown) = (number == FormatFile.compressed, number == 1)
+        do throws(JournalError) { if wasCompressed || isUnknown { try boot.log.expand() } } catch {
+            guard boot.log.failure == nil else { throw BootError(error) }
+            guard wasCompressed else { return try declare(FormatFile.plain) }
+            logger.warning(
+                "the data directory keeps format 4, because its WAL cannot be expanded",
+                metadata: ["error": "\(error)"])
+            return try declare(FormatFile.compressed)
+        }
+        try declare(FormatFile.plain)
+        if wasCompressed { logger.info("the data directory has format 3 again") }
     }
 
     /// Gives an open database of format 1 the newest one. Its records stay the same.
@@ -65,13 +93,14 @@ struct DataFormat {
     /// 1. They are copied into a new file, which is synced. 2. `member/format` gets the new number. 3. The
     /// new file is renamed over the old one. After a crash or with a full disk before 2 the earlier release
     /// still starts; before 3 the next start begins again.
-    func convert(_ environment: Environment, logger: Logger) throws(BootError) {
+    mutating func convert(_ environment: Environment, logger: Logger) throws(BootError) {
+        let (new, space) = (environment.compression == nil ? FormatFile.plain : number, directory.space)
         let path: Logger.Metadata = ["path": "\(environment.path)"]
-        logger.info("converting the database to format \(Self.newest)", metadata: path)
-        let failure = "cannot convert the database to format \(Self.newest)"
-        try directory.space.makeDatabase(of: { StateSource(environment) }, failure: failure) {
-            let successor = try environment.rewritten()
-            try declareNewest()
+        logger.info("converting the database to format \(new)", metadata: path)
+        let failure = "cannot convert the database to format \(new)"
+        try space.makeDatabase(of: { StateSource(environment) }, failure: failure) {
+            let successor = try environment.rewritten(environment.compression)
+            try declare(new)
             try environment.replace(with: successor) { exchange in exchange() }
         }
         logger.info("converted the database; earlier releases cannot start on it", metadata: path)

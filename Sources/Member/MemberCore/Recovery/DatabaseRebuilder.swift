@@ -10,6 +10,7 @@ struct DatabaseRebuilder {
     let survey: DirectorySurvey
     let disk: any Disk
     let logger: Logger
+    let compression: ValueCompression?
 
     /// From what a database is made anew. The log has everything after that (`LogOutline.completes`).
     enum Origin {
@@ -80,7 +81,8 @@ struct DatabaseRebuilder {
 
     private func takeOver(_ database: EtcdDatabase) throws(BootError) {
         guard let log = survey.outline else { fatalError("A takeover was planned without a sound log.") }
-        try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger).run(database)
+        try EtcdTakeover(directory: directory, disk: disk, log: log, logger: logger)
+            .run(database, compression: compression)
     }
 
     private func report(_ reason: String, from origin: String) {
@@ -93,7 +95,7 @@ struct DatabaseRebuilder {
     private func load(_ snapshot: SnapshotSummary, replaced: String?) throws(BootError) {
         if let replaced { giveUp(replaced, for: snapshot.rawSize) }
         try directory.space.makeDatabase(of: snapshot.path, failure: "cannot rebuild the database") {
-            var load = try BulkLoad(replacing: directory.database)
+            var load = try BulkLoad(replacing: directory.database, compression: compression)
             try load.add(contentsOf: snapshot.path, on: disk)
             try load.finish()
         }

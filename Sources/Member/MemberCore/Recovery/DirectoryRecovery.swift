@@ -4,6 +4,7 @@ import Logging
 import MVCC
 import Raft
 import Store
+import Transfer
 
 /// Reads the data directory of a member, or creates a new member.
 ///
@@ -75,12 +76,16 @@ package struct DirectoryRecovery {
         isFounder = false
     }
 
+    private var isCompressing: Bool {
+        databaseOptions.compression != nil || logOptions.compressedSizeMin != nil
+    }
+
     var isForced: Bool { forcedPeerURLs != nil }
     var snapshots: SnapshotDirectory { SnapshotDirectory(directory.snapshots, disk: disk) }
 
     /// The directory stays locked as long as the database of the result is open.
     package func run() throws(BootError) -> Boot {
-        let format = try DataFormat(of: directory, on: disk)
+        var format = try DataFormat(of: directory, on: disk)
         // The lock comes before anything is read or removed, because another process may be using the
         // directory.
         let lock = try lock()
@@ -102,14 +107,15 @@ package struct DirectoryRecovery {
         }
         // Nobody has the file open when it is replaced.
         if case .keep = plan.database {} else { opened = nil }
-        let boot = try carryOut(plan, survey) { () throws(BootError) in
+        if isCompressing { try format.declare(FormatFile.compressed) }
+        var boot = try carryOut(plan, survey) { () throws(BootError) in
             if let opened { opened } else { try opener.openAsIs() }
         }
         try stopMark.remove()
         try spendTicket()
         // This comes last, so that a start which is refused leaves the files to the release that wrote them.
         switch boot.environment.format {
-        case .checked: try format.declareNewest()
+        case .checked: if !isCompressing { try format.declarePlain(&boot, logger: logger) }
         case .plain: if isConverting { try format.convert(boot.environment, logger: logger) }
         }
         return boot
@@ -146,7 +152,8 @@ package struct DirectoryRecovery {
         try journal { () throws(JournalError) in try snapshots.removeTemporaries() }
         try backend { () throws(BackendError) in try removeLeftovers(of: directory.database) }
         if case .create = plan.log { return try found(survey, open) }
-        let rebuilder = DatabaseRebuilder(survey: survey, disk: disk, logger: logger)
+        let rebuilder = DatabaseRebuilder(
+            survey: survey, disk: disk, logger: logger, compression: databaseOptions.compression)
         try rebuilder.setRejectedAside()
         try prepareLog(plan, survey)
         try rebuilder.run(plan.database)

@@ -1,3 +1,4 @@
+import Backend
 import Journal
 import Logging
 import Raft
@@ -42,7 +43,7 @@ struct EtcdTakeover {
     }
 
     /// Makes `db` out of an etcd's database.
-    func run(_ database: EtcdDatabase) throws(BootError) {
+    func run(_ database: EtcdDatabase, compression: ValueCompression?) throws(BootError) {
         let (path, size) = (database.source.path, database.source.size)
         logger.info(
             "taking over the database of etcd",
@@ -55,7 +56,7 @@ struct EtcdTakeover {
         let report = try directory.space.makeDatabase(of: path, failure: Self.failure) {
             let takeover = Takeover(
                 of: database, log: log, in: SnapshotDirectory(directory.snapshots, disk: disk))
-            return try takeover.run { done in
+            return try takeover.run(compression: compression) { done in
                 guard done >= next else { return }
                 next += step
                 logger.info(

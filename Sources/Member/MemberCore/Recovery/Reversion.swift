@@ -7,7 +7,7 @@ import Transfer
 
 /// Turns the data directory of a stopped member into that of etcd, with the same ids, vote and log.
 ///
-/// 1. The directory is recovered as at a start.
+/// 1. The directory is recovered as at a start, and a compressed log is expanded.
 /// 2. The database is written as a bbolt file, under a temporary name.
 /// 3. A `.snap` file of etcd is written for the index of the database, and the log records it. The
 ///    `StampFile` is written.
@@ -98,6 +98,8 @@ package struct Reversion {
             revision: boot.keyspace.currentRevision, size: view.size,
             unpromoted: state.members.filter(\.becomesVoter).map(\.id))
 
+        var log = boot.intoLog()
+        try log.expand()
         let snapshots = SnapshotDirectory(directory.snapshots)
         let temporary = snapshots.temporaryPath(of: "db")
         defer { try? disk.remove(temporary) }
@@ -105,7 +107,6 @@ package struct Reversion {
         let tree = V2Tree.encode(
             members: state.members, removed: state.removed, clusterVersion: state.clusterVersion)
         try snapshots.save(EtcdSnapshotFile(metadata: restart.applied, store: tree))
-        var log = boot.intoLog()
         try log.saveSnapshot(restart.applied)
         try log.close()
         try StampFile(beside: snapshots).write(state.stamp, at: state.consistentIndex)

@@ -59,6 +59,10 @@ struct Booter {
         recovery.logOptions = LogOptions(unsafeNoFsync: configuration.storage.unsafeNoFsync)
         recovery.logOptions.marksSyncs = configuration.mayHeal && !configuration.storage.unsafeNoFsync
         recovery.databaseOptions.isSynced = !configuration.storage.unsafeNoFsync
+        if configuration.storage.isCompressing {
+            recovery.logOptions.compressedSizeMin = LogOptions.usualCompressedSizeMin
+            recovery.databaseOptions.compression = ValueCompression()
+        }
         recovery.appliedMax = UInt64(configuration.consensus.snapshotCatchUpEntries)
         recovery.isFounder = configuration.cluster.initialState == .new
         recovery.intended = { members in

@@ -290,7 +290,7 @@ final class Member: Sendable {
                 slicePause: pause)
             FlushThread(worker, links: links, telemetry: telemetry).run()
         }
-        let free = Int64(environment.sizeOnDisk) - Int64(environment.sizeInUse)
+        let free = Int64(environment.totalSize) - Int64(environment.sizeInUse)
         let threshold = Int64(clamping: configuration.storage.bootstrapDefragThresholdMegabytes)
         if threshold > 0, free >> 20 >= threshold {
             // No call waits for the request id 0.

@@ -1,3 +1,4 @@
+import Backend
 import Journal
 import MVCC
 import MemberCore
@@ -18,7 +19,7 @@ struct MemberLinks: Sendable {
     let cachedDisk: SystemDisk
     let paging: PagingThread
     let sizes: BackendSizes
-    let loadedSnapshot = LoadedSnapshot()
+    let loadedSnapshot: LoadedSnapshot
     let engine: EngineLink
     /// The source of request ids. An id names the thread that gets the answer.
     let boot: RequestIDs.Boot
@@ -31,6 +32,7 @@ struct MemberLinks: Sendable {
             flushing: flushing)
         backlogs = Backlogs(pacer, keyspace: store.keyspace, status: status)
         (disk, cachedDisk) = (SystemDisk(pacer: pacer, sparesCache: true), SystemDisk(pacer: pacer))
+        loadedSnapshot = LoadedSnapshot(compression: store.keyspace.environment.compression)
         paging = try PagingThread()
         sizes = BackendSizes(backlogs)
         boot = RequestIDs.Boot(member: store.membership.localID, microseconds: WallTime.microseconds())

@@ -174,7 +174,7 @@ struct FlushThread: ~Copyable {
     private func publishSizes() {
         sizes.publish(
             BackendSize(
-                total: Int64(environment.sizeOnDisk), inUse: Int64(environment.sizeInUse),
+                total: Int64(environment.totalSize), inUse: Int64(environment.sizeInUse),
                 capacity: Int64(environment.capacity)))
     }
 }

@@ -21,6 +21,7 @@ extension Member {
             if !wasDamaged { try verifySnapshotFiles() }
             let booted = try recoverOrHeal(recovery)
             isHealing = booted.isHealing
+            if booted.environment.savedSize > 0 { cluster.count(.compressedDatabaseIsOpened) }
             // A member that was removed is forced under a new id.
             if isForced, cluster.scenario.isDrill { id = booted.metadata.memberID }
             let settings = settings(lastSnapshot: booted.lastSnapshot)
@@ -75,7 +76,17 @@ extension Member {
         recovery.skipsOldSegments = true
         recovery.databaseOptions.isSynced = false
         recovery.databaseOptions.mapSize = 1 << 30
+        if isCompressing {
+            recovery.logOptions.compressedSizeMin = 64
+            recovery.databaseOptions.compression = ValueCompression(sizeMin: 32)
+        }
         return recovery
+    }
+
+    /// --storage-compression, which is drawn for each member and each start.
+    private var isCompressing: Bool {
+        var chance = Chance(seed: cluster.scenario.seed &* 1_000_003 &+ UInt64(boots << 8 | place))
+        return chance.happens(500)
     }
 
     private func settings(lastSnapshot: LogIndex) -> MemberSettings {

@@ -215,9 +215,10 @@ extension Member {
     private func store(_ stream: SnapshotStream, _ running: Running) throws(JournalError) {
         running.receivedCount += 1
         let file = try IncomingSnapshot(
-            in: snapshots, number: 0, database: directory.database + ".new.\(running.receivedCount)")
+            in: snapshots, number: 0, database: directory.database + ".new.\(running.receivedCount)",
+            for: running.loadedSnapshot)
         try file.append(stream.bytes)
-        try file.finish(position: stream.metadata.id, into: running.loadedSnapshot)
+        try file.finish(position: stream.metadata.id)
     }
 
     /// Stores a snapshot of etcd's form, which has no digest. Now and then it is cut, and must be refused.

@@ -78,7 +78,7 @@ final class Running {
     var isDrafting = false
     /// The snapshot that the replica was told to be on its way.
     var incoming: SnapshotStream?
-    let loadedSnapshot = LoadedSnapshot()
+    let loadedSnapshot: LoadedSnapshot
     var receivedCount = 0
     let archive: (timeline: Timeline, archiver: Archiver)?
 
@@ -93,6 +93,7 @@ final class Running {
     init(_ member: Member, _ booted: consuming Boot, _ settings: MemberSettings) throws {
         let scenario = member.cluster.scenario
         let replica = try Replica(settings.replica, start: booted.start)
+        loadedSnapshot = LoadedSnapshot(compression: booted.environment.compression)
         store = try MemberStore(
             booted.keyspace, booted.state, localID: member.id, clusterID: member.cluster.id,
             minimumTTL: scenario.minimumTTL, tokens: .simple(SimpleTokens(timeToLive: .seconds(86_400))))

@@ -225,13 +225,13 @@ final class SnapshotDownload: WebBodyReceiver {
     ) -> String? {
         do throws(JournalError) {
             let database = directory.temporaryPath(of: "loaded-\(number).db")
-            let file = try IncomingSnapshot(in: directory, number: number, database: database)
+            let file = try IncomingSnapshot(in: directory, number: number, database: database, for: loaded)
             while true {
                 switch pipe.readFromThread() {
                 case .bytes(let piece): try file.append(piece)
                 case .cancelled: return "cancelled"
                 case .ended:
-                    try file.finish(position: position, into: loaded)
+                    try file.finish(position: position)
                     return nil
                 }
             }

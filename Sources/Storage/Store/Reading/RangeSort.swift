@@ -91,6 +91,7 @@ final class RangeSort {
     /// Goes on to merge the last two runs.
     func merge(_ step: inout ReadStep) throws(MVCCError) {
         let (view, limits) = (try step.select([], wantsKeys: false), step.limits)
+        defer { withExtendedLifetime(view) {} }
         let ends = try requireFronts(step)
         var (second, first) = (runs.removeLast(), runs.removeLast())
         let length = min(runMax, merged.count + first.count + second.count)

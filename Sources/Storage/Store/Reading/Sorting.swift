@@ -5,7 +5,7 @@ import MVCC
 /// Ties keep the order of the keys, also when descending. (etcd's sort is not stable; for the few pairs
 /// for which it is, the result is the same.)
 struct Sorting: Equatable {
-    /// What a pair is sorted by. A value is not copied, so a key is valid only within one step.
+    /// What a pair is sorted by. The selection holds the value, so a key is valid only within one step.
     @safe struct Key {
         fileprivate var number: Int64 = 0
         fileprivate var value = unsafe UnsafeRawBufferPointer(start: nil, count: 0)
@@ -38,7 +38,7 @@ struct Sorting: Equatable {
         case .create: key.number = match.createRevision
         case .mod: key.number = match.modRevision
         case .value:
-            let record = try unsafe selection.find(match)
+            let record = try unsafe selection.hold(match)
             let value = unsafe StoredPair(RawSpan(_unsafeBytes: record))?.value ?? 0..<0
             unsafe key.value = UnsafeRawBufferPointer(rebasing: record[value])
         }

@@ -1,3 +1,4 @@
+import HTTP
 import EtcdAPI
 import EtcdClient
 
@@ -22,10 +23,25 @@ package struct LoadPlan {
     /// Whether a request whose connection is lost or refused is sent again, for up to 5 s of its operation.
     /// The workload's requests must be safe to repeat.
     package var reconnects = false
+    /// The same for a request that an overloaded member has refused or let time out, for up to a minute.
+    package var outlastsOverload = false
     /// What gets the clients another token where theirs is refused.
     package var renewal: TokenRenewal?
     /// Told of every request as it begins: nanoseconds of the monotonic clock, method and message.
     package var record: ((Int64, EtcdAPI.Method, [UInt8]) -> Void)?
 
     package init() {}
+}
+
+extension LoadPlan {
+    /// Whether a request that has failed is sent again, when its operation has already taken this long.
+    func repeats(_ status: GRPCStatus, after time: Duration) -> Bool {
+        let isUnanswered = status.code == .unavailable && !status.message.hasPrefix("etcdserver:")
+        let isOverload = [
+            "etcdserver: too many requests", "etcdserver: request timed out", "raft proposal dropped",
+        ]
+        .contains(where: status.message.hasPrefix)
+        return reconnects && isUnanswered && time < .seconds(5)
+            || outlastsOverload && isOverload && time < .seconds(60)
+    }
 }

@@ -306,11 +306,10 @@ package final class LoadRun: GRPCResponseHandler {
         return true
     }
 
-    /// Sends the client's request again a little later if no member has answered it.
+    /// Sends the client's request again a little later if the plan says so.
     private func reconnects(_ client: Int, _ status: GRPCStatus) -> Bool {
-        guard plan.reconnects, status.code == .unavailable, !status.message.hasPrefix("etcdserver:"),
-            MonotonicTime.now() < MonotonicTime(nanoseconds: clients[client].began) + .seconds(5)
-        else { return false }
+        let waited = MonotonicTime.now() - MonotonicTime(nanoseconds: clients[client].began)
+        guard plan.repeats(status, after: waited) else { return false }
         loop.schedule(after: .milliseconds(10)) { [self] in
             if phase != .over { ask(clients[client].method, client) }
         }

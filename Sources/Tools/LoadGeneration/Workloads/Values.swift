@@ -8,6 +8,8 @@ package struct Values {
         case random
         /// Values follow each other in a long text that compresses like Pods (Benchmarks/README.md).
         case kubernetes
+        /// Values follow each other in a long random text, so that no compression shrinks them.
+        case encrypted
     }
 
     package var size = SizeDistribution.fixed(8)
@@ -26,6 +28,9 @@ package struct Values {
         case .random: text = Self.randomText(size.largest + 4096, &chance)
         case .kubernetes:
             text = Self.objects(size.largest + Self.placeCount, &chance)
+            next = 0
+        case .encrypted:
+            text = Self.randomText(size.largest + Self.placeCount, &chance)
             next = 0
         }
         self.size = size

@@ -21,7 +21,7 @@ class Writers:
     `acknowledged`: what was answered, by revision. `slow`: the longest time between two answers of anybody.
     """
 
-    def __init__(self, members, count=4, seed=1, pause=0.0, timeout=0.6, keys=100):
+    def __init__(self, members, count=4, seed=1, pause=0.0, timeout=0.6, keys=100, padding=b""):
         self.members = list(members)
         self.acknowledged = {}
         self.latencies = []
@@ -30,6 +30,7 @@ class Writers:
         self.longest_gap = 0.0
         self._pause = pause
         self._keys = keys
+        self._padding = padding
         self.timeout = timeout
         self._lock = threading.Lock()
         self._stop = threading.Event()
@@ -74,6 +75,7 @@ class Writers:
                 client = connect(self.members[turn % len(self.members)])
             serial += 1
             key, value = b"load/%d" % rng.randrange(self._keys), b"%d-%d-" % (number, serial) + rng.randbytes(20)
+            value += self._padding
             begun = time.monotonic()
             try:
                 answer = client.kv("Put", message("PutRequest")(key=key, value=value), timeout=self.timeout)

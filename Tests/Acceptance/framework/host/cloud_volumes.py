@@ -19,7 +19,7 @@ def run(*command: object) -> str:
 
 
 @contextlib.contextmanager
-def cloud_volume(gibibytes: int = 14) -> Iterator[pathlib.Path]:
+def cloud_volume(gibibytes: int = 14, mebibytes: int = MEBIBYTES) -> Iterator[pathlib.Path]:
     """Gives the folder of an ext4 on such a volume. What is written to it lies in memory."""
     with tempfile.TemporaryDirectory() as parent, contextlib.ExitStack() as stack:
         program, image, paced, folder = (pathlib.Path(parent, name) for name in ("model", "image", "paced", "mounted"))
@@ -29,7 +29,7 @@ def cloud_volume(gibibytes: int = 14) -> Iterator[pathlib.Path]:
         run("truncate", f"--size={gibibytes}G", image)
         run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", image)
         paced.touch()
-        command = ["nice", "-n", "-15", *map(str, (program, image, paced, MICROSECONDS, REQUESTS, MEBIBYTES))]
+        command = ["nice", "-n", "-15", *map(str, (program, image, paced, MICROSECONDS, REQUESTS, mebibytes))]
         stack.callback(stack.enter_context(subprocess.Popen(command, start_new_session=True)).terminate)
         eventually(lambda: paced.stat().st_size)
         device = pathlib.Path(run("losetup", "--find", "--show", "--direct-io=on", paced))

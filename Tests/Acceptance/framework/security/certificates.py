@@ -44,10 +44,13 @@ class Secure:
     """What a `Server` needs to be reached over TLS: `credentials`, and curl in place of Python's client."""
 
     scheme = "https"
+    # Set for a member with --listen-client-http-urls.
+    http_endpoint = None
 
     def get(self, path, timeout=10):
         """Status, body and headers, over whatever protocol is agreed on."""
-        done = self.curl(f"https://{self.endpoint}{path}", "--max-time", str(timeout), "-w", "\n%{http_code}")
+        url = f"https://{self.http_endpoint or self.endpoint}{path}"
+        done = self.curl(url, "--max-time", str(timeout), "-w", "\n%{http_code}")
         if done.returncode:
             raise ConnectionError(done.stderr)
         body, _, status = done.stdout.rpartition("\n")

@@ -1,0 +1,127 @@
+import TestSupport
+import Testing
+
+@testable import Backend
+
+@Suite struct CompressionTests {
+    private let scratch = Scratch()
+
+    private static let noise: [UInt8] = {
+        var random = Seeded(seed: 1)
+        return (0..<50_000).flatMap { _ in withUnsafeBytes(of: random.next()) { Array($0) } }
+    }()
+
+    /// At the usual size it shrinks alone to 0.6, and beside another one to 0.2.
+    private func value(_ number: Int, size: Int = 6000) -> [UInt8] {
+        let common = Self.noise.suffix(min(size * 2 / 5, 60_000))
+        return Array(common + common + Self.noise[(number * 1200)...].prefix(size - 2 * common.count))
+    }
+
+    private func open(isCompressing: Bool = true) throws -> Environment {
+        try Environment(path: scratch.database, isCompressing: isCompressing)
+    }
+
+    private func bytesOfBlocks(_ environment: Environment) throws -> Int {
+        try #require(try environment.statistics().buckets[.key]).overflowPages * 4096
+    }
+
+    @Test(arguments: [1, 200])
+    func `neighbours share their bytes however few a commit has, and count as plain`(perCommit: Int) throws {
+        let environment = try open()
+        for first in stride(from: 0, to: 200, by: perCommit) {
+            try environment.edit((first..<first + perCommit).map { ($0, value($0)) })
+        }
+        #expect(try bytesOfBlocks(environment) < 1_200_000 / 3)
+        #expect((1_200_000..<1_320_000).contains(environment.sizeInUse))
+        for number in 0..<200 {
+            #expect(try environment.read().value(.key, revision(number)) == value(number))
+        }
+    }
+
+    @Test func `the survivors of deletions move together`() throws {
+        let environment = try open()
+        try environment.edit((0..<200).map { ($0, value($0)) })
+        var random = Seeded(seed: 1)
+        let order = (0..<200).shuffled(using: &random)
+        for number in order[40...] { try environment.edit([(number, nil)]) }
+        #expect(try bytesOfBlocks(environment) < 240_000 * 2 / 5)
+        #expect(environment.removed.take().map(\.valueSize) == Array(repeating: 6000, count: 160))
+        for number in order[..<40] {
+            #expect(try environment.read().value(.key, revision(number)) == value(number))
+        }
+    }
+
+    @Test(arguments: [
+        (1023, false), (1024, true), (32_768, true), (32_769, true), (262_144, true), (262_145, false),
+    ])
+    func `only values of the stated sizes are compressed`(size: Int, isCompressed: Bool) throws {
+        let environment = try open()
+        try environment.edit((0..<5).map { ($0, value($0, size: size)) })
+        #expect((environment.savedSize > 0) == isCompressed)
+        for number in 0..<5 {
+            let isEqual = try environment.read().value(.key, revision(number)) == value(number, size: size)
+            #expect(isEqual)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `the trial tells whether compression would save anything`(shrinks: Bool) throws {
+        let values = (0..<20).map { shrinks ? value($0) : Array(Self.noise[($0 * 6000)...].prefix(6000)) }
+        do {
+            let plain = try open(isCompressing: false)
+            try plain.edit((0..<20).map { ($0, values[$0]) })
+            #expect(plain.savedSize == 0)
+            #expect((shrinks ? 0.7...0.8 : 0...0).contains(plain.trial.savedShare))
+        }
+        let environment = try open()
+        try environment.defragment()
+        #expect((environment.savedSize > 0) == shrinks)
+    }
+
+    @Test func `every reader takes compressed values, and a defragmentation expands them`() throws {
+        let values = (0..<40).map { value($0, size: [40_000, 100, 6000, 2000][$0 % 4]) }
+        try open().edit((0..<40).map { ($0, values[$0]) })
+        var scanned: [[UInt8]: [UInt8]] = [:]
+        try PageScan(path: scratch.database).forEach(report: { Issue.record($0) }) { scanned[$1] = $2 }
+        #expect((0..<40).allSatisfy { scanned[revision($0)] == values[$0] })
+
+        let environment = try open(isCompressing: false)
+        var sizes: [Int] = []
+        let records = HeldRecords(of: environment)
+        try records.open()
+        try records.forEach(hasValues: false, releasing: .all) { _, _, size, _ in
+            sizes.append(size)
+            return true
+        }
+        #expect(sizes == values.map(\.count))
+        let contents = try environment.contents()
+        for keepsCompression in [true, false] {
+            try environment.defragment(keepsCompression: keepsCompression)
+            let isEqual = try environment.contents() == contents
+            #expect(isEqual && (environment.savedSize > 0) == keepsCompression)
+        }
+    }
+
+    @Test func `no damaged byte of a block is expanded into another value`() throws {
+        let (arena, compressor) = (Arena(), BlockCompressor(ValueCompression()))
+        let records = (0..<2).map { number in
+            let value = value(number, size: 1024).withUnsafeBytes(arena.copy)
+            return StoredRecord(key: .empty, value: value, checksum: 0)
+        }
+        compressor.draft(records[...], floorSize: 0)
+        let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: compressor.size, alignment: 8)
+        defer { withExtendedLifetime(arena) { bytes.deallocate() } }
+        Block.write(
+            compressor.records[...], floor: .empty, bound: .empty, plainSizes: compressor.plainSizes,
+            to: bytes)
+        func isExpanded() -> Bool {
+            Block(.init(bytes), bound: .empty).flatMap { ValueExpander().record(1, of: $0) } != nil
+        }
+        #expect(isExpanded())
+        for place in Block.headerSize + 2 * Block.slotSize..<bytes.count {
+            bytes[place] ^= 1 << (place % 8)
+            #expect(!isExpanded(), "byte \(place)")
+            bytes[place] ^= 1 << (place % 8)
+        }
+    }
+}
