@@ -18,18 +18,21 @@ import time
 import traceback
 
 from baseline import changes
-from groups import GROUPS
-from machine import OtherLoad, disk_reads, machine
-from report import render, save
+from groups import GROUPS, ROUTINE
+from machine import OtherLoad, disk_reads, machine, page_waits
+from report import is_kept, render, save
 from rows import Sheet
 from run import REPOSITORY, Options
+
+# In a second. Programs that start read a few of their own pages; a database that is not in memory makes thousands.
+WARM_WAITS_MAX = 50
 
 
 def main():
     arguments = parse()
     if arguments.list:
-        for name, (title, _) in GROUPS.items():
-            print(f"{name:15} {title}")
+        for name, group in GROUPS.items():
+            print(f"{name:17} {'warm' if group.is_warm else 'cold'}  {group.title}")
         return 0
     if arguments.render:
         render()
@@ -47,7 +50,7 @@ def main():
         return 130
     finally:
         shutil.rmtree(tempfile.tempdir, ignore_errors=True)
-    if options.scale == 1 and arguments.only == list(GROUPS):
+    if options.scale == 1 and arguments.only == ROUTINE:
         render()
     if failed:
         print(f"failed: {', '.join(failed)}", file=sys.stderr)
@@ -58,7 +61,7 @@ def parse():
     defaults = Options()
     parser = argparse.ArgumentParser(
         prog="compare-with-etcd", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", type=names, default=list(GROUPS), help="groups, comma separated; --list names them")
+    parser.add_argument("--only", type=names, default=ROUTINE, help="groups, comma separated; --list names them")
     parser.add_argument("--list", action="store_true", help="names the groups")
     parser.add_argument("--ours", default=defaults.ours)
     parser.add_argument("--etcd", default=defaults.etcd)
@@ -92,9 +95,8 @@ def names(text):
 def compare_with_baseline(arguments, options):
     verdicts = []
     for name in arguments.only:
-        title, group = GROUPS[name]
-        print(f"{name}: {title}", flush=True)
-        for change in changes(group, options, arguments.baseline, arguments.passes):
+        print(f"{name}: {GROUPS[name].title}", flush=True)
+        for change in changes(GROUPS[name].run, options, arguments.baseline, arguments.passes):
             print(f"  {change.line()}", flush=True)
             verdicts.append(change.verdict)
     print(", ".join(f"{verdict}: {verdicts.count(verdict)}" for verdict in ("holds", "unclear", "worse")))
@@ -102,20 +104,25 @@ def compare_with_baseline(arguments, options):
 
 
 def run_group(name, options):
-    title, group = GROUPS[name]
+    group = GROUPS[name]
     began, others, sheet = time.monotonic(), OtherLoad(), Sheet()
-    print(f"{name}: {title}", flush=True)
+    print(f"{name}: {group.title}", flush=True)
     try:
         here = machine(options)
-        read_before = disk_reads()
-        group(options, sheet)
+        read_before, waits_before = disk_reads(), page_waits()
+        group.run(options, sheet)
+        waits = page_waits() - waits_before
+        if group.is_warm and waits > WARM_WAITS_MAX * (time.monotonic() - began):
+            raise RuntimeError(f"{name} is a warm group, but its programs have waited {waits:,} times for the disk")
         here["read"] = (disk_reads() - read_before) >> 10
         here["others"], here["stolen"] = others.percent()
     except Exception:
         traceback.print_exc()
         return False
-    if options.scale == 1:
-        save(name, title, sheet.rows, here)
+    if options.scale == 1 and is_kept(name, here):
+        print(f"{name}: the first run of this build stays in the results")
+    elif options.scale == 1:
+        save(name, group.title, sheet.rows, here)
     print(f"{name}: {time.monotonic() - began:.0f} s, in which other programs used {here['others']} % of a processor "
           f"and the host {here['stolen']} %; {here['read']:,} MiB were read from the disks\n", flush=True)
     return True

@@ -8,15 +8,19 @@ from rows import Row, number
 WIDTH, BARS_LEFT, BARS_WIDTH, FIGURE_HEIGHT, MARGIN = 720, 110, 480, 72, 14
 COLOURS = ("#0b6bcb", "#9aa4af")
 
+ROUNDS_MIN = 3
+CLOUD, IN_CLOUD = "3 members, TLS, 125 MiB/s", "three members, TLS, cloud volumes"
+
 # By the title of a row: an operator's words for it, their unit, and the factor that leads there.
 HEADLINES = {
-    "saturated Puts of 10,000 bytes": ("Writes of 10 KB, the size of a Pod", "a second", 1),
-    "saturated Puts of 485 bytes": ("Small writes", "a second", 1),
-    "linearizable Range of one key, 100 x 10": ("Reads of one key", "a second", 1),
-    "1,000 Puts/s of 4,100 bytes on 60,000 keys: p99": ("p99 of three members at 1,000 writes a second", "ms", 0.001),
-    "start after kill -9, 1,000,000 keys": ("Start after a crash, with a million keys", "s", 1),
-    "anonymous memory, 1,000,000 keys, before a restart": ("Memory for a million keys, without page cache", "MiB", 1),
+    f"saturated Puts of 10,000 bytes, {CLOUD}": (f"Writes of 10 KB: {IN_CLOUD}", "a second", 1),
+    f"saturated Puts of 485 bytes, {CLOUD}": (f"Small writes: {IN_CLOUD}", "a second", 1),
+    f"300 Puts/s of 4,100 bytes, {CLOUD}: p99": (f"p99 at 300 writes a second: {IN_CLOUD}", "ms", 0.001),
+    f"300 Puts/s of 4,100 bytes, {CLOUD}: memory, largest": ("Memory at that load, without page cache", "MiB", 1),
+    "linearizable Range of one key over TLS 1.3, 100 x 10": ("Reads of one key: one member, TLS", "a second", 1),
+    "30,000 values of 10,000 bytes, rebooted: a list": ("From a reboot to a list of 300 MB: one member", "s", 1),
 }
+SETTINGS = "Both servers have --memory-mlock, a port of their own for HTTP, and kubeadm's --snapshot-count for writes."
 
 
 @dataclasses.dataclass
@@ -30,7 +34,8 @@ class Figure:
 def headlines(rows: list[Row]) -> list[Figure]:
     return [
         Figure(title, unit, [row.median(row.ours) * factor, row.median(row.other) * factor])
-        for what, (title, unit, factor) in HEADLINES.items() for row in rows if row.what == what]
+        for what, (title, unit, factor) in HEADLINES.items() for row in rows
+        if row.what == what and min(len(row.ours), len(row.other)) >= ROUNDS_MIN]
 
 
 def text(x: float, y: float, content: str, style: str = "") -> str:
@@ -39,7 +44,7 @@ def text(x: float, y: float, content: str, style: str = "") -> str:
 
 def svg(figures: list[Figure], etcd: str) -> str:
     """Two bars for each figure, on a scale of their own that begins at zero."""
-    height = len(figures) * FIGURE_HEIGHT + MARGIN
+    height = len(figures) * FIGURE_HEIGHT + 3 * MARGIN
     lines = [
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}"',
         ' font-family="sans-serif" font-size="13" fill="#1f2328">', '<rect width="100%" height="100%" fill="#fff"/>']
@@ -53,4 +58,4 @@ def svg(figures: list[Figure], etcd: str) -> str:
             lines += [
                 text(MARGIN, y + 12, name), text(BARS_LEFT + width + 6, y + 12, f"{number(value)} {figure.unit}"),
                 f'<rect x="{BARS_LEFT}" y="{y}" width="{width:.0f}" height="15" fill="{COLOURS[side]}"/>']
-    return "\n".join([*lines, "</svg>\n"])
+    return "\n".join([*lines, text(MARGIN, height - MARGIN, SETTINGS, ' fill="#59636e" font-size="12"'), "</svg>\n"])

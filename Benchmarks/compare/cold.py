@@ -12,14 +12,14 @@ from collections.abc import Callable, Iterator
 
 from loads import benchmark
 from rows import Sheet, at_most, ours_at_most
-from run import FLAGS, Options
+from run import FLAGS, Options, warm_flags
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
 from framework.clients.rpc import Client, message
 from framework.host.cloud_volumes import cloud_volume, device_reads
 from framework.host.page_cache import evict
-from framework.members.servers import Server, minor_of
+from framework.members.servers import Server
 
 RANGE, PUT, TXN, WATCH = (message(f"{name}Request") for name in ("Range", "Put", "Txn", "Watch"))
 CALLS, CLIENTS, TXN_RATE, PAGE_KEYS, BYSTANDERS = 5000, 50, 500, 500, 4
@@ -136,18 +136,17 @@ def measure(store: Store, work: Callable[[Store], None], reboots: bool) -> Sampl
     return Sample(healthy, done, max(each.result() for each in medians), reads)
 
 
-def compare(keys: int, size: int, reboots: bool, options: Options, sheet: Sheet) -> None:
+def compare(keys: int, size: int, reboots: bool, options: Options, sheet: Sheet, rounds_max: int | None = 1) -> None:
     keys, calls = options.count(keys, least=200), options.count(CALLS)
     works = list(WORKS)[:None if reboots else -1]
 
     def sample(binary: str) -> dict[str, Sample]:
-        # etcd before 3.6 knows only this name of the flag.
-        flags = [*FLAGS, "--experimental-memory-mlock" if minor_of(binary) < 6 else "--memory-mlock"]
-        with cloud_volume() as folder, Server(binary, *(flags if reboots else FLAGS), data=folder / "m") as server:
+        flags = warm_flags(binary) if reboots else FLAGS
+        with cloud_volume() as folder, Server(binary, *flags, data=folder / "m") as server:
             store = Store(server.start(), keys, size, calls)
             return {name: measure(store, WORKS[name], reboots) for name in works}
 
-    rounds = options.samples(options.binaries(), sample, rounds_max=1)
+    rounds = options.samples(options.binaries(), sample, rounds_max)
     title = f"{keys:,} values of {size:,} bytes, {'rebooted' if reboots else 'evicted'}"
     command = (f"pages of {PAGE_KEYS} keys; {calls:,} Gets by {CLIENTS} clients; as many Txns, {TXN_RATE} a second"
                + ("; from the start on, with --memory-mlock" if reboots else ""))
@@ -161,7 +160,7 @@ def compare(keys: int, size: int, reboots: bool, options: Options, sheet: Sheet)
                   ours_at_most(10))
 
 
-rebooted = functools.partial(compare, 30_000, 10_000, True)
+rebooted = functools.partial(compare, 30_000, 10_000, True, rounds_max=None)
 rebooted_large = functools.partial(compare, 300_000, 10_000, True)
 rebooted_small = functools.partial(compare, 300_000, 500, True)
 evicted = functools.partial(compare, 10_000, 10_000, False)

@@ -6,7 +6,7 @@ import types
 
 from loads import benchmark, benchmark_text
 from rows import Sheet, at_least, at_most
-from run import FLAGS, Options
+from run import Options, warm_flags
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
@@ -42,7 +42,7 @@ def wear(options: Options, sheet: Sheet) -> None:
 
 
 def count(fill: list[object], load: list[object], sector: int, binary: str) -> Counts:
-    cluster = Cluster(*FLAGS, SNAPSHOT_COUNT, binary=binary)
+    cluster = Cluster(*warm_flags(binary), SNAPSHOT_COUNT, binary=binary)
     with on_own_device(cluster, sector) as folder:
         every_member = types.SimpleNamespace(endpoint=cluster.endpoints, process=cluster.members[0].process)
         benchmark(every_member, *fill)
@@ -65,6 +65,6 @@ def slow(options: Options, sheet: Sheet) -> None:
 
 
 def rate_of(load: list[object], seconds: int, binary: str) -> float:
-    cluster = Cluster(*FLAGS, SNAPSHOT_COUNT, binary=binary)
+    cluster = Cluster(*warm_flags(binary), SNAPSHOT_COUNT, binary=binary)
     with on_own_device(cluster), throttled(cluster, REQUESTS_OF_SLOW_DISK):
         return int(benchmark(cluster.leader(), *load).count("put")) / seconds

@@ -1,9 +1,13 @@
 """The groups of the comparison by name, in the order they run."""
 
+import dataclasses
+from collections.abc import Callable
+
 import clusters_of_three
 import cold
 import disks
 import far
+import large_store
 import lasting
 import leases
 import one_member
@@ -12,31 +16,50 @@ import ordinary
 import ranges
 import returning
 import secure
+import storage_compression
 import watches
+from rows import Sheet
+from run import Options
+
+
+@dataclasses.dataclass
+class Group:
+    title: str
+    run: Callable[[Options, Sheet], None]
+    # A warm group fails if its servers wait for pages of the disk.
+    is_warm: bool = True
+    # False for a group that runs only when --only names it.
+    is_routine: bool = True
+
+
+def cold_extra(title: str, run: Callable[[Options, Sheet], None]) -> Group:
+    return Group(title, run, is_warm=False, is_routine=False)
+
 
 GROUPS = {
-    "lasting-full": ("Puts of a Pod's size as fast as they go, for ten minutes, on one member.", lasting.pods),
-    "lasting-values": ("The same with other values.", lasting.other_values),
-    "lasting-three": ("The same on three members.", lasting.three_members),
-    "lasting": ("Puts of a Pod's size at a rate that both carry, for three minutes, on one member.", lasting.paced),
-    "ordinary": ("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare),
-    "wear": ("What the disk of three quiet members sees.", disks.wear),
-    "slow-disk": ("Three members on disks of 500 write requests a second.", disks.slow),
-    "away": ("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
-    "replaced": ("A follower that is replaced under the same load, without etcd.", returning.replaced),
-    "rebooted": ("One member on a cloud volume, after a reboot.", cold.rebooted),
-    "rebooted-large": ("The same with ten times the keys.", cold.rebooted_large),
-    "rebooted-small": ("The same with values of 500 bytes.", cold.rebooted_small),
-    "evicted": ("One member on a cloud volume, whose pages the kernel has taken away.", cold.evicted),
-    "evicted-large": ("The same with ten times the keys.", cold.evicted_large),
-    "evicted-small": ("The same with values of 500 bytes.", cold.evicted_small),
-    "a-million": ("What operators wait for with a million keys.", operators.a_million),
-    "one-member": ("Requests of one message on one member.", one_member.throughput),
-    "tls": ("One member with TLS, beside etcd and beside itself without.", secure.price),
-    "transactions": ("Txn, and Range of 1000 keys, on one member.", one_member.transactions_and_ranges),
-    "ranges": ("Ranges of 100,000 keys.", ranges.whole),
-    "cluster": ("Three members of each, all of a kind on one core.", clusters_of_three.throughput),
-    "far": ("One connection with a round trip of 30 ms and 1 Gbit/s.", far.one_connection),
-    "fan-out": ("Many watchers.", watches.fan_out),
-    "leases": ("Leases granted and kept alive.", leases.rates),
+    "cloud": Group("Three members with TLS, each on a cloud volume.", lasting.in_a_cloud),
+    "compression": Group("Saturated Puts on cloud volumes, with and without compression.", storage_compression.writes),
+    "compressed-reads": Group("What compression costs the reads of one member.", storage_compression.reads),
+    "lasting-full": Group("Puts of a Pod's size as fast as they go, for ten minutes, on one member.", lasting.pods),
+    "ordinary": Group("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare),
+    "wear": Group("What the disk of three quiet members sees.", disks.wear),
+    "slow-disk": Group("Three members on disks of 500 write requests a second.", disks.slow),
+    "away": Group("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away, is_warm=False),
+    "large-store": cold_extra("Three members with 30 GB each, without etcd.", large_store.rebooted_and_replaced),
+    "rebooted": Group("One member on a cloud volume, after a reboot.", cold.rebooted, is_warm=False),
+    "rebooted-large": cold_extra("The same with ten times the keys.", cold.rebooted_large),
+    "rebooted-small": cold_extra("The same with values of 500 bytes.", cold.rebooted_small),
+    "evicted": Group("One member on a cloud volume, whose pages the kernel has taken.", cold.evicted, is_warm=False),
+    "evicted-large": cold_extra("The same with ten times the keys.", cold.evicted_large),
+    "evicted-small": cold_extra("The same with values of 500 bytes.", cold.evicted_small),
+    "a-million": Group("What operators wait for with a million keys.", operators.a_million, is_warm=False),
+    "one-member": Group("Requests of one message on one member.", one_member.throughput),
+    "tls": Group("One member with TLS, beside etcd and beside itself without.", secure.price),
+    "transactions": Group("Txn, and Range of 1000 keys, on one member.", one_member.transactions_and_ranges),
+    "ranges": Group("Ranges of 100,000 keys.", ranges.whole),
+    "cluster": Group("Three members of each, all of a kind on one core.", clusters_of_three.throughput),
+    "far": Group("One connection with a round trip of 30 ms and 1 Gbit/s.", far.one_connection),
+    "fan-out": Group("Many watchers.", watches.fan_out),
+    "leases": Group("Leases granted and kept alive.", leases.rates),
 }
+ROUTINE = [name for name, group in GROUPS.items() if group.is_routine]

@@ -5,6 +5,7 @@ import dataclasses
 import operator
 import os
 import pathlib
+import tempfile
 import threading
 from collections.abc import Callable, Iterator
 
@@ -12,22 +13,22 @@ import grpc
 
 from loads import Report, benchmark, benchmark_text
 from rows import Sheet, Target, at_least, at_most, ours_at_most
-from run import FLAGS, Options
+from run import Options, warm_flags
+from secure import with_own_http_port
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
-from framework.clients.rpc import Client, message
+from framework.clients.rpc import message
+from framework.host.cloud_volumes import MEBIBYTES, cloud_volume
 from framework.host.devices import device_counts
-from framework.members.clusters import Cluster
+from framework.members.clusters import Cluster, Member
 from framework.members.servers import Server
+from framework.security.certificates import SecureCluster
 
 # The second is as kubeadm sets it.
-LASTING_FLAGS = [*FLAGS, f"--quota-backend-bytes={32 << 30}", "--snapshot-count=10000"]
-# The file of the snapshots grows and is then begun anew, which each of the last two thirds of a run has to see.
-PERIODS = 18
-# etcd has no such file.
-PERIODS_OF_ETCD = 9
-SATURATED_SECONDS = 600
+LASTING_FLAGS = [f"--quota-backend-bytes={32 << 30}", "--snapshot-count=10000"]
+# The file of our snapshots grows and is then begun anew, which takes a long run to see. etcd has no such file.
+PERIODS_OF_ETCD_MAX = 9
 
 
 @dataclasses.dataclass
@@ -40,6 +41,12 @@ class Load:
     period: int
     members: int = 1
     content: str = "kubernetes"
+    # The periods that are measured, and those before them in which the WAL gets all its segments.
+    periods: int = 6
+    warm_up: int = 2
+    # What the cloud volume of each member carries in a second; 0 for the local disk.
+    mebibytes: int = 0
+    has_tls: bool = False
 
     def scaled(self, options: Options) -> "Load":
         rate = self.rate and options.count(self.rate, least=10)
@@ -48,8 +55,10 @@ class Load:
     @property
     def title(self) -> str:
         pace = f"{self.rate:,} Puts/s" if self.rate else "saturated Puts"
-        kind = "incompressible " if self.content == "random" else ""
-        return f"{pace} of {self.value_size:,} {kind}bytes" + (f", {self.members} members" if self.members > 1 else "")
+        kind = "incompressible " if self.content == "encrypted" else ""
+        details = {f"{self.members} members": self.members > 1, "TLS": self.has_tls,
+                   f"{self.mebibytes} MiB/s": self.mebibytes > 0}
+        return ", ".join([f"{pace} of {self.value_size:,} {kind}bytes", *filter(details.get, details)])
 
     def puts(self, *more: object) -> list[object]:
         return [
@@ -61,6 +70,12 @@ class Load:
 
     def lasting(self, seconds: int) -> list[object]:
         return self.puts("--rate", self.rate, "--duration", f"{seconds}s")
+
+    @property
+    def command(self) -> str:
+        shorter = f"; etcd for {PERIODS_OF_ETCD_MAX * self.period} s" if self.periods > PERIODS_OF_ETCD_MAX else ""
+        text = benchmark_text(*self.lasting(self.periods * self.period))
+        return f"{text}; after {self.warm_up * self.period} s of the same; a compaction every {self.period} s{shorter}"
 
 
 @dataclasses.dataclass
@@ -105,9 +120,9 @@ def every(seconds: float, action: Callable[[], None]) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def compacted(server: Server, period: int) -> Iterator[None]:
+def compacted(server: Member, period: int) -> Iterator[None]:
     """Compacts as an apiserver does: to the revision of one period ago."""
-    client, earlier = Client(server.endpoint), 0
+    client, earlier = server.client(), 0
 
     def compact() -> None:
         nonlocal earlier
@@ -141,9 +156,26 @@ def thread_seconds(server: Server) -> dict[pathlib.Path, float]:
     return seconds
 
 
-def measure(binary: str, load: Load, periods: int) -> Round:
+@contextlib.contextmanager
+def running(binary: str, load: Load, *more: str) -> Iterator[Cluster]:
+    flags = [*warm_flags(binary), *LASTING_FLAGS, *more]
+    with contextlib.ExitStack() as stack:
+        if load.has_tls:
+            folder = stack.enter_context(tempfile.TemporaryDirectory())
+            cluster = SecureCluster(folder, *flags, binary=binary, size=load.members)
+        else:
+            cluster = Cluster(*flags, binary=binary, size=load.members)
+        for member in cluster.members:
+            if load.has_tls:
+                with_own_http_port(member)
+            if load.mebibytes:
+                member.data = stack.enter_context(cloud_volume(mebibytes=load.mebibytes)) / member.name
+        yield stack.enter_context(cluster)
+
+
+def measure(binary: str, load: Load, *flags: str) -> Round:
     sizes: dict[str, list[float]] = {}
-    with Cluster(*LASTING_FLAGS, binary=binary, size=load.members) as cluster:
+    with running(binary, load, *flags) as cluster:
         server = cluster.leader()
         home, is_ours = server.data / "d/member", bool(server.threads("loop"))
         load.fill(server)
@@ -157,26 +189,27 @@ def measure(binary: str, load: Load, periods: int) -> Round:
                     sizes.setdefault(name, []).append(size / 2**20)
 
         def used() -> list[float]:
-            written = device_counts(cluster.folder).kibibytes * 1024
+            disks = [each.data for each in cluster.members] if load.mebibytes else [cluster.folder]
+            written = sum(device_counts(each).kibibytes for each in disks) * 1024
             return [sum(each.cpu_seconds() for each in cluster.members), written, server.cpu_seconds()]
 
-        before, threads = used(), thread_seconds(server)
-        with compacted(server, load.period), every(1, sample):
-            report = benchmark(server, *load.lasting((periods if is_ours else PERIODS_OF_ETCD) * load.period))
+        periods = load.periods if is_ours else min(load.periods, PERIODS_OF_ETCD_MAX)
+        with compacted(server, load.period):
+            benchmark(server, *load.lasting(load.warm_up * load.period))
+            before, threads = used(), thread_seconds(server)
+            with every(0.5, sample):
+                report = benchmark(server, *load.lasting(periods * load.period))
         cpu, written, whole = map(operator.sub, used(), before)
         busiest = max(now - threads.get(thread, 0) for thread, now in thread_seconds(server).items())
         return Round(report, sizes, cpu, written, busiest if is_ours else whole)
 
 
-def compare(options: Options, sheet: Sheet, whole: Load) -> None:
+def compare(options: Options, sheet: Sheet, whole: Load, rounds_max: int | None = None) -> None:
     load = whole.scaled(options)
-    periods = PERIODS if whole.rate else SATURATED_SECONDS // whole.period
-    rounds = options.samples(options.binaries(), lambda binary: measure(binary, load, periods), rounds_max=1)
-    command = benchmark_text(*load.lasting(periods * load.period))
-    command += f"; a compaction every {load.period} s; etcd for {PERIODS_OF_ETCD * load.period} s"
+    rounds = options.samples(options.binaries(), lambda binary: measure(binary, load), rounds_max)
 
     def add(what: str, unit: str, value: Callable[[Round], float], target: Target | None = None) -> None:
-        sheet.add(f"{load.title}{what}", unit, rounds, value, command, target)
+        sheet.add(f"{load.title}{what}", unit, rounds, value, load.command, target)
 
     add("", "requests/s", lambda each: each.report.json["requestsPerSecond"], None if load.rate else at_least(2))
     add(": p99", "us", lambda each: each.report.microseconds("99"))
@@ -190,21 +223,10 @@ def compare(options: Options, sheet: Sheet, whole: Load) -> None:
         add(f": {name}, last ÷ middle third", "", operator.methodcaller("growth", name), ours_at_most(1.15))
 
 
-def paced(options: Options, sheet: Sheet) -> None:
-    compare(options, sheet, Load(2_500, 10_000, 20_000, 10))
-
-
 def pods(options: Options, sheet: Sheet) -> None:
-    compare(options, sheet, Load(0, 10_000, 20_000, 15))
+    compare(options, sheet, Load(0, 10_000, 20_000, 15, periods=40), rounds_max=1)
 
 
-def other_values(options: Options, sheet: Sheet) -> None:
-    # Random values overlap each other, so only those beyond the window of deflate do not shrink.
-    for load in (Load(0, 485, 100_000, 10), Load(0, 4_100, 50_000, 10), Load(0, 100_000, 2_000, 10),
-                 Load(0, 40_000, 5_000, 10, content="random")):
-        compare(options, sheet, load)
-
-
-def three_members(options: Options, sheet: Sheet) -> None:
-    for load in (Load(0, 4_100, 50_000, 10, members=3), Load(0, 10_000, 20_000, 10, members=3)):
-        compare(options, sheet, load)
+def in_a_cloud(options: Options, sheet: Sheet) -> None:
+    for rate, size in ((0, 10_000), (0, 485), (300, 4_100)):
+        compare(options, sheet, Load(rate, size, 20_000, 10, members=3, mebibytes=MEBIBYTES, has_tls=True))

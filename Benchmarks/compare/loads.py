@@ -142,13 +142,19 @@ class Report(typing.NamedTuple):
         return rate, {percent: float(value) * 1e6 for percent, value in found}
 
 
+def benchmark_command(server: typing.Any, arguments: typing.Sequence[object], result: str) -> list[str]:
+    credentials = getattr(server, "credentials", ())
+    endpoints = ("https://" if credentials else "") + server.endpoint
+    return [*ON_LOAD_CORE, BENCHMARK, *words(arguments), "--endpoints", endpoints, *credentials, "--quiet",
+            "--precise", "--json", result, "--pid", str(server.process.pid)]
+
+
 @contextlib.contextmanager
 def started(server, *arguments):
     """`benchmark` beside what `with` encloses, told to stop at its end; gives a list that holds the report then."""
     with tempfile.NamedTemporaryFile("r") as result:
         process = subprocess.Popen(
-            [*ON_LOAD_CORE, BENCHMARK, *words(arguments), "--endpoints", server.endpoint, "--quiet", "--precise",
-             "--json", result.name, "--pid", str(server.process.pid)], stdout=subprocess.PIPE, text=True)
+            benchmark_command(server, arguments, result.name), stdout=subprocess.PIPE, text=True)
         reports = []
         try:
             yield reports
@@ -162,8 +168,7 @@ def benchmark(server, *arguments):
     """Runs `benchmark` to its end."""
     with tempfile.NamedTemporaryFile("r") as result:
         done = subprocess.run(
-            [*ON_LOAD_CORE, BENCHMARK, *words(arguments), "--endpoints", server.endpoint, "--quiet", "--precise",
-             "--json", result.name, "--pid", str(server.process.pid)], stdout=subprocess.PIPE, text=True, check=True)
+            benchmark_command(server, arguments, result.name), stdout=subprocess.PIPE, text=True, check=True)
         return Report(json.loads(result.read()), done.stdout)
 
 

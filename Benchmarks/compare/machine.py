@@ -67,6 +67,12 @@ def disk_reads() -> int:
     return int(re.findall(r"^pgpgin (\d+)$", pathlib.Path("/proc/vmstat").read_text(), re.M)[0])
 
 
+def page_waits() -> int:
+    """How often the programs that have ended waited for a mapped page. The hole of a file needs no read."""
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return min(used.ru_majflt, used.ru_inblock // 8)
+
+
 class OtherLoad:
     """What others used of the processors since this began, while all programs of ours that ran were waited for."""
 

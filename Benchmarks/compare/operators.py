@@ -54,9 +54,9 @@ def a_million(options, sheet):
 
 
 def etcd_once(options, servers, sample):
-    """Samples of something that takes etcd minutes: ours in every round, and etcd's one for all rounds."""
+    """Samples of something that takes etcd minutes: ours in every round, and etcd's once."""
     return {"ours": [sample(servers["ours"]) for _ in range(options.rounds)],
-            "etcd": [sample(servers["etcd"])] * options.rounds}
+            "etcd": [sample(servers["etcd"])]}
 
 
 def compact_beside_a_writer(options, sheet, servers, overwritten, title):

@@ -7,7 +7,7 @@ import types
 
 from loads import Report, benchmark, benchmark_text
 from rows import Sheet, at_most, ours_at_most
-from run import FLAGS, Options, check_calls, wait_until_idle
+from run import Options, check_calls, wait_until_idle, warm_flags
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
@@ -52,7 +52,7 @@ def compare(options: Options, sheet: Sheet) -> None:
 
     def one_round(binary: str) -> Round:
         """Each has a new cluster, so that both databases have seen the same writes."""
-        with Cluster(*FLAGS, snapshot_count, binary=binary) as cluster:
+        with Cluster(*warm_flags(binary), snapshot_count, binary=binary) as cluster:
             return measure(cluster, [*puts, "--sequential-keys", "--total", FILLS * keys], load)
 
     samples = options.samples(options.binaries(), one_round, rounds_max=1)

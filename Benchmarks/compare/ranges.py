@@ -19,7 +19,7 @@ def whole(options, sheet):
         # h2load takes everything at once by default; with windows of 64 KiB the server has to wait for it.
         for title, windows in (("windows of 1 GiB", ()), ("windows of 64 KiB", ("-w16", "-W16"))):
             amount = dict(connections=10, streams=1, requests=20, more=windows)
-            samples = options.samples(servers, lambda server: read(server, call, amount), rounds_max=2)
+            samples = options.samples(servers, lambda server: read(server, call, amount))
             command = h2load_text(call, **amount)
             title = f"Range of {count:,} keys, 10 x 1, {title}"
             sheet.add(title, "s/range", samples, lambda s: s[0].p50 / 1e6, command)

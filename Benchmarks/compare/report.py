@@ -2,10 +2,11 @@
 
 import dataclasses
 import json
+from typing import Any
 
 from chart import headlines, svg
-from groups import GROUPS
-from rows import number, row_from
+from groups import GROUPS, ROUTINE
+from rows import Row, number, row_from
 from run import RESULTS, ROWS
 
 HEAD = """# Beside {etcd}
@@ -19,6 +20,20 @@ BEHIND = """
 Every row in which etcd is better by more than a tenth. Under saturated Puts the server that takes more writes also
 holds more history.
 """
+
+# What has to be equal for rows to stand on one page.
+SETTING = ("commit", "etcd", "machine")
+# A run is disturbed if the host has taken more than so many percent of a processor.
+STOLEN_MAX = 20
+
+
+def is_kept(name: str, machine: dict[str, Any]) -> bool:
+    """Whether an earlier run of the group stays: only one that was disturbed, or had fewer rounds, is replaced."""
+    if not (path := ROWS / f"{name}.json").exists():
+        return False
+    earlier = json.loads(path.read_text())["machine"]
+    is_sound = earlier["stolen"] <= STOLEN_MAX and earlier["rounds"] >= machine["rounds"]
+    return is_sound and all(earlier[key] == machine[key] for key in SETTING)
 
 
 def save(name, title, rows, machine):
@@ -37,7 +52,7 @@ def saved():
             groups[name]["rows"] = [row_from(each) for each in groups[name]["rows"]]
     newest = max(groups.values(), key=lambda group: group["machine"]["date"], default=None)
     return {name: group for name, group in groups.items()
-            if all(group["machine"][key] == newest["machine"][key] for key in ("commit", "etcd", "machine"))}
+            if all(group["machine"][key] == newest["machine"][key] for key in SETTING)}
 
 
 def render():
@@ -47,42 +62,33 @@ def render():
     machine = next(iter(groups.values()))["machine"]
     rows = [row for group in groups.values() for row in group["rows"]]
     RESULTS.with_name("chart.svg").write_text(svg(headlines(rows), machine["etcd"]))
-    parts = [
-        HEAD.format(**machine), "\n## Where we are ahead\n", "The first such row of each load.\n",
-        *overview(groups, ahead), BEHIND, *overview(groups, lambda rows: [r for r in rows if r.advantage < 1 / 1.1])]
-    if missing := [name for name in GROUPS if name not in groups]:
+    parts = [HEAD.format(**machine), BEHIND, *(
+        f"- [{name}](#{name}): {row.what}"
+        for name, group in groups.items() for row in group["rows"] if row.advantage < 1 / 1.1)]
+    if missing := [name for name in ROUTINE if name not in groups]:
         parts.append(f"\nNot measured with this build: {', '.join(missing)}.")
     for name, group in groups.items():
         parts += section(name, group)
     RESULTS.write_text("\n".join(parts) + "\n")
 
 
-def ahead(rows):
-    first = {}
-    for row in rows:
-        if row.advantage > 1.1:
-            first.setdefault(row.command, row)
-    return first.values()
-
-
-def overview(groups, choose):
-    return ["| what | ours | etcd | ours ÷ etcd | group |", "|---|---|---|---|---|", *(
-        f"| {row.what} ({row.unit}) | {number(row.median(row.ours))} | {number(row.median(row.other))} "
-        f"| {row.ratio:.2f} | [{name}](#{name}) |" for name, group in groups.items() for row in choose(group["rows"]))]
+def with_range(values: list[float]) -> str:
+    """The median, and the range if there were several rounds."""
+    bounds = f" ({number(min(values))} to {number(max(values))})" if len(values) > 1 else ""
+    return f"{number(Row.median(values))}{bounds}"
 
 
 def section(name, group):
     machine, rows = group["machine"], group["rows"]
     commands = list(dict.fromkeys(row.command for row in rows))
-    lines = [f"\n## {name}\n", f"{group['title']} Measured {machine['date']}; a sync "
+    warmth = "warm" if GROUPS[name].is_warm else "cold"
+    lines = [f"\n## {name}\n", f"{group['title']} It is {warmth}. Measured {machine['date']}; a sync "
              f"of the disk took {machine['sync']} us, other programs used {machine['others']} % of a processor and "
              f"the host {machine['stolen']} %. {machine['read']:,} MiB were read from the disks.\n",
-             "| what | unit | ours | etcd | ours ÷ etcd | spread | by |", "|---|---|---|---|---|---|---|"]
+             "| what | unit | ours | beside | which has | ratio | by |", "|---|---|---|---|---|---|---|"]
     for row in rows:
-        other = number(row.median(row.other)) + ("" if row.beside == "etcd" else f" ({row.beside})")
-        spread = "{:.2f}-{:.2f}".format(*row.spread) if len(row.ours) > 1 else ""
-        lines.append(f"| {row.what} | {row.unit} | {number(row.median(row.ours))} | {other} | {row.ratio:.2f} "
-                     f"| {spread} | {commands.index(row.command) + 1} |")
+        lines.append(f"| {row.what} | {row.unit} | {with_range(row.ours)} | {row.beside} | {with_range(row.other)} "
+                     f"| {row.ratio:.2f} | {commands.index(row.command) + 1} |")
     lines.append("")
     lines += [f"{index}. `{command}`" for index, command in enumerate(commands, 1)]
     return lines

@@ -60,12 +60,6 @@ class Row:
         return quotient(self.median(self.ours), other)
 
     @property
-    def spread(self):
-        """The least and the greatest ratio of one round."""
-        ratios = [quotient(ours, other) for ours, other in zip(self.ours, self.other)]
-        return min(ratios), max(ratios)
-
-    @property
     def advantage(self):
         """How many times ours is better than etcd's. It is 1 for a row that has no unit or no etcd."""
         if self.beside != "etcd" or not self.unit:

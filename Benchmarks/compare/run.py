@@ -16,7 +16,7 @@ import time
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Acceptance"))
 
 from framework.members.clusters import Cluster  # noqa: E402
-from framework.members.servers import REAL_3_4, REPOSITORY, Server  # noqa: E402
+from framework.members.servers import REAL_3_4, REPOSITORY, Server, minor_of  # noqa: E402
 
 SERVER_CORE, LOAD_CORE = "0", "1"
 BOTH_CORES = f"{SERVER_CORE},{LOAD_CORE}"
@@ -62,10 +62,15 @@ class Options:
         return samples
 
 
+def warm_flags(binary: str) -> list[str]:
+    """Keeps the database in memory on a machine that empties its page cache early. etcd 3.4 cannot."""
+    return [*FLAGS, *{4: [], 5: ["--experimental-memory-mlock"]}.get(minor_of(binary), ["--memory-mlock"])]
+
+
 @contextlib.contextmanager
 def single_members(options, *flags, cores=SERVER_CORE):
     """A member of each kind, in empty folders of the same disk."""
-    servers = {name: Server(binary, *FLAGS, *flags) for name, binary in options.binaries().items()}
+    servers = {name: Server(binary, *warm_flags(binary), *flags) for name, binary in options.binaries().items()}
     with contextlib.ExitStack() as stack:
         for server in servers.values():
             stack.callback(server.remove)
@@ -99,7 +104,7 @@ def three_members(options):
     clusters = {}
     with contextlib.ExitStack() as stack:
         for name, binary in options.binaries().items():
-            cluster = Cluster(*FLAGS, binary=binary)
+            cluster = Cluster(*warm_flags(binary), binary=binary)
             for each in cluster.members:
                 each.prefix = ON_SERVER_CORE
             clusters[name] = stack.enter_context(cluster)

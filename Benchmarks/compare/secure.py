@@ -3,14 +3,24 @@
 import contextlib
 import pathlib
 import tempfile
+from typing import Any
 
 from framework.security.certificates import LOCAL, SecureServer, make
+from framework.members.servers import free_ports, minor_of
 from keyspace import GET, PUT, SERIALIZABLE
 from loads import h2load, h2load_text
 from rows import at_least, at_most
-from run import FLAGS, Server, start
+from run import Server, start, warm_flags
 
 LOADS = [("Put", PUT), ("linearizable Range of one key", GET), ("serializable Range of one key", SERIALIZABLE)]
+
+
+def with_own_http_port(server: Any) -> Any:
+    """etcd advises this: where gRPC and HTTP share a port with TLS, its calls cost two to three times as much."""
+    if minor_of(server.binary) >= 5:
+        server.http_endpoint = f"127.0.0.1:{free_ports(1)[0]}"
+        server.flags.append(f"--listen-client-http-urls=https://{server.http_endpoint}")
+    return server
 
 
 @contextlib.contextmanager
@@ -20,11 +30,9 @@ def secure_members(options):
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
         authority = make(folder, "authority")
         own = make(folder, "server", authority, LOCAL)
-        servers = {
-            "ours": SecureServer(authority, own, *FLAGS, binary=options.ours),
-            "plain": Server(options.ours, *FLAGS),
-            "etcd": SecureServer(authority, own, *FLAGS, binary=options.etcd),
-        }
+        servers = {name: with_own_http_port(SecureServer(authority, own, *warm_flags(binary), binary=binary))
+                   for name, binary in options.binaries().items()}
+        servers["plain"] = Server(options.ours, *warm_flags(options.ours))
         for server in servers.values():
             stack.callback(server.remove)
             start(server)
