@@ -6,7 +6,6 @@ etcd takes no part, because that is more than its makers advise. It needs about 
 import dataclasses
 import shutil
 import time
-import types
 from collections.abc import Callable
 
 from lasting import disk_use
@@ -68,7 +67,7 @@ def wait_for_revision(member: Member, wanted: int) -> None:
     """Fails when the writes have stood still for a minute."""
     while (reached := revision(member)) < wanted:
         time.sleep(1)
-        eventually(lambda: revision(member) > reached, seconds=60)  # noqa: B023
+        eventually(lambda: revision(member) > reached, seconds=60)
 
 
 def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
@@ -77,11 +76,13 @@ def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
             "--duration", "2h"]
     flags = [*FLAGS, f"--quota-backend-bytes={64 << 30}", "--snapshot-count=10000", "--log-level=info", LZ4]
     with Cluster(*flags, binary=options.ours) as cluster:
-        everybody = types.SimpleNamespace(endpoint=cluster.endpoints, process=cluster.leader().process)
-        with started(everybody, *load) as reports:
-            wait_for_revision(cluster.leader(), pods + 2 * NODES)
+        # A member slows only its own clients. Under a fill through all, the slowest refuses its clients for minutes.
+        entrance = cluster.leader()
+        with started(entrance, *load) as reports:
+            for member in cluster.members:
+                wait_for_revision(member, pods + 2 * NODES)
             time.sleep(period / 10)
-            leader, (first, second) = cluster.leader(), cluster.followers()
+            leader, (first, second) = entrance, (each for each in cluster.members if each is not entrance)
             plain = metric(leader, "etcd_mvcc_db_total_size_in_bytes")
             sizes = {"database": metric(leader, "etcd_mvcc_db_file_size_in_bytes"), "directory": disk_use(leader.data)}
             before = observe(lambda: time.sleep(period / 8), leader, first)
