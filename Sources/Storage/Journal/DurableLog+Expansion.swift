@@ -11,7 +11,17 @@ extension DurableLog {
             names.append(name)
         }
         // The mark and the stale sectors concern only the last segment, so that one is left plain.
-        if names.last == segments.last?.name { try write(synced: true, endsSegment: true) }
+        if names.last == segments.last?.name {
+            // The segment ends below its nominal size, which after a crash must not look like a loss.
+            mark.reserved = 0
+            do throws(DiskError) {
+                try markSync()
+                if let markFile { try disk.sync(markFile) }
+            } catch {
+                throw .disk(error)
+            }
+            try write(synced: true, endsSegment: true)
+        }
         for name in names { try expand(name) }
     }
 

@@ -70,6 +70,22 @@ import Testing
         #expect(try recovered(disk) == entries(1...12))
     }
 
+    @Test func `a crash at any step of an expansion does not look like a lost end`() throws {
+        var options = options
+        options.marksSyncs = true
+        let sound = try log(of: [entries(1...5)])
+        var isDone = false
+        for step in 0..<200 where !isDone {
+            let disk = sound.afterExit()
+            var log = try DurableLog.recover(in: "/wal", from: .zero, options: options, disk: disk).intoLog()
+            disk.arm(.crash(step: disk.steps + step))
+            isDone = (try? log.expand()) != nil
+            let outline = try LogOutline(of: "/wal", disk: disk.afterCrash(seed: 1))
+            #expect(outline.shortfall == nil && outline.last.index == LogIndex(5), "step \(step)")
+        }
+        #expect(isDone)
+    }
+
     @Test func `a torn record is cut off, and the records behind a damaged one are salvaged`() throws {
         let sound = try log(of: [entries(1...5), entries(6...10), entries(11...15)])
         let offsets = try entryRecords(on: sound).map { Int($0.offset) }

@@ -77,7 +77,9 @@ extension Member {
         recovery.databaseOptions.isSynced = false
         recovery.databaseOptions.mapSize = 1 << 30
         if isCompressing {
-            recovery.logOptions.compressedSizeMin = 64
+            // Compressed, all entries of such a run would fit the WAL, and nobody would need a snapshot.
+            let mustOutgrowLog = cluster.scenario.lasting?.bottleneck.needsSnapshot == true
+            recovery.logOptions.compressedSizeMin = mustOutgrowLog ? nil : 64
             recovery.databaseOptions.compression = ValueCompression(sizeMin: 32)
         }
         return recovery
