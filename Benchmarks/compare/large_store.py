@@ -76,7 +76,7 @@ def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
             "--duration", "2h"]
     flags = [*FLAGS, f"--quota-backend-bytes={64 << 30}", "--snapshot-count=10000", "--log-level=info", LZ4]
     with Cluster(*flags, binary=options.ours) as cluster:
-        # A member slows only its own clients. Under a fill through all, the slowest refuses its clients for minutes.
+        # A member slows only its own clients. Under a fill through all, the slowest would refuse its clients.
         entrance = cluster.leader()
         with started(entrance, *load) as reports:
             for member in cluster.members:
