@@ -28,4 +28,13 @@ import Testing
         #expect(look(.zero) == .init(difference: .zero, isTooHigh: false))
         #expect(clock.look(at: [], roundTrip: .zero) == nil)
     }
+
+    @Test func `a slow response is not taken for a difference`() {
+        var clock = ClockDifference()
+        let theirs = Duration.seconds(1_795_338_354)
+        let answer = Array(#"{"OK":true,"Now":"2026-11-22T09:05:54Z"}"#.utf8)
+        #expect(clock.look(at: answer, roundTrip: .seconds(5), now: theirs) == nil)
+        #expect(clock.look(at: answer, roundTrip: .seconds(5), now: theirs + .seconds(5)) == nil)
+        #expect(clock.look(at: answer, roundTrip: .seconds(5), now: theirs - .seconds(2))?.isTooHigh == true)
+    }
 }

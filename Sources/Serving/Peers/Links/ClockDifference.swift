@@ -25,8 +25,11 @@ struct ClockDifference {
             return nil
         }
         let difference = now - theirs - roundTrip / 2
-        let isTooHigh = difference > Self.limit || difference < .zero - Self.limit
-        if isTooHigh == self.isTooHigh { return nil }
+        let excess = max(difference, .zero - difference) - Self.limit
+        // The other clock was read at some time of the round trip, by a starting member only at its end.
+        let isCertain = max(excess, .zero - excess) > roundTrip / 2
+        let isTooHigh = excess > .zero
+        guard isCertain, isTooHigh != self.isTooHigh else { return nil }
         self.isTooHigh = isTooHigh
         return Verdict(difference: difference, isTooHigh: isTooHigh)
     }
