@@ -13,6 +13,7 @@ from framework.faults.damage import flip, flush, last_record_end, refused, segme
 from framework.faults.small_disks import leave_free, on_small_disk
 from framework.host.rights import needs_namespaces
 from framework.members.clusters import Cluster
+from framework.members.memory import peak_memory
 from framework.members.metrics import Metrics
 from framework.members.servers import OURS, REAL, Server, eventually
 from framework.migration.moving import minor_version, revert
@@ -82,6 +83,19 @@ def test_the_files_shrink_but_sizes_and_quota_count_plain_values():
         with contextlib.suppress(grpc.RpcError):
             fill(small)
         assert "NOSPACE" in small.etcdctl("alarm", "list")[1]
+
+
+def test_a_sort_by_value_expands_only_a_part_of_the_values_at_a_time():
+    with Server(OURS, LZ4) as server:
+        puts = ["--total=10000", "--key-space-size=10000", "--sequential-keys", "--val-size=10000", "--clients=50",
+                "--val-content=kubernetes"]
+        assert run("benchmark", "--endpoints", server.start().endpoint, "put", *puts)[0] == 0
+        client = Client(restart(server, LZ4).endpoint)
+        before = peak_memory(server)
+        found = client.kv("Range", message("RangeRequest")(**EVERYTHING, sort_target="VALUE", keys_only=True))
+        assert len(found.kvs) == 10_000 and Metrics(server)[FILE] < 30e6
+        # The values have 100 MB, and the peak includes the mapped file.
+        assert peak_memory(server) - before < Metrics(server)[FILE] + 20e6
 
 
 def test_the_way_there_and_back_needs_only_restarts_and_defragmentations():
