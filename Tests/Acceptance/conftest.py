@@ -28,6 +28,8 @@ MAY_SKIP = {
     "one core has one loop",
     "the disk is too slow for the short way",
     "the judge allows only one learner",
+    "the judge is as new as this server",
+    "the judge is not 3.5",
     "the judge is not static",
     "there is no helm",
     "there is no pwsh",

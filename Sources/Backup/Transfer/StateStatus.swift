@@ -3,6 +3,7 @@ import Bolt
 import CPlatform
 import MVCC
 import Store
+import Wire
 
 /// What `snapshot status` says of a state.
 package struct StateStatus: Equatable, Sendable {
@@ -10,7 +11,8 @@ package struct StateStatus: Equatable, Sendable {
     package var hash: UInt32 = 0
     /// Main revision of the newest record; 0 when there is none.
     package var revision: Int64 = 0
-    /// Records of all buckets, as etcdctl 3.4 and etcdutl 3.5 count.
+    /// As the tools of its release count: the keys that exist if it has a `version`, else the records of all
+    /// buckets.
     package var totalKeys = 0
     /// Bytes of the database, without a digest behind it.
     package var totalSize: UInt64 = 0
@@ -31,6 +33,7 @@ package struct StateStatus: Equatable, Sendable {
     package init(of source: StateSource, progress: (UInt64) -> Void = { _ in }) throws(TransferError) {
         var names = ArraySlice(try source.bucketNames())
         var (status, done) = (StateStatus(), 0 as UInt64)
+        var live = LiveKeys()
         func hash(_ name: String) {
             status.hash = name.utf8.reduce(into: status.hash) { hash, byte in
                 var byte = byte
@@ -53,7 +56,10 @@ package struct StateStatus: Equatable, Sendable {
             let bytes = UInt64(key.byteCount + value.byteCount)
             status.buckets[bucket, default: Count()].records += 1
             status.buckets[bucket, default: Count()].bytes += bytes
-            if bucket == .key { status.revision = EtcdRevisionKey(etcd: key)?.main ?? status.revision }
+            if bucket == .key, let revision = EtcdRevisionKey(etcd: key) {
+                status.revision = revision.main
+                live.apply(value, isDeletion: revision.isTombstone)
+            }
             if source.kind == .bbolt, bucket == .meta, copy(of: key) == RecordName.storageVersion {
                 status.version = String(decoding: copy(of: value), as: UTF8.self)
             } else if source.kind != .bbolt, bucket == .cluster, copy(of: key) == RecordName.clusterVersion {
@@ -65,11 +71,27 @@ package struct StateStatus: Equatable, Sendable {
             return true
         }
         for name in names { hash(name) }
+        if status.version != nil { status.totalKeys = live.count }
         status.totalSize = source.boltFile.map { $0.meta.highWater * UInt64($0.meta.pageSize) } ?? source.size
         self = status
     }
 
     private init() {}
+}
+
+/// Counts the keys that exist after a series of records. It keeps only a hash of 64 bits for each.
+private struct LiveKeys {
+    private var hashes: Set<Int> = []
+
+    var count: Int { hashes.count }
+
+    /// A record begins with its key.
+    mutating func apply(_ record: borrowing RawSpan, isDeletion: Bool) {
+        var cursor = WireCursor()
+        guard let field = try? cursor.next(in: record), case .bytes(let key) = field.value else { return }
+        let hash = copy(of: record.extracting(key)).hashValue
+        if isDeletion { hashes.remove(hash) } else { hashes.insert(hash) }
+    }
 }
 
 extension StateSource {

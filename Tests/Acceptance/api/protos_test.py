@@ -1,16 +1,18 @@
 """Our .proto files beside the descriptors a real etcd carries in its program: nothing missing, nothing different.
 
-Go programs keep the descriptor of every .proto file they were built from, gzipped. What releases after
-the judge added is ours alone, so the comparison is one of subsets.
+Go programs keep the descriptor of every .proto file they were built from, gzipped until etcd 3.6. What
+releases after the judge added is ours alone, so the comparison is one of subsets.
 """
 
+import contextlib
 import pathlib
+import re
 import subprocess
 import tempfile
 import zlib
 
-import pytest
 from google.protobuf.descriptor_pb2 import FileDescriptorProto, FileDescriptorSet
+from google.protobuf.internal.decoder import _DecodeVarint
 from google.protobuf.message import DecodeError
 
 from framework.members.servers import REAL, REPOSITORY
@@ -30,6 +32,22 @@ def embedded(program):
         except (zlib.error, DecodeError):
             pass
         position = data.find(b"\x1f\x8b\x08", position + 1)
+    # A plain one begins with the name of its file and its package, and nothing marks its end.
+    for found in re.finditer(rb"\n.[\w/]+\.proto\x12.\w+pb", data, re.DOTALL):
+        with contextlib.suppress(DecodeError):
+            yield FileDescriptorProto.FromString(data[found.start():end_of_fields(data, found.start())])
+
+
+def end_of_fields(data, position):
+    """The end of the fields with a length that follow each other from there on, as long as their numbers rise."""
+    tag = 0
+    while tag <= data[position] < 128 and data[position] & 7 == 2:
+        tag = data[position]
+        size, position = _DecodeVarint(data, position + 1)
+        position += size
+        if tag == FileDescriptorProto.SYNTAX_FIELD_NUMBER << 3 | 2:
+            break
+    return position
 
 
 def ours():
@@ -68,8 +86,7 @@ def test_the_protos_hold_all_that_a_real_etcd_knows():
     mine = ours()
     packages = {file.package for file in mine}
     expected = facts(file for file in embedded(REAL) if file.package in packages)
-    if len(expected) < 100:
-        pytest.skip(f"{REAL} carries no descriptors")
+    assert len(expected) >= 100, f"{REAL} carries no descriptors"
     actual = facts(mine)
     assert set(expected) - BY_HAND <= set(actual)
     differences = {name: expected[name] - actual[name] for name in actual.keys() & expected.keys()}

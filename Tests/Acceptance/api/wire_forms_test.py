@@ -3,6 +3,7 @@
 import pytest
 
 from framework.clients.rpc import Client, message, modules, outcome
+from framework.members.judges import needs_3_5
 from framework.members.servers import OURS, REAL, Server
 
 LOGGED = {
@@ -44,6 +45,7 @@ def misfits(descriptor, depth=0):
             yield from (field(each.number, inner) for inner in misfits(each.message_type, depth + 1))
 
 
+@needs_3_5
 def test_every_field_of_the_wrong_wire_type_is_refused_in_the_words_of_etcd(ours):
     services = {name: each for module in modules.values() for name, each in module.DESCRIPTOR.services_by_name.items()}
     requests = [
@@ -82,6 +84,7 @@ def test_names_that_end_etcd_are_refused(ours, method):
     assert "invalid UTF-8" in call(ours, "Auth/UserGrantRole", field(1, b"u") + field(2, b"\xff"))[2]
 
 
+@needs_3_5
 def test_a_name_that_etcd_has_stored_can_be_deleted():
     with Server(REAL).start() as server:
         assert call(server, "Auth/RoleAdd", field(1, b"\xff"))[0] == "ok"

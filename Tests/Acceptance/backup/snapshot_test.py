@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 from framework.faults.damage import flip
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server, minor_of
 from framework.commands.tools import BOLT_SNAPSHOT, etcdctl, golden, root_page, run
 
 KEYS = 2000
@@ -115,15 +115,16 @@ def test_our_snapshot_is_what_real_etcdctl_says_it_is(tmp_path):
     with Server(OURS) as server:
         server.start()
         fill(server, users=False)
-        target = tmp_path / "snapshot.db"
+        target, keys = tmp_path / "snapshot.db", len(state(server)["pairs"])
         assert server.etcdctl("snapshot", "save", str(target))[0] == 0
     content = target.read_bytes()
     assert hashlib.sha256(content[:-32]).digest() == content[-32:]
     status, output, errors = etcdctl("snapshot", "status", target, "-w", "json")
     assert status == 0, errors
     status, ours, errors = run("etcdutl", "snapshot", "status", target, "-w", "json")
-    # The tools of 3.5 do not know the storage version.
-    assert status == 0 and json.loads(ours) == {"version": "3.7.0", **json.loads(output)}, errors
+    # The tools of 3.5 do not know the storage version, and count records instead of keys.
+    newer = {"version": "3.7.0", "totalKey": keys} if minor_of(REAL) < 6 else {}
+    assert status == 0 and json.loads(ours) == {**json.loads(output), **newer}, errors
 
 
 def test_a_write_that_was_answered_is_in_the_next_snapshot(tmp_path):

@@ -13,7 +13,7 @@ import time
 
 import pytest
 
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server, minor_of
 from framework.commands.tools import PROGRAMS, run
 
 TOTALS = {
@@ -228,9 +228,9 @@ def test_every_load_can_be_compared(load):
 def test_a_range_is_read_as_a_stream_where_the_server_knows_it(server):
     benchmark(server, "put", "--total", "20", "--key-space-size", "20", "--sequential-keys", "--prefix", "streamed/")
     status, output, _ = benchmark(server, "range", "--prefix", "streamed/", "--stream", "--total", "10")
-    if server.binary == OURS:
+    if minor_of(server.binary) >= 7:
         assert status == 0 and "Error distribution" not in output
-    else:  # 3.4
+    else:
         assert status == 1 and "code = Unimplemented" in output
 
 

@@ -186,7 +186,7 @@ def test_a_snapshot_is_saved(pair, tmp_path):
         target = tmp_path / f"{server.client_port}.db"
         status, output, errors = server.etcdctl("snapshot", "save", str(target))
         assert status == 0, errors
-        assert output == f"Snapshot saved at {target}\n"
+        assert output.partition("Server version ")[0] == f"Snapshot saved at {target}\n"
         assert target.stat().st_size % 512 == 32
 
 

@@ -12,6 +12,7 @@ import pytest
 
 from framework.commands.tools import PROGRAMS
 from framework.host.rights import needs_namespaces
+from framework.members.judges import spelled_for
 from framework.members.servers import REAL, REPOSITORY, TEST_PROGRAMS
 from framework.migration.debian_machines import THREE_MEMBERS, debian, on, run, section
 from framework.migration.moving import minor_version
@@ -86,8 +87,10 @@ def test_the_pods_of_kubeadm_come_over_and_go_back(tmp_path, packages):
     authority = make(packages, "ca")
     make(packages, "member", authority, "IP:10.0.0.11,IP:10.0.0.12,IP:10.0.0.13,IP:127.0.0.1")
     shutil.copy(REAL, packages / "etcd")
-    for name in ("kubelet.py", "kubeadm-etcd.yaml"):
-        shutil.copy(TEST_PROGRAMS / name, packages)
+    shutil.copy(TEST_PROGRAMS / "kubelet.py", packages)
+    manifest = spelled_for(REAL, (TEST_PROGRAMS / "kubeadm-etcd.yaml").read_text())
+    (packages / "kubeadm-etcd.yaml").write_text(
+        manifest.replace("--initial-corrupt-check", "--feature-gates=InitialCorruptCheck"))
     ask = (
         "ETCDCTL_API=3 etcdctl --endpoints=https://10.0.0.1$(hostname | tr -dc 0-9):2379 --cacert=/media/ca.crt "
         "--cert=/media/member.crt --key=/media/member.key")

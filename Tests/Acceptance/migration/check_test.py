@@ -16,7 +16,7 @@ from framework.commands.checks import as_ours, assert_refused_untouched, check, 
 from framework.faults.small_disks import leave_free, on_small_disk
 from framework.host.name_service import NameService
 from framework.members.clusters import Cluster, in_own_network
-from framework.members.servers import ETCDCTL, REAL, REAL_3_4, Server, free_ports
+from framework.members.servers import ETCDCTL_3_4, REAL, REAL_3_4, Server, free_ports
 from framework.security.certificates import LOCAL, SecureCluster, make
 
 POINTS = ["flags", "addresses", "certificates", "data directory", "disk space", "peers", "releases"]
@@ -111,7 +111,7 @@ def test_writes_of_the_running_etcd_are_not_taken_for_damage(real):
 def test_what_forbids_a_takeover_is_found_in_the_data_directory(tmp_path):
     with on_small_disk(tmp_path, 200, "--enable-v2", *QUICK, binary=REAL_3_4) as server:
         def v2(*words):
-            subprocess.run([ETCDCTL, f"--endpoints=http://{server.endpoint}", *words], env={"ETCDCTL_API": "2"},
+            subprocess.run([ETCDCTL_3_4, f"--endpoints=http://{server.endpoint}", *words], env={"ETCDCTL_API": "2"},
                            check=True, capture_output=True)
 
         server.start()

@@ -12,7 +12,8 @@ from framework.clients.odd_requests import ODD, OP, QUICK, TXN, alarm, member_id
 from framework.clients.rpc import message, outcome
 from framework.commands.tools import PROGRAMS
 from framework.commands.tools import run as run_tool
-from framework.members.servers import OURS, REAL, REAL_3_4, eventually, free_ports
+from framework.members.judges import needs_3_5, spelled_for
+from framework.members.servers import OURS, REAL, REAL_3_4, eventually, free_ports, minor_of
 from framework.migration.mixed import BOTH, PUT, enable_auth, lead, mixed, run, swap, token
 
 
@@ -61,6 +62,7 @@ def grant_a_reversed_range(member):
     (REAL, put_after_one_of_two_alarms, "revision"), (REAL_3_4, grant_a_reversed_range, "auth revision"),
 ])
 @pytest.mark.slow(keep=1)
+@needs_3_5
 def test_what_only_etcd_applies_is_found_in_an_idle_cluster(real, fault, what):
     with mixed(real, *QUICK, size=2) as cluster:
         ours, other = cluster.members
@@ -89,6 +91,7 @@ def test_a_second_learner_that_only_etcd_has_is_found():
 
 
 @pytest.mark.slow
+@needs_3_5
 def test_a_follower_finds_under_load_that_etcd_has_parted_from_etcd():
     with mixed(REAL, *QUICK) as cluster:
         ours, asked, third = cluster.members
@@ -124,6 +127,7 @@ def test_a_follower_finds_under_load_that_etcd_has_parted_from_etcd():
 
 
 @pytest.mark.slow
+@needs_3_5
 def test_the_advice_of_doctor_mends_a_cluster_in_which_ours_is_the_minority():
     with mixed(REAL, *QUICK, "--strict-reconfig-check=false") as cluster:
         ours, *others = cluster.members
@@ -165,7 +169,7 @@ def test_no_voter_enters_as_a_learner_beside_an_etcd_that_has_not_dialled_yet():
 @BOTH
 @pytest.mark.slow(keep=1)
 def test_learners_leases_alarms_and_tokens_work_whichever_kind_leads(real):
-    with mixed(real, *QUICK, "--experimental-corrupt-check-time=300ms", size=2) as cluster:
+    with mixed(real, *QUICK, spelled_for(real, "--experimental-corrupt-check-time=300ms"), size=2) as cluster:
         ours, other = cluster.members
         for leader, follower in [(ours, other), (other, ours)]:
             lead(cluster, leader)
@@ -188,7 +192,8 @@ def test_learners_leases_alarms_and_tokens_work_whichever_kind_leads(real):
         learner.binary = OURS
         learner.start(wait=False).logged("ready to serve client requests")
         name = member_id(learner)
-        assert "would take the updated learner" in ours.etcdctl("member", "update", name, url)[2]
+        errors = ours.etcdctl("member", "update", name, f"--peer-urls={learner.peer_url}")[2]
+        assert ("would take the updated learner" in errors) == (minor_of(real) < 6)
 
         enable_auth(ours)
         for giver, taker in [(ours, other), (other, ours)]:
@@ -204,6 +209,7 @@ def test_learners_leases_alarms_and_tokens_work_whichever_kind_leads(real):
         assert "comparing the hashes" in ours.log_text() and "has to be replaced" not in ours.log_text()
 
 
+@needs_3_5
 def test_a_learner_that_etcd_takes_for_a_voter_is_not_promoted():
     with mixed(REAL, *QUICK, size=2) as cluster:
         ours, other = cluster.members

@@ -18,6 +18,7 @@ from framework.faults.relays import (
     restart_after_snapshot,
     run,
 )
+from framework.members.judges import needs_3_5
 from framework.members.servers import OURS, REAL, REAL_3_4, Server, eventually
 
 BOTH = pytest.mark.parametrize("real", [REAL_3_4, REAL], ids=["3.4", "3.5"])
@@ -181,6 +182,7 @@ def test_a_snapshot_with_keys_of_the_v2_api_is_refused_until_they_are_removed():
 
 
 @BOTH
+@needs_3_5
 def test_a_takeover_follows_the_keys_of_the_v2_api_through_the_log(real):
     def swap(binary, *flags):
         server.stop()

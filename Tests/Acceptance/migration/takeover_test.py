@@ -15,7 +15,8 @@ from framework.members.clusters import Cluster
 from framework.faults.damage import refused
 from framework.members.operations import both_ways, served, start_together
 from framework.clients.rpc import Client, message
-from framework.members.servers import ETCDCTL, OURS, REAL, REAL_3_4, Server
+from framework.commands.tools import etcdctl
+from framework.members.servers import OURS, REAL, REAL_3_4, Server
 from framework.migration.takeovers import FORMATS, database, hash_of, seen
 
 ROOT = ["--user", "root:secret"]
@@ -169,10 +170,10 @@ def test_what_etcdctl_restores_is_served(binary, tmp_path):
         assert source.etcdctl("snapshot", "save", str(tmp_path / "s.db"))[0] == 0
         before = hash_of(source)
         peer = f"http://127.0.0.1:{target.peer_port}"
-        subprocess.run(
-            [ETCDCTL, "snapshot", "restore", tmp_path / "s.db", "--data-dir", target.data / "d", "--name", "m1",
-             "--initial-cluster", f"m1={peer}", "--initial-advertise-peer-urls", peer],
-            check=True, capture_output=True, env={"ETCDCTL_API": "3"})
+        status, _, errors = etcdctl(
+            "snapshot", "restore", tmp_path / "s.db", "--data-dir", target.data / "d", "--name", "m1",
+            "--initial-cluster", f"m1={peer}", "--initial-advertise-peer-urls", peer)
+        assert status == 0, errors
         target.start()
         assert hash_of(target) == before
         members = target.etcdctl("member", "list")[1].splitlines()

@@ -14,6 +14,7 @@ from framework.clients.rpc import Client, message, outcome
 from framework.commands.tools import PROGRAMS
 from framework.commands.tools import run as run_tool
 from framework.members.clusters import Cluster
+from framework.members.judges import needs_3_5
 from framework.members.servers import ETCDUTL, OURS, REAL, Server, eventually, free_ports, minor_of
 from framework.migration.mixed import BOTH, assert_all_serve, enable_auth, lead, mixed, run, swap
 
@@ -111,7 +112,7 @@ def test_a_cluster_born_here_refuses_an_older_etcd_and_can_be_downgraded():
             assert_tells(each, minor_of(REAL))
 
 
-@pytest.mark.skipif(minor_of(REAL) != 5, reason="the judge is not 3.5")
+@needs_3_5
 def test_a_downgrade_to_3_4_waits_for_etcd_3_5_which_would_end():
     with mixed(REAL, size=2) as cluster:
         ours, other = cluster.members

@@ -6,7 +6,7 @@ import pytest
 
 from framework.members.metrics import FOREIGN, Metrics, grpc_name, make_every_call, until
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server, minor_of
 
 # Named by etcd's stock alert rules (contrib/mixin) and by older dashboards; labelled ones that need a
 # second member to have a value are left out.
@@ -127,7 +127,8 @@ def test_families_of_real_etcd_exist_with_the_same_type():
         assert {name: mine.types.get(name) for name in wanted} == wanted
         # Zabbix's template needs series of these two.
         of_v2 = re.compile(r"^etcd_debugging_store_(?:reads|writes)_total\S*", re.MULTILINE)
-        assert set(of_v2.findall(ours.get("/metrics")[1])) >= set(of_v2.findall(real.get("/metrics")[1])) > set()
+        here, there = (set(of_v2.findall(each.get("/metrics")[1])) for each in (ours, real))
+        assert here >= there and (there or minor_of(REAL) >= 7)
         single = ["etcd_server_has_leader", "etcd_server_is_leader", "etcd_server_quota_backend_bytes"]
         assert [mine[name] for name in single] == [theirs[name] for name in single]
 

@@ -9,12 +9,13 @@ import pytest
 
 from framework.security.certificates import make
 from framework.members.collector import Collector, attributes
+from framework.members.judges import spelled_for
 from framework.members.metrics import Metrics
 from framework.clients.rpc import Client, message
 from framework.members.servers import OURS, REAL, Server, free_ports
 
 TRACE, CALLER = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
-KV, STAGES = "etcdserverpb.KV", {"queue", "commit", "apply", "read-point", "read", "work", "send"}
+KV = "etcdserverpb.KV"
 
 
 @pytest.fixture
@@ -25,9 +26,9 @@ def collector():
 
 def traced(address, *flags, binary=OURS, rate=1_000_000):
     """A member that sends its traces there."""
-    return Server(
-        binary, "--experimental-enable-distributed-tracing", f"--experimental-distributed-tracing-address={address}",
-        f"--experimental-distributed-tracing-sampling-rate={rate}", *flags)
+    flags = ["--experimental-enable-distributed-tracing", f"--experimental-distributed-tracing-address={address}",
+             f"--experimental-distributed-tracing-sampling-rate={rate}", *flags]
+    return Server(binary, *(spelled_for(REAL, each) for each in flags))
 
 
 def put(server, **options):
@@ -54,7 +55,8 @@ def make_calls(server):
 
 
 def of_calls(spans):
-    return [(resource, span) for resource, span in spans if span.name not in STAGES]
+    """Without the spans below a call, which each server has of its own."""
+    return [(resource, span) for resource, span in spans if "/" in span.name]
 
 
 def shape(server, spans):

@@ -20,6 +20,7 @@ from framework.faults.advice import (
 )
 from framework.faults.damage import count_keys, put_many
 from framework.members.clusters import Cluster
+from framework.members.judges import needs_3_5
 from framework.members.servers import ETCDCTL, OURS, REAL, Server, eventually
 
 
@@ -159,6 +160,7 @@ def test_a_log_that_was_moved_is_found_by_the_flag_that_the_refusal_names():
         assert count_keys(server.start()) == KEYS
 
 
+@needs_3_5
 def test_the_keys_of_the_v2_api_are_removed_as_the_refusal_says():
     with Server(REAL, "--enable-v2", "--snapshot-count=5") as server:
         def v2(*words):

@@ -291,4 +291,4 @@ def test_a_promotion_passes_between_etcd_and_us_with_its_token(tmp_path):
 
 def leads(member, other, number):
     other.etcdctl(*ROOT, "move-leader", number)
-    return member.etcdctl(*ROOT, "endpoint", "status")[1].split(", ")[4:5] == ["true"]
+    return "\netcd_server_is_leader 1\n" in member.get("/metrics")[1]

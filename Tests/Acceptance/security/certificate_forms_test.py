@@ -13,6 +13,7 @@ import time
 
 import pytest
 
+from framework.members.judges import go_minor
 from framework.members.servers import ETCDCTL, OURS, REAL, Server
 from framework.security.certificates import SecureServer
 from framework.security.x509 import (
@@ -274,6 +275,8 @@ def ask(server, context):
 
 
 def compare_as_clients(forms, *flags):
+    # Go 1.27 refuses certificates with IPv4-mapped addresses. etcd 3.7 is released with Go 1.26.
+    takes_mapped = go_minor(REAL) < 27
     with forms.server(OURS, *flags) as ours, forms.server(REAL, *flags) as real:
         ours.start()
         real.start()
@@ -282,7 +285,8 @@ def compare_as_clients(forms, *flags):
             context = forms.context(ssl.PROTOCOL_TLS_CLIENT, form)
             port, is_served = ask(ours, context)
             reason = None if is_served else ours.logged(f'127.0.0.1:{port}"')[-1]
-            if ask(real, context)[1] != (form.refusal is None):
+            is_judged = takes_mapped or "::ffff:" not in form.name
+            if is_judged and ask(real, context)[1] != (form.refusal is None):
                 wrong.append(f"{form.name}: etcd does the opposite")
             if is_served != (form.refusal is None) or reason and form.refusal not in reason:
                 wrong.append(f"{form.name}: {reason or 'served'}")

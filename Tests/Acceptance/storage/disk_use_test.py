@@ -16,7 +16,7 @@ from framework.host.devices import device_counts, on_own_device, throttled
 from framework.members.clusters import Cluster
 from framework.members.metrics import Metrics
 from framework.members.servers import OURS, REAL, eventually
-from framework.migration.moving import revert
+from framework.migration.moving import minor_version, revert
 
 NEVER = "--backend-batch-interval=1h"
 COMMITS = "etcd_disk_backend_commit_duration_seconds_count"
@@ -116,7 +116,7 @@ def test_a_segment_is_used_again_and_is_read_after_a_crash_and_by_etcd():
         assert count_keys(member.start()) == 21 and not list(member.data.rglob("*.broken"))
         put_many(member, 30)
         member.stop()
-        assert revert(member, "3.5")[0] == 0
+        assert revert(member, minor_version(REAL))[0] == 0
         member.binary = REAL
         assert count_keys(member.start()) == 31
         put_many(member, 40)

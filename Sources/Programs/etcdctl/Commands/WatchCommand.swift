@@ -174,5 +174,6 @@ extension WatchResponse: Answer {
         json.number("CompactRevision", compactRevision)
         json.flag("Canceled", canceled)
         json.flag("Created", created)
+        json.text("CancelReason", cancelReason)
     }
 }

@@ -15,6 +15,7 @@ DIFFERS = {
     "help": "3.7 lays its help out anew; a mistake is said once, and what may have been meant",
     "moved": "etcdutl answers here",
     "names": "3.5 names the answers of a transaction as protobuf does",
+    "events": "3.7 adds CancelReason. It also prints null for no events, which would break `jq .Events[]`",
     "learner": "3.6 says that the new member is a learner",
     "argument": "3.7 names the argument that is missing",
 }
@@ -141,8 +142,11 @@ ACCESS = [
 OTHERS = [
     *[Step(line) for line in (
         "lock", "elect", "elect a", "elect a b -l", "lock l1 echo held", "watch", "watch foo --",
-        "watch foo bar --prefix", "watch foo --rev=2", "watch foo --rev=2 -w json", "make-mirror", "make-mirror a b",
+        "watch foo bar --prefix", "watch foo --rev=2", "make-mirror", "make-mirror a b",
         "check perf --load q", "check datascale --load q")],
+    new("watch foo --rev=2 -w json", "events", status=5, prints=(
+        '{"Header":{"cluster_id":ID,"member_id":ID,"raft_term":N},"Events":[],"CompactRevision":4,"Canceled":true,'
+        '"Created":false,"CancelReason":""}\n')),
     new("version", "new", prints="etcdctl version: 3.7.1\nAPI version: 3.7\n"),
     new("nosuch", "help", status=1, prints=""),
     new("membr list", "help", status=1, prints=""),

@@ -35,4 +35,4 @@ def same(pair, *arguments, stdin=None):
 def background(server, *arguments, stdin=None):
     return subprocess.Popen(
         [ETCDCTL, "--endpoints", server.endpoint, *arguments], stdin=stdin, stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE, text=True, env={"PATH": os.environ["PATH"], "ETCDCTL_API": "3"})
+        stderr=subprocess.PIPE, text=True, env={"PATH": os.environ["PATH"]})

@@ -5,7 +5,7 @@ import pathlib
 import shutil
 import subprocess
 
-from framework.members.servers import ETCDCTL, OURS, REPOSITORY
+from framework.members.servers import ETCDCTL, ETCDUTL, OURS, REAL, REPOSITORY, minor_of
 
 PROGRAMS = pathlib.Path(OURS).resolve().parent
 GOLDEN = pathlib.Path(__file__).parents[2] / "Golden"
@@ -22,9 +22,13 @@ def run(program, *arguments, timeout=120, stdin=None):
 
 
 def etcdctl(*arguments, timeout=120):
-    """Exit status, standard output and standard error of the judge's etcdctl, which needs no server here."""
+    """Exit status, standard output and standard error of the judge's etcdctl, which needs no server here.
+
+    From 3.6 on only etcdutl has such commands.
+    """
+    tool = ETCDCTL if minor_of(REAL) < 6 else ETCDUTL
     done = subprocess.run(
-        [ETCDCTL, *map(str, arguments)], capture_output=True, text=True, timeout=timeout,
+        [tool, *map(str, arguments)], capture_output=True, text=True, timeout=timeout,
         env={"PATH": os.environ["PATH"], "ETCDCTL_API": "3"})
     return done.returncode, done.stdout, done.stderr
 

@@ -165,7 +165,7 @@ class Server:
         done = subprocess.run(
             [ETCDCTL, "--endpoints", endpoint, *self.credentials, *arguments],
             input=stdin, capture_output=True, text=True, timeout=timeout,
-            env={"PATH": os.environ["PATH"], "ETCDCTL_API": "3"})
+            env={"PATH": os.environ["PATH"]})
         return done.returncode, done.stdout, done.stderr
 
     def kill(self):
