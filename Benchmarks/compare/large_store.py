@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 from lasting import disk_use
 from loads import benchmark_text, started
-from returning import revision, seconds_until_back
+from returning import RETURN_SECONDS_MAX, revision, seconds_until_back
 from rows import Sheet, at_most, ours_at_most
 from run import FLAGS, Options, metric
 from storage_compression import LZ4
@@ -79,8 +79,8 @@ def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
         # A member slows only its own clients. Under a fill through all, the slowest would refuse its clients.
         entrance = cluster.leader()
         with started(entrance, *load) as reports:
-            for member in cluster.members:
-                wait_for_revision(member, pods + 2 * NODES)
+            wait_for_revision(entrance, pods + 2 * NODES)
+            eventually(lambda: min(map(revision, cluster.members)) >= pods + 2 * NODES, seconds=RETURN_SECONDS_MAX)
             time.sleep(period / 10)
             leader, (first, second) = entrance, (each for each in cluster.members if each is not entrance)
             plain = metric(leader, "etcd_mvcc_db_total_size_in_bytes")

@@ -228,5 +228,6 @@ def pods(options: Options, sheet: Sheet) -> None:
 
 
 def in_a_cloud(options: Options, sheet: Sheet) -> None:
-    for rate, size in ((0, 10_000), (0, 485), (300, 4_100)):
-        compare(options, sheet, Load(rate, size, 20_000, 10, members=3, mebibytes=MEBIBYTES, has_tls=True))
+    for rate, size, periods in ((0, 10_000, 6), (0, 485, 3), (300, 4_100, 3)):
+        load = Load(rate, size, 20_000, 10, members=3, periods=periods, mebibytes=MEBIBYTES, has_tls=True)
+        compare(options, sheet, load)

@@ -18,7 +18,7 @@ from framework.members.clusters import Member
 
 AWAY_SECONDS = 8
 # A member that is not back by then counts with this time.
-RETURN_SECONDS_MAX = 900
+RETURN_SECONDS_MAX = 1800
 LOAD_SECONDS = 2 * RETURN_SECONDS_MAX
 
 
