@@ -20,7 +20,7 @@ HEADLINES = {
     "linearizable Range of one key over TLS 1.3, 100 x 10": ("Reads of one key: one member, TLS", "a second", 1),
     "30,000 values of 10,000 bytes, rebooted: a list": ("From a reboot to a list of 300 MB: one member", "s", 1),
 }
-SETTINGS = "Both servers have --memory-mlock, a port of their own for HTTP, and kubeadm's --snapshot-count for writes."
+SETTINGS = "Both have --memory-mlock, a port of their own for HTTP, and kubeadm's --snapshot-count for writes."
 
 
 @dataclasses.dataclass
@@ -58,4 +58,5 @@ def svg(figures: list[Figure], etcd: str) -> str:
             lines += [
                 text(MARGIN, y + 12, name), text(BARS_LEFT + width + 6, y + 12, f"{number(value)} {figure.unit}"),
                 f'<rect x="{BARS_LEFT}" y="{y}" width="{width:.0f}" height="15" fill="{COLOURS[side]}"/>']
-    return "\n".join([*lines, text(MARGIN, height - MARGIN, SETTINGS, ' fill="#59636e" font-size="12"'), "</svg>\n"])
+    footer = text(MARGIN, height - MARGIN, f"\n{SETTINGS}\n", ' fill="#59636e" font-size="12"')
+    return "\n".join([*lines, footer, "</svg>\n"])
