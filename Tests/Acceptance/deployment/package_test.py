@@ -125,3 +125,18 @@ def test_the_unit_copies_the_archive_to_s3_and_the_manual_brings_it_back(tmp_pat
 
 def test_lintian_accepts_the_package():
     shell(f"lintian --allow-root --fail-on error,warning {shipped('*.deb')}")
+
+
+@pytest.mark.parametrize(("name", "unpack", "folder"), [
+    ("*.deb", "dpkg-deb --extract {} .", "usr/share/doc/swift-etcd"),
+    ("*.tar.gz", "tar --extract --strip-components=1 --file {}", ".")], ids=["package", "archive"])
+def test_licences_versions_changelog_and_chart_come_with_the_programs(name, unpack, folder, tmp_path):
+    shell(unpack.format(shipped(name)), cwd=tmp_path)
+    docs = tmp_path / folder
+    assert "GNU LESSER GENERAL PUBLIC LICENSE" in (docs / "LGPL-2.1").read_text()
+    assert "The SwiftLog Project" in (docs / "copyright").read_text()
+    with_versions = set(re.findall(r"^(\S+) \d\S+$", (docs / "libraries").read_text(), re.MULTILINE))
+    assert {"glibc", "openssl", "lmdb", "lz4", "zlib", "swift-log", "swift-protobuf", "Swift"} <= with_versions
+    assert "1.3.0" in (docs / "docs/CHANGELOG.md").read_text()
+    pictures = re.findall(r"!\[.*?\]\((.*?)\)", (docs / "README.md").read_text())
+    assert pictures and all((docs / picture).is_file() for picture in pictures)
