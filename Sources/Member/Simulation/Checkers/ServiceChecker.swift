@@ -59,15 +59,17 @@ struct ServiceChecker {
 
     /// Why the call should have been answered; nil if it was, or if its failure has a good reason.
     ///
-    /// A serializable read needs nothing but the event loop. Other calls may fail for want of a quorum, but
-    /// an answer that has begun must be finished.
+    /// A serializable read needs nothing but the event loop and its records. Other calls may fail for want of
+    /// a quorum, but an answer that has begun must be finished.
     func verdict(on answer: Answer, to call: Call) -> String? {
         guard call.operation.isSerializable || call.isCutOff,
             let connection = call.connection, connection.isOpen,
             max(connection.slowUntil, connection.heldBackUntil, connection.member.disturbedUntil) < call.began
         else { return nil }
         let waited = cluster.now - call.began
-        if call.isAlone, call.operation.isSerializable, waited > 200_000 + 2 * cluster.scenario.tick {
+        let forDisk = connection.member.running?.loop.records.slowReadTime(within: call.began..<cluster.now)
+        let waitMax = 200_000 + 2 * cluster.scenario.tick + (forDisk ?? 0)
+        if call.isAlone, call.operation.isSerializable, waited > waitMax {
             return "reads, and waits \(waited / 1000) ms for other clients"
         }
         guard answer == .unknown || answer == .dropped else { return nil }
