@@ -5,6 +5,7 @@ import datetime
 import json
 import os
 import random
+import shlex
 import signal
 import subprocess
 
@@ -264,6 +265,16 @@ def test_the_commands_are_completed_and_take_no_abbreviation_from_those_of_etcd(
     assert shell("etcdctl __complete undo --to", "etcdctl __complete hi").split() == [
         "--to-revision", "--to-time", "history"]
     assert shell("etcdctl h u", "etcdctl h un") == shell("etcdctl help user", "etcdctl help undo")
+
+
+@pytest.mark.release
+def test_the_history_of_a_large_deletion_takes_little_memory_while_its_reader_is_slow():
+    count = 600_000
+    with started(OURS) as store:
+        store.fill(count, b"")
+        history = shlex.join([*map(str, store.tool), "history", "/app/", "--prefix", f"--rev={store.delete()}"])
+        lines = subprocess.check_output(f"prlimit --data=200000000 {history} | (sleep 2; wc --lines)", shell=True)
+        assert int(lines) == count
 
 
 @pytest.mark.release

@@ -16,8 +16,11 @@ package actor Watcher {
     private var call: Int?
     private var hasBegun = false
     private var isOver = false
-    /// What has come and is not told yet, the next one last.
-    private var waiting: [EtcdAPI.WatchResponse] = []
+    /// The messages that have come, the next one last. They are decoded one at a time, because small events
+    /// then take ten times their size.
+    private var unread: [[UInt8]] = []
+    /// What is decoded and not told yet.
+    private var waiting: EtcdAPI.WatchResponse?
     /// Before a lost watch is asked for again.
     private var pause = Transport.pauseMin
 
@@ -41,7 +44,7 @@ package actor Watcher {
     /// The next message: events, how far there are none, or that the server has ended the watch (`canceled`).
     package func next() async throws(EtcdError) -> EtcdAPI.WatchResponse {
         while true {
-            if let response = waiting.popLast() { return response }
+            if let response = waiting.take() { return response }
             if isOver { throw .closed }
             try await receive()
         }
@@ -56,6 +59,11 @@ package actor Watcher {
     }
 
     private func receive() async throws(EtcdError) {
+        if let message = unread.popLast() {
+            let response: EtcdAPI.WatchResponse = try decoded(message)
+            if try await take(response) { waiting = response }
+            return
+        }
         let number: Int
         if let call {
             number = call
@@ -66,13 +74,7 @@ package actor Watcher {
             }
         }
         switch await transport.next(number) {
-        case .messages(let messages):
-            var told: [EtcdAPI.WatchResponse] = []
-            for message in messages {
-                let response: EtcdAPI.WatchResponse = try decoded(message)
-                if try await take(response) { told.append(response) }
-            }
-            waiting = told.reversed()
+        case .messages(let messages): unread = messages.reversed()
         case .ended(let status):
             call = nil
             let mayGoOn = status.code == .unavailable || status.code == .internal
@@ -105,6 +107,7 @@ package actor Watcher {
     private func take(_ response: EtcdAPI.WatchResponse) async throws(EtcdError) -> Bool {
         pause = Transport.pauseMin
         if response.canceled {
+            unread = []
             if let call = call.take() { await transport.release(call) }
             if await transport.forgetToken(after: GRPCStatus(cancelReason: response.cancelReason)) {
                 return false

@@ -32,7 +32,7 @@ struct HistoryPrinter {
 
     mutating func add(_ change: Event) throws {
         batch.append(change)
-        pendingSize += change.kv.size
+        pendingSize += change.kv.size + MemoryLayout<Event>.stride
         if pendingSize >= Self.batchSize { try flush() }
     }
 
