@@ -12,14 +12,18 @@ extension Drill {
     private var outsiders: [Member] { machines.filter { leaders.first.map($0.follows) != true } }
 
     func followAdvice() throws {
-        for _ in 0..<Self.adviceMax where !outsiders.isEmpty {
-            wait(seconds: 30) { outsiders.isEmpty || nextAdvice != nil }
+        for _ in 0..<Self.adviceMax where !isWhole {
+            wait(seconds: 30) { isWhole || nextAdvice != nil }
             guard let (member, advice) = nextAdvice else { return }
             cluster.note("operator: for member \(member.place): \(advice.text)")
             try carryOut(advice, for: member)
             settle()
         }
     }
+
+    /// A machine that --members-file no longer lists may still serve, because its removal waits for a healthy
+    /// cluster. It needs advice afterwards.
+    private var isWhole: Bool { outsiders.isEmpty && machines.allSatisfy(isListed) }
 
     /// The first advice that applies. Without a leader no member can be added, and beside one none is forced.
     private var nextAdvice: (Member, Advice)? {
