@@ -115,10 +115,12 @@ package struct LogReader: ~Copyable {
         let new = names.filter { $0.sequence > segments[segments.count - 1].sequence }
         segments += new
         guard let file, let reader else { return !new.isEmpty }
-        self.reader = try SegmentReader(
+        // Swift 6.2 crashes here on an assignment to `self.reader?.expanded`.
+        var resumed = try SegmentReader(
             disk: disk, file: file, isLast: position == segments.count - 1, checksum: reader.checksum,
             from: reader.offset)
-        self.reader?.expanded = reader.expanded
+        resumed.expanded = reader.expanded
+        self.reader = resumed
         return !new.isEmpty
     }
 
