@@ -17,7 +17,7 @@ package actor Watcher {
     private var hasBegun = false
     private var isOver = false
     /// The messages that have come, the next one last. They are decoded one at a time, because small events
-    /// then take ten times their size.
+    /// take far more memory once they are decoded.
     private var unread: [[UInt8]] = []
     /// What is decoded and not told yet.
     private var waiting: EtcdAPI.WatchResponse?
