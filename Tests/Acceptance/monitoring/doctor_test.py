@@ -52,7 +52,9 @@ def test_of_a_dead_and_a_frozen_member_the_dead_one_is_to_be_started():
 @pytest.mark.parametrize(
     ("binary", "size"), [(OURS, 50_000), (OURS, 20), (REAL, 50_000)], ids=["large", "small", "etcd"])
 def test_present_keys_that_fill_the_quota_are_named_and_no_compaction_is_advised(binary, size):
-    with Server(binary, "--quota-backend-bytes=1000000") as server:
+    # Each commit of etcd frees a leaf with several values, and those must stay a small share of its quota.
+    quota = 10_000_000 if binary == REAL else 1_000_000
+    with Server(binary, f"--quota-backend-bytes={quota}") as server:
         client, revision = Client(server.start().endpoint), 1
 
         def space():
