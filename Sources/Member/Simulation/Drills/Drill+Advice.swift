@@ -32,13 +32,17 @@ extension Drill {
             switch advice {
             case .regainMajority: leaders.isEmpty
             case .promote: member === leaders.first
-            case .keepOneCluster:
-                leaders.isEmpty || contents[member.place].history != nil && isOutsider(member)
+            case .keepOneCluster: leaders.isEmpty || hasData(member) && isOutsider(member)
             case .forceOrGiveUp, .addAnew: true
             case .add: !leaders.isEmpty && (mode != .membersFile || !isListed(member))
             case .replace, .replaceMoved, .startAsExisting: !leaders.isEmpty
             }
         }
+    }
+
+    /// A learner that waits for its promotion has data before it has ever served.
+    private func hasData(_ member: Member) -> Bool {
+        contents[member.place].history != nil || member.running != nil
     }
 
     private func isOutsider(_ member: Member) -> Bool { outsiders.contains { $0 === member } }

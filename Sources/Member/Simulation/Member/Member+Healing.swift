@@ -59,7 +59,10 @@ extension Member {
     /// The state is not that of the cluster. A member that heals gives it up; any other asks its operator.
     func leaveHistory() {
         die(.killed)
-        guard hasKeptState else { return refuse("it has another history") }
+        guard hasKeptState else {
+            lastAdvice = .forceOrGiveUp
+            return refuse("it has another history")
+        }
         cluster.note("member \(place) gives its state up")
         do { try PromiseFile.markState(in: directory, of: identity, on: disk) } catch {
             cluster.referee.fail("member \(place) cannot be marked: \(error)")
