@@ -119,7 +119,8 @@ import Testing
                 + Frames.headers(1, Frames.request("/test.Echo/Source"))
                 + Frames.data(1, Frames.message(Frames.bigEndian(50_000_000)), end: true))
         try expectServing(server.port)
-        #expect(client.read { $0.reader.status(1) == 0 })  // and once it reads it gets everything
+        // Once it reads it gets everything. The status is a search of all frames, too slow for every read.
+        #expect(client.read { $0.bytes.count > 50_000_000 && $0.reader.status(1) == 0 })
         #expect(client.reader.body(1).count == 50_000_005)
         server.stop()
     }
