@@ -1,10 +1,14 @@
 import EtcdAPI
 import FoundationEssentials
+import Glibc
 import HTTP
 import SwiftProtobuf
 import Testing
 
 @testable import EtcdClient
+
+/// Seconds of a lease that needs no renewal, however long its test waits behind the others.
+private let day: Int64 = 86_400
 
 /// A server on which every lock is free. `renewal` gets the number of the renewal, from 1 on.
 private func lessor(
@@ -55,7 +59,7 @@ extension FakeServer.Reply {
 
     @MainActor @Test func `work under a lock stays on its actor and need not be Sendable`() async throws {
         final class Unshared {}
-        let server = try await lessor(seconds: 600) { _ in .silence }
+        let server = try await lessor(seconds: day) { _ in .silence }
         let value = Unshared()
         let returned = try await Client(.patient(server.endpoint)).withLock("lock") { _ in
             MainActor.assertIsolated()
@@ -66,8 +70,8 @@ extension FakeServer.Reply {
 
     @Test func `a cancelled task stops waiting for the end of a lease`() async throws {
         let asked = Record<String>()
-        let server = try await lessor(seconds: 900, asked: asked) { _ in try .renewed(0) }
-        let lease = try await Client(.patient(server.endpoint)).grantLease(timeToLive: .seconds(900))
+        let server = try await lessor(seconds: day, asked: asked) { _ in try .renewed(0) }
+        let lease = try await Client(.patient(server.endpoint)).grantLease(timeToLive: .seconds(day))
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await lease.ended() }
             group.cancelAll()
@@ -77,9 +81,9 @@ extension FakeServer.Reply {
 
     @Test func `a cancelled task writes nothing, but still revokes its lease`() async throws {
         let asked = Record<String>()
-        let server = try await lessor(seconds: 600, asked: asked) { _ in .silence }
+        let server = try await lessor(seconds: day, asked: asked) { _ in .silence }
         let client = try Client(.patient(server.endpoint))
-        let lease = try await client.grantLease(timeToLive: .seconds(600))
+        let lease = try await client.grantLease(timeToLive: .seconds(day))
         await withTaskGroup(of: Void.self) { group in
             group.cancelAll()
             group.addTask {
@@ -89,6 +93,27 @@ extension FakeServer.Reply {
         }
         for _ in 0..<3000 where asked.all.count < 2 { await client.rest(.milliseconds(10)) }
         #expect(asked.all == [Method.leaseGrant.path, Method.leaseRevoke.path])
+    }
+
+    /// It has a process of its own, so that the other tests keep their threads.
+    @Test func `a lease is renewed while the program keeps all of Swift's threads busy`() async {
+        await #expect(processExitsWith: .success) {
+            let asked = Record<String>()
+            let server = try await lessor(seconds: 6, asked: asked) { _ in try .renewed(6) }
+            let lease = try await Client(.patient(server.endpoint)).grantLease(timeToLive: .seconds(6))
+            let expected = [Method.leaseGrant, .leaseKeepAlive, .leaseKeepAlive].map(\.path)
+            let deadline = ContinuousClock.now + .seconds(30)
+            await withTaskGroup(of: Void.self) { group in
+                // A thread that slept would be replaced by another.
+                for _ in 0..<1000 {
+                    group.addTask {
+                        while asked.all.count < expected.count, .now < deadline { sched_yield() }
+                    }
+                }
+            }
+            #expect(asked.all.starts(with: expected))
+            withExtendedLifetime((server, lease)) {}
+        }
     }
 
     @Test func `a refused renewal is tried again`() async throws {
@@ -112,7 +137,7 @@ extension FakeServer.Reply {
     @Test func `a lease whose grant took long is renewed before it is used`() async throws {
         let asked = Record<String>()
         let server = try await lessor(seconds: 3, asked: asked, grantDelay: .seconds(3)) { _ in
-            try .renewed(600)
+            try .renewed(day)
         }
         try await Client(.patient(server.endpoint)).withLock("lock") { _ in }
         #expect(asked.all.starts(with: [Method.leaseGrant.path, Method.leaseKeepAlive.path]))

@@ -9,7 +9,7 @@ import Synchronization
 ///
 /// An actor that names it as its executor owns connections, timers and calls as a thread of the daemon would,
 /// and the compiler holds everybody else off.
-final class LoopThread: SerialExecutor {
+final class LoopThread: SerialExecutor, TaskExecutor {
     /// Everything here belongs to the thread.
     final class Equipment {
         let loop: EventLoop

@@ -71,7 +71,7 @@ extension Transport {
     private func waitForLogin(_ deadline: MonotonicTime?) async throws(EtcdError) {
         let number = nextNumber()
         awaitingToken.insert(number)
-        await rest(number: number, until: deadline)
+        await rest(number: number, until: deadline, unless: { tokenState != .asking })
         awaitingToken.remove(number)
         if Task.isCancelled { throw .cancelled }
         if let deadline, .now() >= deadline { throw EtcdError(GRPCStatus.deadlineExceeded) }

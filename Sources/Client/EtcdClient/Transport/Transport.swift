@@ -147,33 +147,49 @@ actor Transport {
 
     /// The call itself, once.
     private func attempt(_ method: Method, _ request: [UInt8], _ deadline: MonotonicTime?) async -> Outcome {
-        // Work that was cancelled for the loss of its lock must not write any more.
-        if Task.isCancelled { return Outcome(status: GRPCStatus(.cancelled, EtcdError.cancelled.message)) }
         let number = nextNumber()
         defer { calls[number] = nil }
         var dial = 0
-        var outcome: Outcome = await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
-                let answer = UnaryAnswer(continuation, loop)
-                do throws(EtcdError) {
-                    let channel = try channel()
-                    let call = channel.ask(method, request, answer)
-                    dial = channel.dialCount
-                    guard call.isOpen else { return }
-                    calls[number] = call
-                    if let deadline { answer.end(call, at: deadline) }
-                } catch {
-                    answer.end(GRPCStatus(.cancelled, error.message), wasSent: false)
-                }
+        var outcome: Outcome = await suspend(number) { continuation in
+            let answer = UnaryAnswer(continuation, loop)
+            do throws(EtcdError) {
+                // Work that was cancelled for the loss of its lock must not write any more.
+                if Task.isCancelled { throw .cancelled }
+                let channel = try channel()
+                let call = channel.ask(method, request, answer)
+                dial = channel.dialCount
+                guard call.isOpen else { return }
+                calls[number] = call
+                if let deadline { answer.end(call, at: deadline) }
+            } catch {
+                answer.end(GRPCStatus(.cancelled, error.message), wasSent: false)
             }
-        } onCancel: {
-            Task { await cancel(number) }
         }
         outcome.dial = dial
         return outcome
     }
 
-    private func cancel(_ number: Int) { calls[number]?.cancel() }
+    /// Waits for the call or rest that `begin` files under `number`, and ends it if the task is cancelled.
+    /// Other jobs of this actor may run before `begin`.
+    ///
+    /// Swift resumes a task on its preferred executor, and only then returns it to its actor. By default
+    /// that is the shared pool, where a busy program would hold up the renewals of its own leases.
+    private func suspend<Value: Sendable>(
+        _ number: Int, begin: (CheckedContinuation<Value, Never>) -> Void
+    ) async -> Value {
+        await withTaskExecutorPreference(thread) {
+            await withTaskCancellationHandler {
+                await withCheckedContinuation(isolation: self, begin)
+            } onCancel: {
+                Task { await cancel(number) }
+            }
+        }
+    }
+
+    private func cancel(_ number: Int) {
+        calls[number]?.cancel()
+        endRest(number)
+    }
 
     /// The endpoint of that connection cannot serve: the next has its turn, unless it has it already.
     func leaveEndpoint(of dial: Int) {
@@ -191,17 +207,13 @@ actor Transport {
         await rest(number: nextNumber(), until: end)
     }
 
-    /// The same for a rest that `endRest` may cut short.
-    func rest(number: Int, until end: MonotonicTime?) async {
-        await withTaskCancellationHandler {
-            await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-                if Task.isCancelled { return continuation.resume() }
-                var timer: Timer?
-                if let end { timer = loop.schedule(at: end) { [self] in endRest(number) } }
-                rests[number] = (continuation, timer)
-            }
-        } onCancel: {
-            Task { await endRest(number) }
+    /// The same for a rest that `endRest` may cut short. `isOver` says whether that came before it began.
+    func rest(number: Int, until end: MonotonicTime?, unless isOver: () -> Bool = { false }) async {
+        await suspend(number) { (continuation: CheckedContinuation<Void, Never>) in
+            if Task.isCancelled || isOver() { return continuation.resume() }
+            var timer: Timer?
+            if let end { timer = loop.schedule(at: end) { [self] in endRest(number) } }
+            rests[number] = (continuation, timer)
         }
     }
 
