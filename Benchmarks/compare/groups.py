@@ -44,7 +44,7 @@ GROUPS = {
     "ordinary": Group("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare),
     "wear": Group("What the disk of three quiet members sees.", disks.wear),
     "slow-disk": Group("Three members on disks of 500 write requests a second.", disks.slow),
-    "away": Group("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away, is_warm=False),
+    "away": cold_extra("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
     "large-store": cold_extra("Three members with 30 GB each, without etcd.", large_store.rebooted_and_replaced),
     "rebooted": Group("One member on a cloud volume, after a reboot.", cold.rebooted, is_warm=False),
     "rebooted-large": cold_extra("The same with ten times the keys.", cold.rebooted_large),
