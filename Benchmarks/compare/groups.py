@@ -16,6 +16,7 @@ import ordinary
 import ranges
 import returning
 import secure
+import sick
 import storage_compression
 import watches
 from rows import Sheet
@@ -44,6 +45,7 @@ GROUPS = {
     "ordinary": Group("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare),
     "wear": Group("What the disk of three quiet members sees.", disks.wear),
     "slow-disk": Group("Three members on disks of 500 write requests a second.", disks.slow),
+    "one-sick": Group("Three members on cloud volumes, one of them sick.", sick.one_member, is_warm=False),
     "away": cold_extra("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
     "large-store": cold_extra("Three members with 30 GB each, without etcd.", large_store.rebooted_and_replaced),
     "rebooted": Group("One member on a cloud volume, after a reboot.", cold.rebooted, is_warm=False),

@@ -1,5 +1,6 @@
-"""Clusters in which the syncs of a member can be made to hang."""
+"""Clusters in which the syncs of a member can be made slow, or to hang."""
 
+import contextlib
 import pathlib
 import subprocess
 import tempfile
@@ -11,11 +12,22 @@ from framework.members.clusters import Cluster
 SHIM = """
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+// The seconds in the file. An empty one means for as long as it is there.
+static double delay(void) {
+    FILE *file = fopen(getenv("HANG_WHILE"), "re");
+    double seconds;
+    if (!file) return 0;
+    if (fscanf(file, "%lf", &seconds) != 1) seconds = INFINITY;
+    fclose(file);
+    return seconds;
+}
 static int synced(const char *name, int descriptor) {
     int (*next)(int) = (int (*)(int))dlsym(RTLD_NEXT, name);
-    while (access(getenv("HANG_WHILE"), F_OK) == 0) usleep(10000);
+    for (double waited = 0; waited < delay(); waited += 0.01) usleep(10000);
     return next(descriptor);
 }
 int fdatasync(int descriptor) { return synced("fdatasync", descriptor); }
@@ -45,3 +57,12 @@ class HangingCluster(Cluster):
 
     def release(self, member):
         pathlib.Path(member.environment["HANG_WHILE"]).unlink(missing_ok=True)
+
+    @contextlib.contextmanager
+    def delayed(self, member, seconds):
+        """Each sync of the member takes so much longer while `with` lasts. With `math.inf` it hangs."""
+        pathlib.Path(member.environment["HANG_WHILE"]).write_text(str(seconds))
+        try:
+            yield
+        finally:
+            self.release(member)

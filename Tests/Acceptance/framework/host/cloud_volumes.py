@@ -43,6 +43,17 @@ def cloud_volume(gibibytes: int = 14, mebibytes: int = MEBIBYTES) -> Iterator[pa
         yield folder
 
 
+@contextlib.contextmanager
+def delayed(volume: pathlib.Path, seconds: float) -> Iterator[None]:
+    """Each request to the volume at that folder takes so much longer while `with` lasts. With `math.inf` it hangs."""
+    order = volume.with_name("paced.delay")
+    try:
+        order.write_text(str(seconds))
+        yield
+    finally:
+        order.unlink()
+
+
 def device_reads(folder: pathlib.Path) -> int:
     """The read requests that the disk of a folder has got from anybody."""
     return int(pathlib.Path(f"/sys/dev/block/{device_of(folder)}/stat").read_text().split()[0])

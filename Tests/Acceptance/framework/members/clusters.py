@@ -237,6 +237,13 @@ class NamespaceCluster(Cluster):
         """What `member` sends to `towards` is lost; the other way packets still arrive."""
         ip("-n", member.space, "route", "add", "blackhole", f"{towards.host}/32")
 
+    def cut_from_peers(self, member):
+        """Its clients still reach it."""
+        for other in self.members:
+            if other is not member:
+                self.mute(member, other)
+                self.mute(other, member)
+
     def heal(self):
         for each in self.members:
             ip("link", "set", each.port, "up")
