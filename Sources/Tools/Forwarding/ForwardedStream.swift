@@ -7,17 +7,23 @@ final class ForwardedStream: ByteMachine {
     /// The number of bytes waiting for the other connection at which reading stops.
     private static let waitingMax = 256 * 1024
 
+    private static let tlsHandshake: UInt8 = 22
+    private static let http2Preface = Array("PRI".utf8)
+
     /// The connection until it is closed.
     private var connection: Connection?
     private weak var other: ForwardedStream?
     /// Bytes of the other connection that are not sent yet.
     private var waiting: [UInt8] = []
     private var start = 0
+    /// The first bytes that were received, as many as tell the protocol.
+    private var opening: [UInt8] = []
+    private var hasResponse = false
 
     private init(_ connection: Connection) { self.connection = connection }
 
-    /// Connects two connections that have no machine yet.
-    static func join(_ client: Connection, _ member: Connection) {
+    /// Connects two connections that have no machine yet, and returns the client's side.
+    static func join(_ client: Connection, _ member: Connection) -> ForwardedStream {
         let (here, there) = (ForwardedStream(client), ForwardedStream(member))
         (here.other, there.other) = (there, here)
         do throws(NetError) {
@@ -27,10 +33,18 @@ final class ForwardedStream: ByteMachine {
             client.close()
             member.close()
         }
+        return here
+    }
+
+    /// Whether this side has begun TLS or HTTP/2, to which a server responds at once, and has heard nothing.
+    var awaitsHandshake: Bool {
+        (opening.first == Self.tlsHandshake || opening == Self.http2Preface) && !hasResponse
     }
 
     func received(_ bytes: UnsafeRawBufferPointer) {
         guard let other else { return }
+        if opening.isEmpty { opening = unsafe Array(bytes.prefix(Self.http2Preface.count)) }
+        other.hasResponse = true
         unsafe other.waiting.append(contentsOf: bytes)
         other.connection?.requestFlush()
         if other.waiting.count - other.start > Self.waitingMax { connection?.pauseReading() }
@@ -53,6 +67,7 @@ final class ForwardedStream: ByteMachine {
 
     func closed() {
         connection = nil
+        (waiting, start) = ([], 0)
         other?.connection?.closeWhenFlushed()
     }
 }

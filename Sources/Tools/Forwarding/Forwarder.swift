@@ -8,6 +8,8 @@ import Telemetry
 final class Forwarder {
     /// The time limit for connecting to a member.
     private static let dialTimeout: Duration = .seconds(5)
+    /// The kernel accepts connections for a frozen member, so only its silence shows that it has failed.
+    private static let handshakeTimeout: Duration = .seconds(1)
 
     private let options: ForwardingOptions
     private let logger: Logger
@@ -105,14 +107,27 @@ final class Forwarder {
             switch result {
             case .success(let member):
                 targets.dialled(target, restsUntil: nil)
-                ForwardedStream.join(client, member)
+                let stream = ForwardedStream.join(client, member)
+                loop.schedule(after: Self.handshakeTimeout) { [unowned self] in
+                    guard stream.awaitsHandshake, targets.hasAlternative(to: target, at: loop.now) else {
+                        return
+                    }
+                    failed(target, "no response to the client's handshake")
+                    // The client connects again. Its bytes may hold a write, so no other member gets them.
+                    client.close()
+                    member.close()
+                }
             case .failure(let error):
-                targets.dialled(target, restsUntil: loop.now + options.retryDelay)
-                logger.warning(
-                    "a member does not answer",
-                    metadata: ["endpoint": "\(target.host):\(target.port)", "error": "\(error)"])
+                failed(target, "\(error)")
                 connect(client, rest.dropFirst())
             }
         }
+    }
+
+    private func failed(_ target: ForwardingTargets.Target, _ reason: String) {
+        targets.dialled(target, restsUntil: loop.now + options.retryDelay)
+        logger.warning(
+            "a member does not answer",
+            metadata: ["endpoint": "\(target.host):\(target.port)", "error": "\(reason)"])
     }
 }

@@ -28,6 +28,11 @@ struct ForwardingTargets {
         return priorities.flatMap { priority in awake.filter { $0.priority == priority } } + resting
     }
 
+    /// Whether a member other than `target` has not failed lately.
+    func hasAlternative(to target: Target, at now: MonotonicTime) -> Bool {
+        targets.contains { ($0.host, $0.port) != (target.host, target.port) && ($0.restsUntil ?? now) <= now }
+    }
+
     /// Records the result of a connection: the end of the pause after a failure, or nil after a success.
     mutating func dialled(_ target: Target, restsUntil rest: MonotonicTime?) {
         for place in targets.indices
