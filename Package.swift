@@ -259,12 +259,13 @@ subject(
             ],
             exclude: ["README.md", "Pages"], swiftSettings: strict, plugins: ["PagesPlugin"]),
         module("KubernetesObjects", ["Archive", "Wire"]),
-        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", protobuf]),
+        module("EtcdClient", ["Net", "HTTP", "TLS", "EtcdAPI", logging, protobuf]),
         tests("UndoTests", ["Undo", "Archive", "EtcdAPI"]),
         tests("DoctorTests", ["Doctor", "EtcdAPI"]),
         tests("ConsoleTests", ["Console", "EtcdAPI"]),
         tests("KubernetesObjectsTests", ["KubernetesObjects"]),
-        tests("EtcdClientTests", ["EtcdClient", "Doctor", "EtcdAPI", "HTTP", "Net", "TLS", protobuf]),
+        tests(
+            "EtcdClientTests", ["EtcdClient", "Doctor", "EtcdAPI", "HTTP", "Net", "TLS", logging, protobuf]),
     ])
 
 subject(

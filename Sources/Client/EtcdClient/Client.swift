@@ -1,11 +1,12 @@
 import EtcdAPI
+import Logging
 import SwiftProtobuf
 
 /// A client of etcd's API.
 ///
 /// It connects when it is first asked, to one of its endpoints, and to the next when that fails. A call that
 /// may be repeated is, until its time is over (`Configuration.timeout`); one that writes is asked again only
-/// if no server has seen it. Many tasks can use one client at a time.
+/// if no server has acted on it. Many tasks can use one client at a time.
 ///
 ///     let client = try Client("127.0.0.1:2379")
 ///     try await client.put("greeting", "hello")
@@ -25,6 +26,13 @@ public final class Client: Sendable {
     public init(_ configuration: Configuration) throws(EtcdError) {
         transport = try Transport(configuration)
         timeout = configuration.timeout
+    }
+
+    /// The client tells `logger` of outages and lost leases, and at the level `debug` of each repeated call.
+    public convenience init(_ configuration: Configuration, logger: Logger) throws(EtcdError) {
+        var configuration = configuration
+        configuration.logger = logger
+        try self.init(configuration)
     }
 
     deinit {

@@ -1,3 +1,5 @@
+import Logging
+
 /// Where a client finds its servers, and how it speaks with them.
 public struct Configuration: Sendable {
     /// A name and its password. The client gets a token for them, and another when that one is over.
@@ -38,13 +40,14 @@ public struct Configuration: Sendable {
     /// A token from elsewhere, such as a JSON web token; `credentials` are not used beside it.
     public var token: String?
     public var tls: TLS?
+    var logger: Logger?
     /// Only `etcdctl` sets it.
     package var proxy: HTTPProxy?
     /// How long a call may take, with everything that is tried again meanwhile; nil: for ever. Watches,
     /// leases and snapshots have no such bound.
     public var timeout: Duration? = .seconds(5)
-    /// How long one endpoint is waited for before the next is tried. Zero sets no limit, as in etcd: only
-    /// `timeout` ends the wait.
+    /// How long one attempt to connect may take. Zero sets no limit, as in etcd: only `timeout` ends the
+    /// wait.
     public var dialTimeout: Duration = .seconds(2)
     /// Silence after which a server that owes an answer is asked whether it lives (10 s at least, which
     /// servers insist on), and how long it has for that.

@@ -24,7 +24,8 @@ import COpenSSL
     /// Uses credentials that are renewed.
     package convenience init(_ identity: TLSIdentity) { self.init(identity.side) { identity.current } }
 
-    private init(_ side: TLSCredentials.Side, _ identity: @escaping () -> TLSCredentials) {
+    /// Asks `identity` for the credentials of each new connection.
+    package init(_ side: TLSCredentials.Side, _ identity: @escaping () -> TLSCredentials) {
         self.side = side
         self.identity = identity
         unsafe plain = .allocate(byteCount: Self.plainBytes, alignment: 64)

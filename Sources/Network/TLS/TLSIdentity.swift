@@ -37,12 +37,12 @@ package final class TLSIdentity: Sendable {
 
     /// Reads the files again if they have changed, but not since the last call: a file may still be written,
     /// or the key of a new certificate may follow. Returns nil when nothing was read. To be called by one
-    /// thread only, because it waits for the disk.
-    package func renew() -> Renewal? {
+    /// thread only, because it waits for the disk. `atOnce` is for a caller that needs the new files now.
+    package func renew(atOnce: Bool = false) -> Renewal? {
         let stamps = settings.files.map(FileStamp.init)
         let isDue = state.withLock { state in
             defer { state.seen = stamps }
-            return stamps != state.read && stamps == state.seen
+            return stamps != state.read && (atOnce || stamps == state.seen)
         }
         if !isDue { return nil }
         do throws(TLSError) {

@@ -12,11 +12,11 @@ final class Members {
     let loop: EventLoop
     let cancellations: Cancellations
     private let connector: Connector
-    private let channel: Channel
+    private let failover: Failover
     private let pageSecurity: TLSContext?
     private let logger: Logger
 
-    /// How long a member is waited for before the next is tried.
+    /// How long one attempt to connect may take.
     private static let dialTimeout: Duration = .seconds(5)
 
     /// What one call is made with.
@@ -32,7 +32,7 @@ final class Members {
         cancellations = Cancellations(loop)
         connector = Connector(loop: loop, budget: budget)
         let isSecure = options.speaksTLSToMembers(endpoints)
-        pageSecurity = isSecure ? try options.upstreamSecurity(protocols: ["http/1.1"]) : nil
+        pageSecurity = isSecure ? try options.upstreamSecurity(protocols: ["http/1.1"], logger) : nil
         var limits = GRPCClientConfiguration.limits
         limits.messageBytesMax = options.receivedBytesMax
         limits.partialBytesMax = max(limits.partialBytesMax, limits.messageBytesMax)
@@ -41,28 +41,31 @@ final class Members {
         limits.keepaliveInterval = options.dialKeepaliveTime
         limits.keepaliveTimeout = options.dialKeepaliveTimeout
         limits.pingsWithoutCalls = options.pingsWithoutCalls
+        let configuration = GRPCClientConfiguration(limits: limits)
+        let security = isSecure ? try options.upstreamSecurity(protocols: ["h2"], logger) : nil
         // Proxies of one cluster spread over its members.
-        channel = Channel(
-            endpoints, first: Int.random(in: endpoints.indices), connector: connector, loop: loop,
-            configuration: GRPCClientConfiguration(limits: limits),
-            security: isSecure ? try options.upstreamSecurity(protocols: ["h2"]) : nil,
-            dialTimeout: Self.dialTimeout)
+        failover = Failover(
+            endpoints, first: Int.random(in: endpoints.indices), checkInterval: .seconds(1), loop: loop,
+            logger: logger
+        ) { [connector] endpoint in
+            Channel(
+                [endpoint], connector: connector, loop: loop, configuration: configuration,
+                security: security,
+                dialTimeout: Self.dialTimeout)
+        }
         synchronize(every: options.synchronizationInterval)
     }
-
-    /// Tells the connection that a call is made on from the one before.
-    var dialCount: Int { channel.dialCount }
 
     /// Asks with one message.
     func ask(
         _ method: Method, _ request: [UInt8], as caller: Caller, _ handler: any GRPCResponseHandler
     ) -> GRPCClientCall {
-        channel.ask(method, request, metadata: caller.metadata, handler)
+        failover.ask(method, request, metadata: caller.metadata, handler)
     }
 
     /// Begins a call whose messages follow.
     func open(_ method: Method, as caller: Caller, _ handler: any GRPCResponseHandler) -> GRPCClientCall {
-        channel.open(method, metadata: caller.metadata, handler)
+        failover.open(method, metadata: caller.metadata, handler)
     }
 
     /// Asks for the proxy itself, and calls `done` once, with the last message of the answer.
@@ -74,15 +77,10 @@ final class Members {
         loop.schedule(after: time) { call.fail(.deadlineExceeded) }
     }
 
-    /// The member of that connection cannot serve: the next has its turn, where there is one.
-    func leave(_ dial: Int) {
-        if channel.endpointCount > 1, channel.dialCount == dial { channel.leaveEndpoint() }
-    }
-
     /// A page of the member in use.
     func page(_ path: String, _ done: @escaping (Result<WebPage, EtcdError>) -> Void) {
-        PageFetch(channel.endpoint, path, done).begin(
-            connector, loop, channel.endpoint.security == .plain ? nil : pageSecurity, nil, Self.dialTimeout)
+        PageFetch(failover.endpoint, path, done).begin(
+            connector, loop, failover.endpoint.security == .plain ? nil : pageSecurity, nil, Self.dialTimeout)
     }
 
     // The list of members.
@@ -104,7 +102,7 @@ final class Members {
         // What cannot be spoken with is no endpoint: it was not thought of when the proxy was started.
         let usable = endpoints.filter { $0.security != .secure || pageSecurity != nil }
         if usable.isEmpty { return logger.warning("the members have no address that the proxy could use") }
-        channel.lead(to: usable)
+        failover.use(usable)
     }
 }
 

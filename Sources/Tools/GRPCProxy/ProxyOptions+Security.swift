@@ -1,4 +1,5 @@
 import EtcdClient
+import Logging
 import TLS
 
 /// What the flags say of TLS, on both sides of the proxy.
@@ -9,25 +10,39 @@ extension ProxyOptions {
         return endpoints.contains { $0.security == .secure || $0.security == .asGiven && isGiven }
     }
 
-    func upstreamSecurity(protocols: [String]) throws(ProxyFailure) -> TLSContext {
+    /// Files that have changed are read again for the next connection.
+    func upstreamSecurity(protocols: [String], _ logger: Logger) throws(ProxyFailure) -> TLSContext {
         let settings = TLSSettings(
             certificateFile: upstreamCertificate.given, keyFile: upstreamKey.given,
             peer: skipsVerification ? .anyone : .signed(by: upstreamAuthorities.given), protocols: protocols)
         do throws(TLSError) {
             let identity = try TLSIdentity(.client, settings)
-            // 1. Members may know users by the names in their certificates (--client-cert-auth).
-            // 2. The proxy shows its own for all of its clients.
-            // 3. A client without a token would be whoever is named there.
-            if let name = identity.current.commonName, !name.isEmpty {
-                throw TLSError.material(
-                    .certificate,
-                    "\(upstreamCertificate) has the common name \(name), and every client of the proxy "
-                        + "would act as that user: use a certificate without a common name")
+            var credentials = try nameless(identity.current)
+            return TLSContext(.client) {
+                do throws(TLSError) {
+                    if case .refused(let error) = identity.renew(atOnce: true) { throw error }
+                    credentials = try nameless(identity.current)
+                } catch {
+                    logger.warning(
+                        "the changed files of --cert, --key and --cacert are not used",
+                        metadata: ["error": "\(error)"])
+                }
+                return credentials
             }
-            return TLSContext(identity)
         } catch {
             throw Self.failure(error, certificate: "cert", key: "key", authorities: "cacert")
         }
+    }
+
+    private func nameless(_ credentials: TLSCredentials) throws(TLSError) -> TLSCredentials {
+        // 1. Members may know users by the names in their certificates (--client-cert-auth).
+        // 2. The proxy shows its own for all of its clients.
+        // 3. A client without a token would be whoever is named there.
+        guard let name = credentials.commonName, !name.isEmpty else { return credentials }
+        throw TLSError.material(
+            .certificate,
+            "\(upstreamCertificate) has the common name \(name), and every client of the proxy "
+                + "would act as that user: use a certificate without a common name")
     }
 
     /// What is shown to clients; nil: they speak without TLS.

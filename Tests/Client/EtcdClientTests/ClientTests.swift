@@ -90,6 +90,21 @@ private func header(_ revision: Int64) -> ResponseHeader {
         #expect(tokens.all == ["t0", "t1", "t1"])
     }
 
+    @Test(arguments: [nil, Configuration.Credentials(name: "root", password: "secret")])
+    func `a write is repeated while users change`(credentials: Configuration.Credentials?) async throws {
+        let puts = Record<Bool>()
+        let server = try await FakeServer.start { question in
+            if question.method == Method.put.path, puts.append(true) < 4 {
+                return .end(.invalidArgument, "etcdserver: revision of auth store is old")
+            }
+            return FakeServer.Reply(messages: [[]])
+        }
+        var configuration = Configuration.patient(server.endpoint)
+        configuration.credentials = credentials
+        try await Client(configuration).put("a", "b")
+        #expect(puts.all.count == 4)
+    }
+
     @Test func `a snapshot is asked for again with a new token`() async throws {
         let tokens = Record<String?>()
         let server = try await FakeServer.start { question in

@@ -12,6 +12,8 @@ final class FakeServer: Sendable {
         let method: String
         let bytes: [UInt8]
         let token: String?
+        let namesVersion: Bool
+        let requiresLeader: Bool
 
         func message<M: Message>(_ type: M.Type = M.self) throws -> M { try M(serializedBytes: bytes) }
     }
@@ -21,6 +23,8 @@ final class FakeServer: Sendable {
         var messages: [[UInt8]] = []
         var end: GRPCStatus? = .ok
         var delay: Duration?
+
+        static var silence: Reply { Reply(end: nil) }
 
         static func message(_ message: some Message) throws -> Reply {
             Reply(messages: [try message.serializedBytes()])
@@ -68,7 +72,8 @@ final class FakeServer: Sendable {
         let server = HTTPServer(
             loop: loop,
             configuration: HTTPConfiguration(
-                routes: GRPCRoutes(Method.allCases.map(\.path)), metadataKeys: ["token"]),
+                routes: GRPCRoutes(Method.allCases.map(\.path)),
+                metadataKeys: ["token", "client-api-version", "hasleader"]),
             grpc: service, web: nil, budget: ConnectionBudget(limit: 100))
         let socket = try ListeningSocket(.tcp(host: "127.0.0.1", port: 0))
         try server.serve(socket)
@@ -92,7 +97,9 @@ final class FakeServer: Sendable {
         func message(_ call: GRPCCall, _ bytes: borrowing RawSpan) {
             let question = Question(
                 method: call.path, bytes: unsafe bytes.withUnsafeBytes { unsafe Array($0) },
-                token: call.metadata("token").map { String(decoding: $0, as: UTF8.self) })
+                token: call.metadata("token").map { String(decoding: $0, as: UTF8.self) },
+                namesVersion: call.metadata("client-api-version") != nil,
+                requiresLeader: call.metadata("hasleader") != nil)
             do {
                 let reply = try answer(question)
                 let respond = {

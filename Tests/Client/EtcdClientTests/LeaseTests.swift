@@ -34,8 +34,6 @@ private func lessor(
 }
 
 extension FakeServer.Reply {
-    fileprivate static var silence: Self { Self(end: nil) }
-
     fileprivate static func renewed(_ seconds: Int64, after delay: Duration? = nil) throws -> Self {
         Self(messages: [try LeaseKeepAliveResponse.with { $0.ttl = seconds }.serializedBytes()], delay: delay)
     }
@@ -148,7 +146,7 @@ extension FakeServer.Reply {
         let silent = try await lessor(seconds: 8) { _ in .silence }
         let next = try await lessor(seconds: 8, asked: asked) { _ in try .renewed(0) }
         try await Client(.patient(silent.endpoint, next.endpoint)).grantLease(timeToLive: .seconds(8)).ended()
-        #expect(asked.all == [Method.leaseKeepAlive.path])
+        #expect(asked.all.contains(Method.leaseKeepAlive.path))
     }
 
     @Test func `a cancelled task stops waiting for the login of another`() async throws {

@@ -3,6 +3,7 @@
 //     swift-client ENDPOINTS page HEADING    runs the code under that heading of docs/client-library.md
 //     swift-client ENDPOINTS contend NAME    see `Contender`
 //     swift-client ENDPOINTS add ITEM…       adds to the queue of the contenders
+//     swift-client ENDPOINTS put COUNT       writes so often, from 20 tasks
 import EtcdClient
 import Glibc
 
@@ -14,6 +15,11 @@ do {
         let endpoints = arguments[1].split(separator: ",").map(String.init)
         try await Page(endpoints: endpoints, client: client).run(arguments[3])
     case "contend": try await Contender(client: client, name: arguments[3]).run()
+    case "put":
+        let share = (Int(arguments[3]) ?? 0) / 20
+        try await withThrowingDiscardingTaskGroup { group in
+            for _ in 0..<20 { group.addTask { for _ in 0..<share { try await client.put("key", "value") } } }
+        }
     default: for item in arguments[3...] { try await client.workQueue("jobs").add(Bytes(item)) }
     }
 } catch {

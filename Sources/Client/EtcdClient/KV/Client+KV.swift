@@ -1,5 +1,4 @@
 import EtcdAPI
-import HTTP
 
 /// Keys and their values.
 extension Client {
@@ -67,22 +66,14 @@ extension Client {
     /// A read that the server answers in pieces (3.7), put together.
     package func stream(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse {
         var whole = RangeResponse()
-        let call = try await transport.open(.rangeStream, [encoded(request)], isWhole: true)
-        while true {
-            switch await transport.next(call) {
-            case .messages(let messages):
-                for message in messages {
-                    let piece = (try decoded(message) as RangeStreamResponse).rangeResponse
-                    if piece.hasHeader { whole.header = piece.header }
-                    whole.kvs += piece.kvs
-                    whole.more = piece.more
-                    whole.count = piece.count
-                }
-            case .ended(let status):
-                await transport.release(call)
-                guard status.code == .ok else { throw EtcdError(status) }
-                return whole
-            }
+        let reader = StreamReader(self, .rangeStream, [encoded(request)])
+        while let message = try await reader.next() {
+            let piece = (try decoded(message) as RangeStreamResponse).rangeResponse
+            if piece.hasHeader { whole.header = piece.header }
+            whole.kvs += piece.kvs
+            whole.more = piece.more
+            whole.count = piece.count
         }
+        return whole
     }
 }

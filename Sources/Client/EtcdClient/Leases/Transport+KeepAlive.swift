@@ -54,14 +54,13 @@ extension Transport {
         request.id = lease.rawValue
         // A member that has fallen silent must not use up the time in which another could renew the lease.
         let timeout = endpoints.count > 1 ? max(term.timeToLive / 4, .seconds(2)) : term.timeToLive
-        while case let start = MonotonicTime.now(), start < term.end, let dial = try? channel().dialCount {
+        while case let start = MonotonicTime.now(), start < term.end, !isClosed {
             do throws(EtcdError) {
                 let response: LeaseKeepAliveResponse = try decoded(
                     await ask(.leaseKeepAlive, encoded(request), within: min(timeout, term.end - start)))
                 return response.ttl > 0 ? LeaseTerm(start: start, timeToLive: .seconds(response.ttl)) : nil
             } catch {
                 if Task.isCancelled { return nil }
-                if error.code == .deadlineExceeded, endpoints.count > 1 { leaveEndpoint(of: dial) }
                 await rest(min(term.timeToLive / 30, Self.pauseMax), until: term.end)
             }
         }

@@ -14,6 +14,11 @@ import TLS
 ///
 /// A channel that has dialled lives until `close`.
 package final class Channel {
+    package typealias Metadata = [(name: String, value: String)]
+
+    /// Asks a member without a leader to refuse the call.
+    package static let requireLeader = (name: "hasleader", value: "true")
+
     private enum State {
         case idle
         /// No dial before the pause is over.
@@ -28,21 +33,23 @@ package final class Channel {
     private let loop: EventLoop
     private let connector: Connector
     private let configuration: GRPCClientConfiguration
-    private var endpoints: [Endpoint]
+    private let endpoints: [Endpoint]
     private let security: TLSContext?
     /// Who the servers' certificates must be for, where that is not the endpoint's host.
     private let serverName: String?
-    private let dialTimeout: Duration
+    let dialTimeout: Duration
     /// Gives a greeting up.
     private var dialEnd: Timer?
     /// Socket and greeting have the dial's time together.
     private var dialDeadline = MonotonicTime(nanoseconds: 0)
     private var state = State.idle
     private var waiting: [GRPCClientCall] = []
+    /// Earlier connections that take no more calls, and still have some.
+    private var draining: [GRPCClientConnection] = []
     /// The endpoint in use or to be dialled next.
     private var current: Int
-    /// By method; made when first asked for.
-    private var headers: [GRPCRequestHeaders?]
+    /// By method, those of its last call.
+    private var headers: [(more: Metadata, all: GRPCRequestHeaders)?]
     /// Sent with every call (`token`); set it and later calls carry it.
     package var token: String? {
         didSet { forgetHeaders() }
@@ -88,7 +95,7 @@ package final class Channel {
     @discardableResult
     package func ask(
         _ method: Method, _ message: [UInt8], tag: Int = 0, deadline: MonotonicTime? = nil,
-        metadata: [(name: String, value: String)] = [], _ handler: any GRPCResponseHandler
+        metadata: Metadata = [], _ handler: any GRPCResponseHandler
     ) -> GRPCClientCall {
         let call = GRPCClientCall(headers(method, metadata), tag: tag, deadline: deadline, handler)
         call.send(message)
@@ -100,20 +107,20 @@ package final class Channel {
     /// A call whose messages follow.
     package func open(
         _ method: Method, tag: Int = 0, deadline: MonotonicTime? = nil,
-        metadata: [(name: String, value: String)] = [], _ handler: any GRPCResponseHandler
+        metadata: Metadata = [], _ handler: any GRPCResponseHandler
     ) -> GRPCClientCall {
         let call = GRPCClientCall(headers(method, metadata), tag: tag, deadline: deadline, handler)
         begin(call)
         return call
     }
 
-    /// `more`: fields of one call, whose headers nobody shares.
-    private func headers(_ method: Method, _ more: [(name: String, value: String)]) -> GRPCRequestHeaders {
-        if more.isEmpty, let known = headers[method.rawValue] { return known }
+    /// `more`: fields besides those of every call.
+    func headers(_ method: Method, _ more: Metadata) -> GRPCRequestHeaders {
+        if let known = headers[method.rawValue], known.more.elementsEqual(more, by: ==) { return known.all }
         let made = GRPCRequestHeaders(
             path: method.path, scheme: context(endpoint) == nil ? "http" : "https",
             authority: endpoint.authority, metadata: metadata(method) + more)
-        if more.isEmpty { headers[method.rawValue] = made }
+        headers[method.rawValue] = (more, made)
         return made
     }
 
@@ -122,19 +129,19 @@ package final class Channel {
         // An old token is no part of asking for a new one.
         if let token, method != .authenticate { fields.append(("token", token)) }
         if requiresLeader, method == .watch || method == .leaseKeepAlive {
-            fields.append(("hasleader", "true"))
+            fields.append(Self.requireLeader)
         }
         return fields
     }
 
     private func forgetHeaders() { headers = Array(repeating: nil, count: Method.allCases.count) }
 
-    private func begin(_ call: GRPCClientCall) {
+    func begin(_ call: GRPCClientCall) {
         guard call.isOpen else { return }  // given up while it waited for a connection
         if case .connected(let connection) = state {
             if connection.begin(call) { return }
             // It takes no more calls (GOAWAY): it ends by itself, and another takes its place.
-            state = .idle
+            drain()
         }
         if case .closed = state {
             return call.fail(GRPCStatus(.cancelled, "grpc: the client connection is closing"))
@@ -247,29 +254,22 @@ package final class Channel {
         if case .connected(let connection) = was { connection.close() }
     }
 
-    /// Leads to these from now on; a connection to one of them stays. False, and nothing done, during a dial.
-    @discardableResult
-    package func lead(to endpoints: [Endpoint]) -> Bool {
-        invariant(
-            !endpoints.isEmpty, "The list of endpoints is empty, so the channel has nothing to connect to.")
+    /// Lets the connection close when its calls have ended, or gives up the dial. The next call dials again.
+    func drain() {
         switch state {
-        case .idle, .connected: break
-        default: return false
+        case .connected(let connection):
+            state = .idle
+            draining.append(connection)
+            connection.drain()
+        case .dialling, .greeting: stop(entering: .idle, .endpointLeft)
+        case .idle, .resting, .closed: break
         }
-        let used = endpoint
-        self.endpoints = endpoints
-        if let place = endpoints.firstIndex(where: { $0.host == used.host && $0.port == used.port }) {
-            current = place
-        } else {
-            current = endpoints.count - 1
-            leaveEndpoint()
-        }
-        return true
     }
 
     private func connected(_ socket: Connection) {
         var made: GRPCClientConnection?
         let connection = GRPCClientConnection(socket, configuration) { [self] in
+            draining.removeAll { $0 === made }
             guard let made, case .connected(let mine) = state, mine === made else { return }
             state = .idle
         }
@@ -287,13 +287,20 @@ package final class Channel {
     private func rested() {
         guard case .resting = state else { return }
         state = .idle
+        waiting.removeAll { !$0.isOpen }
         if !waiting.isEmpty { dial() }
     }
 
     /// Cuts the connection: open calls end with code 14, waiting ones and later ones with code 1.
     package func close() {
+        stop(entering: .closed, GRPCStatus(.cancelled, "grpc: the client connection is closing"))
+        for connection in draining { connection.close() }
+    }
+
+    /// The calls that wait for a connection end with `status`.
+    private func stop(entering next: State, _ status: GRPCStatus) {
         let was = state
-        state = .closed
+        state = next
         switch was {
         case .dialling(let attempt): attempt.cancel()
         case .greeting(let socket):
@@ -302,8 +309,6 @@ package final class Channel {
         case .connected(let connection): connection.close()
         case .idle, .resting, .closed: break
         }
-        for call in takeWaiting() {
-            call.fail(GRPCStatus(.cancelled, "grpc: the client connection is closing"))
-        }
+        for call in takeWaiting() { call.fail(status) }
     }
 }

@@ -21,11 +21,8 @@ final class MessageStream: GRPCResponseHandler {
     private var reader: CheckedContinuation<Next, Never>?
     private var end: GRPCStatus?
     private(set) var call: GRPCClientCall?
-    /// The connection that it was begun on (`Channel.dialCount`).
-    private(set) var dial = 0
 
-    func begin(_ call: GRPCClientCall, dial: Int) {
-        self.dial = dial
+    func begin(_ call: GRPCClientCall) {
         if call.isOpen { self.call = call }
     }
 
@@ -71,13 +68,12 @@ extension Transport {
     func open(
         _ method: Method, _ requests: [[UInt8]], isWhole: Bool = false
     ) async throws(EtcdError) -> Int {
-        _ = try channel()
+        _ = try failover()
         try await prepareToken(configuration.timeout.map { MonotonicTime.now() + $0 })
         let number = nextNumber()
         let stream = MessageStream()
-        let channel = try channel()
-        let call = channel.open(method, stream)
-        stream.begin(call, dial: channel.dialCount)
+        let call = try failover().open(method, stream)
+        stream.begin(call)
         streams[number] = stream
         for request in requests { call.send(request) }
         if isWhole { call.halfClose() }
@@ -106,11 +102,4 @@ extension Transport {
 
     /// Ends the call if it has not ended; nobody reads it any more.
     func release(_ number: Int) { streams.removeValue(forKey: number)?.call?.cancel() }
-
-    /// The same, where its server cannot serve: the next has its turn.
-    func abandon(_ number: Int) {
-        guard let stream = streams[number] else { return }
-        release(number)
-        leaveEndpoint(of: stream.dial)
-    }
 }

@@ -7,7 +7,7 @@ package actor StreamReader {
     private let method: Method
     private let requests: [[UInt8]]
     private var call: Int?
-    /// Until the first answer the call may be made again, once, with a new token.
+    /// Until the first answer the call may be made again, once, with a new token or at another endpoint.
     private var mayAskAgain = true
     /// What came and was not read yet, the next one last.
     private var waiting: [[UInt8]] = []
@@ -45,7 +45,9 @@ package actor StreamReader {
     private func receive() async throws(EtcdError) -> MessageStream.Next {
         let next = await transport.next(try await open())
         defer { mayAskAgain = false }
-        guard mayAskAgain, case .ended(let status) = next, await transport.forgetToken(after: status) else {
+        guard mayAskAgain, case .ended(let status) = next else { return next }
+        let mayMoveOn = status.code == .unavailable && transport.endpoints.count > 1
+        guard await transport.forgetToken(after: status) || mayMoveOn || status == .refusedStream else {
             return next
         }
         if let refused = call.take() { await transport.release(refused) }

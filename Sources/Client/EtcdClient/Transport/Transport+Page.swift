@@ -23,7 +23,7 @@ extension Client {
 extension Transport {
     /// Asks for a page over a connection of its own; it has the time that a dial has, twice.
     func page(_ path: String) async throws(EtcdError) -> WebPage {
-        let endpoint = try channel().endpoint
+        let endpoint = try failover().endpoint
         let context = try security(endpoint, protocols: ["http/1.1"])
         let result: Result<WebPage, EtcdError> = await withCheckedContinuation { continuation in
             let fetch = PageFetch(endpoint, path) { continuation.resume(returning: $0) }

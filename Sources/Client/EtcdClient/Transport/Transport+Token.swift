@@ -18,14 +18,14 @@ enum TokenState {
 /// Calls with the name of a user: with credentials, a token is asked for before the first call and again when
 /// a server does not take it any more (clientv3 retry_interceptor.go, shouldRefreshToken).
 extension Transport {
-    private static let oldRevision = "etcdserver: revision of auth store is old"
-    private static let noUser = "etcdserver: user name is empty"
+    /// As many as etcd's client makes (client/v3/options.go).
+    private static let attemptsMax = 100
     private static let authenticationIsOff = "etcdserver: authentication is not enabled"
 
     /// Asks until it is answered, or must not be asked again; `time` bounds all of it.
     func ask(_ method: Method, _ request: [UInt8], within time: Duration?) async throws(EtcdError) -> [UInt8]
     {
-        _ = try channel()  // what is wrong with the configuration is said at once
+        _ = try failover()  // what is wrong with the configuration is said at once
         guard request.count <= configuration.requestBytesMax else {
             let text =
                 "trying to send message larger than max "
@@ -35,7 +35,12 @@ extension Transport {
         let deadline = time.map { MonotonicTime.now() + $0 }
         try await prepareToken(deadline)
         var outcome = await persist(method, request, deadline)
-        if forgetToken(after: outcome.status) {
+        for attempt in 1..<Self.attemptsMax {
+            // A new token that is refused too is no accident, unless users and roles keep changing.
+            guard attempt == 1 || outcome.status.isAuthRevisionOld, forgetToken(after: outcome.status) else {
+                break
+            }
+            logRepetition(of: method, after: outcome.status)
             try await prepareToken(deadline)
             outcome = await persist(method, request, deadline)
         }
@@ -47,12 +52,11 @@ extension Transport {
 
     /// Whether a call ended with `status` for its token, and may be asked again with a new one.
     func forgetToken(after status: GRPCStatus) -> Bool {
-        guard configuration.credentials != nil, configuration.token == nil else { return false }
-        let isAboutToken =
-            status.code == .unauthenticated || status.message == Self.oldRevision
-            || status.message == Self.noUser
-        if isAboutToken, tokenState == .known || tokenState == .notWanted { tokenState = .unknown }
-        return isAboutToken
+        guard configuration.token == nil, status.isAboutToken else { return false }
+        // The user of a certificate has no token, and is looked up anew for each call.
+        guard configuration.credentials != nil else { return status.isAuthRevisionOld }
+        if tokenState == .known || tokenState == .notWanted { tokenState = .unknown }
+        return true
     }
 
     /// Returns when calls can be made: with a token where that is wanted.
@@ -94,8 +98,17 @@ extension Transport {
         guard outcome.status.code == .ok else {
             throw EtcdError(outcome.status, connectionFailure: outcome.connectionFailure)
         }
-        try channel().token = (try decoded(outcome.message) as AuthenticateResponse).token
+        try failover().token = (try decoded(outcome.message) as AuthenticateResponse).token
         tokenState = .known
+    }
+}
+
+extension GRPCStatus {
+    /// Users or roles have changed since the call's user was looked up, so the call has done nothing.
+    fileprivate var isAuthRevisionOld: Bool { message == "etcdserver: revision of auth store is old" }
+
+    var isAboutToken: Bool {
+        code == .unauthenticated || isAuthRevisionOld || message == "etcdserver: user name is empty"
     }
 }
 

@@ -1,25 +1,24 @@
 import EtcdAPI
 import HTTP
+import Logging
 import Net
 import SwiftProtobuf
 import TLS
 
 /// What one client asks of its servers, and when it asks again.
 ///
-/// - A call that found no server is asked again until its time is over: nobody has seen it.
+/// - A call that found no server, or was refused before it ran, is asked again until its time is over.
 /// - One that was lost on its way is asked again where that changes nothing (`Method.isRepeatable`).
 /// - One that was refused for its token is asked once more with a new one (`Transport+Token`).
 ///
-/// An endpoint that answers but cannot serve is left for the next.
+/// `Failover` chooses the endpoint.
 actor Transport {
     /// How one try ended.
     struct Outcome: Sendable {
         var status: GRPCStatus
         var message: [UInt8] = []
         /// The server may have acted on it.
-        var wasSent = false
-        /// The connection that it was asked on (`Channel.dialCount`).
-        var dial = 0
+        var mayHaveRun = false
         /// Why there was no connection, the last time that there was none.
         var connectionFailure: String?
     }
@@ -29,10 +28,10 @@ actor Transport {
 
     let configuration: Configuration
     let endpoints: [Endpoint]
-    private var opened: Channel?
+    private var opened: Failover?
     private(set) var isClosed = false
     /// What is under way, for those who give it up.
-    var calls: [Int: GRPCClientCall] = [:]
+    private var calls: [Int: UnaryAnswer] = [:]
     var streams: [Int: MessageStream] = [:]
     private var rests: [Int: (sleeper: CheckedContinuation<Void, Never>, timer: Timer?)] = [:]
     private var lastNumber = 0
@@ -62,27 +61,33 @@ actor Transport {
     var connector: Connector { thread.equipment.connector }
 
     /// The way to the servers; made when first asked for, which reads the files of TLS.
-    func channel() throws(EtcdError) -> Channel {
+    func failover() throws(EtcdError) -> Failover {
         if isClosed { throw .closed }
         if let opened { return opened }
         var limits = GRPCClientConfiguration.limits
         limits.keepaliveInterval = max(configuration.keepaliveTime, .seconds(10))
         limits.keepaliveTimeout = configuration.keepaliveTimeout
         limits.messageBytesMax = configuration.answerBytesMax
-        let made = Channel(
-            endpoints, connector: connector, loop: loop,
-            configuration: GRPCClientConfiguration(limits: limits), security: try security(),
-            serverName: configuration.tls?.serverName, dialTimeout: configuration.attemptTimeout)
-        made.proxy = configuration.proxy
+        let (shared, security) = (GRPCClientConfiguration(limits: limits), try security())
+        let made = Failover(
+            endpoints, checkInterval: limits.keepaliveInterval, loop: loop, logger: configuration.logger
+        ) { [connector, loop, configuration] endpoint in
+            let channel = Channel(
+                [endpoint], connector: connector, loop: loop, configuration: shared, security: security,
+                serverName: configuration.tls?.serverName, dialTimeout: configuration.attemptTimeout)
+            channel.proxy = configuration.proxy
+            channel.requiresLeader = true
+            return channel
+        }
         made.token = configuration.token
-        made.requiresLeader = true
+        made.redialsSingleEndpoint = true
         opened = made
         return made
     }
 
     /// Reads the files of TLS and gets a token, where either is wanted; the first call would.
     func prepare() async throws(EtcdError) {
-        _ = try channel()
+        _ = try failover()
         try await prepareToken(configuration.timeout.map { MonotonicTime.now() + $0 })
     }
 
@@ -97,12 +102,20 @@ actor Transport {
         let tls = configuration.tls
         guard endpoint.security == .secure || endpoint.security == .asGiven && tls != nil else { return nil }
         do throws(TLSError) {
-            return try TLSContext(
+            let identity = try TLSIdentity(
                 .client,
                 TLSSettings(
                     certificateFile: tls?.certificate, keyFile: tls?.key,
                     peer: tls?.skipsVerification == true ? .anyone : .signed(by: tls?.authorities),
                     protocols: protocols))
+            return TLSContext(.client) { [logger = configuration.logger] in
+                if case .refused(let error) = identity.renew(atOnce: true) {
+                    logger?.warning(
+                        "the changed TLS files cannot be used, so the earlier ones stay in use",
+                        metadata: ["error": "\(error)"])
+                }
+                return identity.current
+            }
         } catch {
             throw EtcdError(.invalidArgument, error.description)
         }
@@ -124,18 +137,18 @@ actor Transport {
             var outcome = await attempt(method, request, deadline)
             let isLost = outcome.status.code == .unavailable
             // With TLS 1.3 a server refuses the client's certificate after the call has been sent.
-            let isRefused = !outcome.wasSent || outcome.status.isConnectionError
+            let isRefused = !outcome.mayHaveRun || outcome.status.isConnectionError
             if isLost, isRefused { connectionFailure = outcome.status.message }
             outcome.connectionFailure = connectionFailure
-            guard isLost, !outcome.wasSent || method.isRepeatable, !isClosed, !Task.isCancelled else {
+            guard isLost, !outcome.mayHaveRun || method.isRepeatable, !isClosed, !Task.isCancelled else {
                 return outcome
             }
             // A port that closes each connection, as one of TLS does to plain text, must not look slow.
-            if !outcome.status.message.hasPrefix("etcdserver: ") {
+            if !outcome.status.message.hasPrefix("etcdserver: "), outcome.status != .endpointLeft {
                 connectionFailure = outcome.status.message
                 outcome.connectionFailure = connectionFailure
             }
-            if outcome.wasSent { leaveEndpoint(of: outcome.dial) }
+            logRepetition(of: method, after: outcome.status)
             await rest(pause, until: deadline)
             if let deadline, .now() >= deadline {
                 outcome.status = .deadlineExceeded
@@ -149,24 +162,18 @@ actor Transport {
     private func attempt(_ method: Method, _ request: [UInt8], _ deadline: MonotonicTime?) async -> Outcome {
         let number = nextNumber()
         defer { calls[number] = nil }
-        var dial = 0
-        var outcome: Outcome = await suspend(number) { continuation in
+        return await suspend(number) { continuation in
             let answer = UnaryAnswer(continuation, loop)
             do throws(EtcdError) {
                 // Work that was cancelled for the loss of its lock must not write any more.
                 if Task.isCancelled { throw .cancelled }
-                let channel = try channel()
-                let call = channel.ask(method, request, answer)
-                dial = channel.dialCount
-                guard call.isOpen else { return }
-                calls[number] = call
-                if let deadline { answer.end(call, at: deadline) }
+                answer.call = try failover().ask(method, request, answer)
+                calls[number] = answer
+                if let deadline { answer.abort(at: deadline) }
             } catch {
-                answer.end(GRPCStatus(.cancelled, error.message), wasSent: false)
+                answer.abort(GRPCStatus(.cancelled, error.message))
             }
         }
-        outcome.dial = dial
-        return outcome
     }
 
     /// Waits for the call or rest that `begin` files under `number`, and ends it if the task is cancelled.
@@ -187,13 +194,13 @@ actor Transport {
     }
 
     private func cancel(_ number: Int) {
-        calls[number]?.cancel()
+        calls[number]?.abort(GRPCStatus(.cancelled, EtcdError.cancelled.message))
         endRest(number)
     }
 
-    /// The endpoint of that connection cannot serve: the next has its turn, unless it has it already.
-    func leaveEndpoint(of dial: Int) {
-        if let opened, opened.dialCount == dial { opened.leaveEndpoint() }
+    nonisolated func logRepetition(of method: Method, after status: GRPCStatus) {
+        configuration.logger?.debug(
+            "repeating a call to etcd", metadata: ["method": "\(method.name)", "error": "\(status.message)"])
     }
 
     func nextNumber() -> Int {
@@ -230,6 +237,7 @@ private final class UnaryAnswer: GRPCResponseHandler {
     private let loop: EventLoop
     private var timer: Timer?
     private var message: [UInt8] = []
+    var call: GRPCClientCall?
 
     init(_ continuation: CheckedContinuation<Transport.Outcome, Never>, _ loop: EventLoop) {
         self.continuation = continuation
@@ -237,8 +245,14 @@ private final class UnaryAnswer: GRPCResponseHandler {
     }
 
     /// Ends the call at that time, wherever it is then.
-    func end(_ call: GRPCClientCall, at deadline: MonotonicTime) {
-        timer = loop.schedule(at: deadline) { call.fail(.deadlineExceeded) }
+    func abort(at deadline: MonotonicTime) {
+        timer = loop.schedule(at: deadline) { [self] in abort(.deadlineExceeded) }
+    }
+
+    /// Does not wait for the stream to close, which takes a server that reads.
+    func abort(_ status: GRPCStatus) {
+        call?.fail(status)
+        end(status, mayHaveRun: call?.mayHaveRun ?? false)
     }
 
     func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) {
@@ -246,13 +260,13 @@ private final class UnaryAnswer: GRPCResponseHandler {
         message = unsafe bytes.withUnsafeBytes { unsafe Array($0) }
     }
 
-    func ended(_ call: GRPCClientCall, _ status: GRPCStatus) { end(status, wasSent: call.wasSent) }
+    func ended(_ call: GRPCClientCall, _ status: GRPCStatus) { end(status, mayHaveRun: call.mayHaveRun) }
 
-    func end(_ status: GRPCStatus, wasSent: Bool) {
+    private func end(_ status: GRPCStatus, mayHaveRun: Bool) {
         if let timer { loop.cancel(timer) }
         timer = nil
         continuation.take()?.resume(
-            returning: Transport.Outcome(status: status, message: message, wasSent: wasSent))
+            returning: Transport.Outcome(status: status, message: message, mayHaveRun: mayHaveRun))
     }
 }
 

@@ -77,14 +77,11 @@ package actor Watcher {
         case .messages(let messages): unread = messages.reversed()
         case .ended(let status):
             call = nil
-            let mayGoOn = status.code == .unavailable || status.code == .internal
-            if mayGoOn {
-                await transport.abandon(number)
-            } else {
-                await transport.release(number)
-                let error = EtcdError(status)
-                guard await transport.forgetToken(after: status) || error.isTransient else { throw error }
-            }
+            await transport.release(number)
+            let error = EtcdError(status)
+            guard await transport.forgetToken(after: status) || error.isTransient || error.code == .internal
+            else { throw error }
+            transport.logRepetition(of: .watch, after: status)
             try await rest()
         }
     }

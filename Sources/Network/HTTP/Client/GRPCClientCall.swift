@@ -25,7 +25,10 @@ extension GRPCResponseHandler {
 package final class GRPCClientCall: HTTP2Stream {
     /// Whatever the caller wants to find again in the answer.
     package let tag: Int
-    let headers: GRPCRequestHeaders
+    /// They may be replaced until the call is begun.
+    package var headers: GRPCRequestHeaders
+    /// The server has said that it has not acted on the call.
+    package var wasRefused = false
     let deadline: MonotonicTime?
     private var handler: (any GRPCResponseHandler)?
     /// There while the stream is.
@@ -62,8 +65,11 @@ package final class GRPCClientCall: HTTP2Stream {
         session?.resume(self)
     }
 
-    /// The request has left, and the server may have acted on it.
+    /// The request has left.
     package var wasSent: Bool { streamID != 0 }
+
+    /// False if even a write is safe to repeat.
+    package var mayHaveRun: Bool { wasSent && !wasRefused }
 
     /// Lets the server send no more than its window still takes, until `resumeInput`: messages that have
     /// come, at most a window more, are still delivered.

@@ -44,6 +44,12 @@ package final class GRPCClientConnection: ByteMachine, SessionHost {
     /// Begins a call; false, with its handler untold, when `acceptsCalls` is.
     package func begin(_ call: GRPCClientCall) -> Bool { session?.begin(call) ?? false }
 
+    /// Takes no more calls, and closes when those that were sent have ended.
+    package func drain() {
+        session?.hasGoneAway = true
+        requestFlush()
+    }
+
     // The connection's side.
 
     package func received(_ bytes: UnsafeRawBufferPointer) { unsafe session?.receive(bytes) }

@@ -158,6 +158,8 @@ import Net
     override func ended(_ stream: HTTP2Stream, _ code: HTTP2ErrorCode?) {
         if stream.streamID != 0 { begunCount -= 1 }
         if host != nil { admitWaiting() }
+        // RFC 9113 section 8.7. Streams beyond the last one of a GOAWAY end with this code too.
+        if code == .refusedStream { call(stream).wasRefused = true }
         call(stream).ended { status(code) }
     }
 
@@ -174,11 +176,16 @@ import Net
         guard let code else { return GRPCStatus(.unavailable, lossText) }
         let text = "stream terminated by RST_STREAM with error code: \(code.name)"
         return switch code {
-        case .refusedStream: GRPCStatus(.unavailable, text)
+        case .refusedStream: .refusedStream
         case .cancel: GRPCStatus(.cancelled, text)
         case .enhanceYourCalm, .flowControlError: GRPCStatus(.resourceExhausted, text)
         case .inadequateSecurity: GRPCStatus(.permissionDenied, text)
         default: GRPCStatus(.internal, text)
         }
     }
+}
+
+extension GRPCStatus {
+    package static let refusedStream = GRPCStatus(
+        .unavailable, "stream terminated by RST_STREAM with error code: REFUSED_STREAM")
 }

@@ -26,7 +26,6 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
     private let caller: Caller
     private var request: [UInt8]?
     private var asked: GRPCClientCall?
-    private var dial = 0
     private var pause: Duration = .milliseconds(25)
     private var hasAnswer = false
     /// For a Range: what its answer is remembered by.
@@ -118,7 +117,6 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
         call.mayTakeEffect = method.outlastsCall
         asked = nil  // the call may end before it is returned
         asked = calls.members.ask(method, request, as: caller, self)
-        dial = calls.members.dialCount
     }
 
     // From the member.
@@ -152,10 +150,9 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
     func ended(_ asked: GRPCClientCall, _ status: GRPCStatus) {
         guard asked === self.asked || self.asked == nil, call.isOpen else { return }
         if mayAskAgain(asked, status) {
-            if asked.wasSent { calls.members.leave(dial) }
             calls.members.loop.schedule(after: pause) { [self] in ask() }
             pause = min(pause * 2, Self.pauseMax)
-        } else if call.mayTakeEffect, asked.wasSent, status.invitesRepetition {
+        } else if call.mayTakeEffect, asked.mayHaveRun, status.invitesRepetition {
             calls.finish(call, method, .requestTimedOut)
         } else {
             calls.finish(call, method, status)
@@ -163,7 +160,7 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
     }
 
     private func mayAskAgain(_ asked: GRPCClientCall, _ status: GRPCStatus) -> Bool {
-        guard status.code == .unavailable, !hasAnswer, !asked.wasSent || method.isRepeatable else {
+        guard status.code == .unavailable, !hasAnswer, !asked.mayHaveRun || method.isRepeatable else {
             return false
         }
         // The deadline of a call that has one ends it without us.

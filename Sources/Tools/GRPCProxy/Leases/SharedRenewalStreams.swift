@@ -19,7 +19,6 @@ final class SharedRenewalStreams {
             stream = SharedRenewals(self, client.caller)
             streams[client.caller] = stream
             stream.call = members.open(.leaseKeepAlive, as: client.caller, stream)
-            stream.dial = members.dialCount
         }
         stream.renew(lease, for: client)
     }
@@ -34,13 +33,7 @@ final class SharedRenewalStreams {
 
     private static let idleMax = 64
 
-    /// A member has ended a stream; where it cannot serve, the next has its turn.
-    fileprivate func ended(_ stream: SharedRenewals, _ status: GRPCStatus) {
-        forget(stream)
-        if status.code == .unavailable, stream.call?.wasSent == true { members.leave(stream.dial) }
-    }
-
-    private func forget(_ stream: SharedRenewals) {
+    fileprivate func forget(_ stream: SharedRenewals) {
         if streams[stream.caller] === stream { streams[stream.caller] = nil }
     }
 }
@@ -50,7 +43,6 @@ private final class SharedRenewals: GRPCResponseHandler {
     private unowned let streams: SharedRenewalStreams
     let caller: Caller
     var call: GRPCClientCall?
-    var dial = 0
     /// Who waits for the answer about a lease, one place for each request.
     private var waiting: [Int64: [ClientRenewals]] = [:]
 
@@ -74,7 +66,7 @@ private final class SharedRenewals: GRPCResponseHandler {
     }
 
     func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
-        streams.ended(self, status)
+        streams.forget(self)
         let clients = waiting.values.joined()
         waiting = [:]
         // A client of etcd opens another stream, and asks again.

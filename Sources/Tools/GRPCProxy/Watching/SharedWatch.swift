@@ -22,7 +22,6 @@ final class SharedWatch: GRPCResponseHandler {
     private(set) var hasBegun = false
     private var header = AnswerHeader()
     private var call: GRPCClientCall?
-    private var dial = 0
     private var pause = pauseMin
     /// Who wants to know how far the watch is, and since when the cluster is asked.
     private var askers: [ObjectIdentifier: ClientWatches] = [:]
@@ -43,7 +42,6 @@ final class SharedWatch: GRPCResponseHandler {
         guard !followers.isEmpty else { return }
         let call = watches.members.open(.watch, as: subject.caller, self)
         self.call = call
-        dial = watches.members.dialCount
         call.send(subject.creation(from: next))
     }
 
@@ -202,10 +200,8 @@ final class SharedWatch: GRPCResponseHandler {
         guard call === self.call else { return }
         self.call = nil
         let isLost = status.code == .unavailable || status.code == .internal || status.code == .ok
-        let isLeaderless = status.message.contains("no leader")
-        if isLost, call.wasSent, isLeaderless { watches.members.leave(dial) }
         // Who has half of a revision has to begin again by himself.
-        if !isLost || isWithinRevision || isLeaderless && subject.caller.requiresLeader {
+        if !isLost || isWithinRevision || status.isLeaderless && subject.caller.requiresLeader {
             let clients = followers.map(\.client)
             // Followers leave in portions, and no new one may come meanwhile.
             watches.forget(self)

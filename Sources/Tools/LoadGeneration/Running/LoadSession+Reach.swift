@@ -20,6 +20,7 @@ extension LoadSession {
     /// Connects channels, and waits until each has had an answer: a mistyped address is found here, and not
     /// by a load all of whose operations fail. A channel tries each of its endpoints once. Whatever a server
     /// answers will do but that it is unavailable, as long as it answers within `time` of its dial.
+    /// A member without a leader is taken only in a second round.
     package func reach(_ channels: [Channel], within time: Duration) throws(Unreachable) {
         var open = channels.count
         var problem: Unreachable?
@@ -47,6 +48,7 @@ private final class Trial: GRPCResponseHandler {
     private let channel: Channel
     private let time: Duration
     private var tried = 0
+    private var rounds = 1
     private var asked: Endpoint
     private var problem: LoadSession.Unreachable?
     private var whenOver: ((LoadSession.Unreachable?) -> Void)?
@@ -69,7 +71,10 @@ private final class Trial: GRPCResponseHandler {
         tried += 1
         asked = channel.endpoint
         // The dial has its own limit, whose text says more.
-        channel.ask(.healthCheck, [], deadline: .now() + time + time + .milliseconds(200), self)
+        let deadline = MonotonicTime.now() + time + time + .milliseconds(200)
+        let isFirstRound = channel.endpointCount > 1 && tried <= channel.endpointCount
+        channel.ask(
+            .healthCheck, [], deadline: deadline, metadata: isFirstRound ? [Channel.requireLeader] : [], self)
     }
 
     func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) {}
@@ -78,7 +83,8 @@ private final class Trial: GRPCResponseHandler {
         guard status.code == .unavailable || status.code == .deadlineExceeded else { return tell(nil) }
         let reason = status.code == .unavailable ? status.message : "no answer"
         problem = problem ?? .unreachable(endpoint: asked.description, reason: reason)
-        guard tried < channel.endpointCount, whenOver != nil else { return tell(problem) }
+        if status.isLeaderless { rounds = 2 }
+        guard tried < rounds * channel.endpointCount, whenOver != nil else { return tell(problem) }
         if channel.endpoint == asked { channel.leaveEndpoint() }
         ask()
     }
