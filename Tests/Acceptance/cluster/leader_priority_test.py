@@ -29,6 +29,23 @@ def test_the_preferred_voter_takes_the_leadership_and_does_not_undo_move_leader(
         assert ASKING not in preferred.log_text().partition("became leader")[2]
 
 
+@pytest.mark.release
+def test_a_preferred_voter_that_has_crashed_as_the_leader_does_not_ask_again_after_a_long_back_off():
+    with unstarted(Cluster()) as cluster:
+        preferred, *others = cluster.members
+        start(others)
+        preferred.flags.append("--leader-priority=1")
+        preferred.start().logged("became leader", seconds=90)
+        time.sleep(2)
+        preferred.kill()
+        # A kubelet waits up to five minutes, and the leadership is pinned for three.
+        time.sleep(185)
+        preferred.start()
+        # It would ask after ten election timeouts.
+        time.sleep(20)
+        assert preferred.log_text().count(ASKING) == 1
+
+
 def test_a_leader_that_stops_hands_over_to_the_preferred_voter_that_has_just_restarted():
     with unstarted(Cluster()) as cluster:
         leader, preferred, other = cluster.members

@@ -35,6 +35,7 @@ import Testing
             ("url-b", rig.running { $0.leaderPriority = 2 }),
             ("url-c", rig.running { $0.leaderPriority = 3 }),
             ("url-c", rig.running { $0.pinsLeader = true }),
+            ("url-c", rig.running { $0.onProbation = [MemberID(1)] }),
         ] {
             rig.reports = [url: report]
             #expect(rig.run(seconds: 30) == [])
@@ -49,6 +50,38 @@ import Testing
         }
         rig.reports["url-b"] = rig.running { $0.reached = [MemberID(1)] }
         #expect(rig.run(seconds: 30) == request)
+    }
+
+    @Test mutating func `it does not yield to a better voter on probation`() {
+        rig.reports["url-b"] = rig.running { $0.onProbation = [MemberID(3)] }
+        rig.reports["url-c"] = rig.running { $0.leaderPriority = 3 }
+        #expect(rig.run(seconds: 30) == request)
+    }
+
+    /// Lets member c lead, follow or be down for a while. Returns whether it is on probation then.
+    @discardableResult
+    private mutating func pass(_ seconds: Int, leads: Bool = false, isUp: Bool = true) -> Bool {
+        rig.state.leader = MemberID(leads ? 3 : 2)
+        rig.state.connected = isUp ? [MemberID(2), MemberID(3)] : [MemberID(2)]
+        _ = rig.run(seconds: seconds)
+        return rig.supervisor.report(rig.state, at: rig.now).onProbation == [MemberID(3)]
+    }
+
+    @Test mutating func `a leader that has crashed early is on probation until it stays up for longer`() {
+        pass(1)
+        pass(30, leads: true)
+        let lives = (1...3).flatMap { _ in [pass(300, isUp: false), pass(235)] }
+        #expect(!lives.contains(false))
+        let later = pass(10)
+        #expect(!later)
+    }
+
+    @Test(arguments: [(310, false), (30, true)])
+    mutating func `one that has led for long, or has stayed up, is not`(seconds: Int, isUp: Bool) {
+        pass(1)
+        pass(seconds, leads: true)
+        let isOnProbation = pass(185, isUp: isUp)
+        #expect(!isOnProbation)
     }
 
     @Test mutating func `a leadership that was handed over or lost is pinned for three minutes`() {

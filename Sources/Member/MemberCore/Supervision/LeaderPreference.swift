@@ -9,7 +9,8 @@ import Store
 /// timeouts in a row.
 ///
 /// A member that has lost the leadership, was handed it or has asked for it *pins* the leader for some
-/// minutes, in which nobody asks. So a stall, a stop and `move-leader` hold, and nothing flaps.
+/// minutes, in which nobody asks. So a stall, a stop and `move-leader` hold, and nothing flaps. `Probations`
+/// do the same for a voter that keeps crashing.
 struct LeaderPreference {
     private let settings: Supervisor.Settings
     private let logger: Logger
@@ -20,9 +21,10 @@ struct LeaderPreference {
     /// The ReadIndexes in a row that were reached in time under the present leader.
     private var streak = 0
     private(set) var needsReports = false
+    private(set) var probations = Probations()
 
     private static let streakMin = 10
-    private static let pinTime = Duration.seconds(180)
+    static let pinTime = Duration.seconds(180)
 
     init(_ settings: Supervisor.Settings, logger: Logger, at now: Instant) {
         (self.settings, self.logger, pinnedUntil) = (settings, logger, now)
@@ -43,6 +45,7 @@ struct LeaderPreference {
     mutating func tick(
         _ state: MemberState, isServing: Bool, at now: Instant, into actions: inout [Supervisor.Action]
     ) {
+        probations.tick(state, at: now)
         let hasLostLeadership = lastSeen.leader == state.localID && !state.leads
         if hasLostLeadership || state.handoverCount != lastSeen.handoverCount {
             pinnedUntil = now + Self.pinTime
@@ -98,6 +101,7 @@ struct LeaderPreference {
         let reached = state.connected.intersection(told.keys)
         told[state.localID] = remarks(of: state.localID, priority: settings.leaderPriority, reached: reached)
         guard let leading = told.removeValue(forKey: leader.id) else { return nil }
+        for id in reports.running.flatMap(\.onProbation) { told[id]?.isUnfit = true }
         return Succession(leader: leading, candidates: told.map { Succession.Candidate($0.key, $0.value) })
     }
 

@@ -72,6 +72,8 @@ package enum PeerReport: Equatable, Sendable {
         package var leaderPriority: UInt = 0
         /// Whether the leadership has moved to it or from it of late, and has to stay where it is.
         package var pinsLeader = false
+        /// See `Probations`.
+        package var onProbation: Set<MemberID> = []
         /// That of /version, without the patch number. Nil unless the probe has asked for it.
         package var version: ClusterVersion?
 

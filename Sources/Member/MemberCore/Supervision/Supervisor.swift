@@ -107,6 +107,7 @@ package struct Supervisor {
         report.replacesMembers = state.obstacleToSuccessors == nil
         report.leaderPriority = preference.toldPriority(state)
         report.pinsLeader = preference.pinsLeader(state, at: now)
+        report.onProbation = preference.probations.members
         return report
     }
 

@@ -35,6 +35,7 @@ extension PeerReport {
         static let ticket = "X-Ticket", member = "X-Name", origin = "X-Origin"
         static let claim = "X-Replaces", awaited = "X-Waiting-For", reached = "X-Reached"
         static let cluster = "X-Etcd-Cluster-Id", urls = "X-Peerurls", priority = "X-Leader-Priority"
+        static let probation = "X-Probation"
     }
 
     static let path = "/members"
@@ -99,6 +100,7 @@ extension PeerReport {
             ("going", running.departure == .going), ("pinning", running.pinsLeader),
         ]
         let reached = running.reached?.map(\.hex).sorted().joined(separator: " ")
+        let probation = running.onProbation.map(\.hex).sorted().joined(separator: " ")
         let forced = running.forcedRemovals.sorted { $0.value.kept > $1.value.kept }.prefix(listCountMax)
             .map { "\($0.key.hex)=\(String(decoding: $0.value.bytes, as: UTF8.self))" }
         var fields: [(name: String, value: String?)] = [
@@ -106,6 +108,7 @@ extension PeerReport {
             (Name.proof, running.proof?.text), (Name.list, running.listChecksum),
             (Name.forced, forced.isEmpty ? nil : forced.joined(separator: ",")),
             (Name.reached, reached == "" ? "none" : reached),
+            (Name.probation, probation.isEmpty ? nil : probation),
             (Name.priority, running.leaderPriority == 0 ? nil : String(running.leaderPriority)),
         ]
         for (name, value) in running.history?.headers ?? [] { fields.append((name, value)) }
@@ -146,8 +149,10 @@ extension PeerReport {
         running.leaderPriority = field(Name.priority).flatMap { UInt($0) } ?? 0
         running.departure =
             facts.contains("going") ? .going : facts.contains("stopping") ? .waiting : .staying
-        let reached = field(Name.reached)?.split(separator: " ").compactMap { MemberID(hex: $0) }
-        running.reached = reached.map(Set.init)
+        func ids(_ name: String) -> Set<MemberID>? {
+            field(name).map { Set($0.split(separator: " ").compactMap { MemberID(hex: $0) }) }
+        }
+        (running.reached, running.onProbation) = (ids(Name.reached), ids(Name.probation) ?? [])
         running.proof = field(Name.proof).flatMap { BootstrapProof($0) }
         (running.history, running.listChecksum) = (History(header: field), field(Name.list))
         for pair in field(Name.forced)?.split(separator: ",").map({ $0.split(separator: "=") }) ?? [] {
