@@ -1,7 +1,7 @@
 /// A leader waits for a snapshot that is on its way only while that makes progress. The receiver judges the
 /// progress (`Remarks.snapshotIdleTicks`), because a sender sees only the buffer of its socket.
 extension Node {
-    /// The election timeouts for which the transfer of an earlier leader may stand still.
+    /// The election timeouts for which the transfer of a suspect earlier leader may stand still.
     private static let inheritedIdleTimeouts: UInt64 = 2
     /// The same for a leader's own transfer. The next one would take the same link, so the time doubles with
     /// each that was in vain, and a transfer that is only slow comes to its end.
@@ -12,8 +12,34 @@ extension Node {
         let member = roster[place]
         guard let index = member.remarks.incomingSnapshot, canContinue(after: index) else { return false }
         if member.ownSnapshotTicks != nil { return true }
-        let isMoving = member.remarks.snapshotIdleTicks < Self.inheritedIdleTimeouts * settings.electionTicks
-        return isMoving && !isNeededForQuorum(member.id)
+        let idleTimeouts = member.remarks.snapshotIdleTicks / settings.electionTicks
+        switch earlierSender {
+        case .sound: return idleTimeouts < Self.ownIdleTimeouts
+        case .notHeardYet: return true
+        case .suspect: return idleTimeouts < Self.inheritedIdleTimeouts && !isNeededForQuorum(member.id)
+        }
+    }
+
+    /// What a leader knows of the earlier one whose snapshot is on its way.
+    private enum EarlierSender {
+        /// It follows this leader, so pauses are the receiver's, and a second snapshot would fare no better.
+        /// If the quorum needs that receiver, each pause brings a new leader, who must not begin again.
+        case sound
+        /// The term has just begun, and the receiver may have responded first.
+        case notHeardYet
+        /// It is silent, lags, or does not tell that it sends.
+        case suspect
+    }
+
+    private var earlierSender: EarlierSender {
+        let isSound = roster.progress.contains { member in
+            let responds = (member.silentTicks ?? .max) < settings.electionTicks
+            return member.remarks.isSendingSnapshot && responds && log.term(at: member.match) == term
+        }
+        if isSound { return .sound }
+        let hasCommitted = log.term(at: log.committed) == term
+        return hasCommitted || leading.uncommittedTicks >= settings.electionTicks / 2
+            ? .suspect : .notHeardYet
     }
 
     mutating func tickSnapshotWaits() {

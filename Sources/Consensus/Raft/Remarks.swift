@@ -10,6 +10,8 @@ package struct Remarks: Equatable, Sendable {
     package var stallTicks: UInt64
     /// The ticks for which `incomingSnapshot` has waited for its sender.
     package var snapshotIdleTicks: UInt64 = 0
+    /// From a follower: a snapshot that it began to send as the leader is still on its way.
+    package var isSendingSnapshot = false
     /// The member's --leader-priority.
     package var priority: UInt64 = 0
     /// The number of voters that the member is connected to, itself among them. Nil if it does not tell.
@@ -36,6 +38,7 @@ extension Node {
         case .heartbeatResponse, .appendAccepted, .appendRejected:
             var told = remarks
             (told.claim, told.incomingSnapshot) = (nil, remarks.incomingSnapshot ?? adoptedSnapshot)
+            told.isSendingSnapshot = roster.progress.contains { $0.ownSnapshotTicks != nil }
             if healing != nil || applying.restore != nil { told.isUnfit = true }
             return told
         case .transferLeadership where healing != nil:

@@ -8,7 +8,7 @@ import time
 import pytest
 
 from framework.clients.rpc import message, outcome
-from framework.faults.relays import RelayedCluster, join
+from framework.faults.relays import RelayedCluster, join, lead
 from framework.members.automatic import QUICK
 from framework.members.servers import OURS, REAL, eventually, minor_of
 
@@ -51,6 +51,28 @@ def test_writes_go_on_when_the_leader_freezes_while_it_sends_a_snapshot(binary):
             print(f"no write for {time.monotonic() - began:.1f} s")
         finally:
             leader.kill()
+
+
+@pytest.mark.slow
+def test_new_leaders_do_not_begin_the_snapshot_again_for_a_needed_member_that_pauses():
+    flags = ["--snapshot-count=200", "--snapshot-catchup-entries=10", "--strict-reconfig-check=false"]
+    with RelayedCluster(*flags, size=4) as cluster:
+        for _ in range(5):
+            outgrow_memory(cluster.leader(), 300)
+        sender, (other, *dead) = cluster.leader(), cluster.followers()
+        member = join(cluster, "m5", OURS, fault="delay", learner=False)
+        eventually(lambda: member.relay.faults)
+        for each in dead:
+            each.kill()
+        member.process.send_signal(signal.SIGSTOP)
+        time.sleep(2.5)
+        member.process.send_signal(signal.SIGCONT)
+        # The pause has cost the leader its quorum, and either of the two may have won the election.
+        lead(cluster, other)
+        client = other.client()
+        eventually(lambda: outcome(client.kv, "Put", message("PutRequest")(key=b"k"), timeout=1)[0] == "ok", 90)
+        assert "superseded" not in member.log_text()
+        assert sender.logged("snapshot sent")
 
 
 @pytest.mark.slow

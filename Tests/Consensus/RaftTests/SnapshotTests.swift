@@ -5,8 +5,8 @@ import Testing
 /// Raft §7, thesis chapter 5: members that are behind the log.
 @Suite struct SnapshotTests {
     /// Member 3 is cut off while three entries are committed and forgotten.
-    private func lagging() -> Cluster {
-        var cluster = Cluster.led(voters: 3)
+    private func lagging(voters: Int = 3) -> Cluster {
+        var cluster = Cluster.led(voters: voters)
         cluster.isolate(3)
         for text in ["a", "b", "c"] { cluster.propose(1, text) }
         cluster.deliver()
@@ -52,8 +52,8 @@ import Testing
     }
 
     /// Member 1 has begun a snapshot for member 3, which never arrives.
-    private func transferring(idleTicks: UInt64) -> Cluster {
-        var cluster = lagging()
+    private func transferring(idleTicks: UInt64, voters: Int = 3) -> Cluster {
+        var cluster = lagging(voters: voters)
         cluster.compact(2)
         cluster.heal()
         cluster.tick(1)
@@ -66,11 +66,23 @@ import Testing
     }
 
     @Test(arguments: [19, 20] as [UInt64])
-    func `a new leader waits two election timeouts for a transfer that stands still`(idleTicks: UInt64) {
-        var cluster = transferring(idleTicks: idleTicks)
+    func `a new leader waits two election timeouts for the transfer of a silent one`(idleTicks: UInt64) {
+        var cluster = transferring(idleTicks: idleTicks, voters: 5)
         cluster.transfer(1, to: 2)
+        cluster.deliver()
+        cluster.isolate(1)
         cluster.pass(30)
         #expect((cluster.committed(3) >= 4) == (idleTicks == 20))
+    }
+
+    @Test(arguments: [0, 99, 100] as [UInt64])
+    func `it waits ten for a sender that follows it, even if it can commit nothing`(idleTicks: UInt64) {
+        var cluster = transferring(idleTicks: idleTicks, voters: 5)
+        for dead: UInt64 in [4, 5] { cluster.isolate(dead) }
+        cluster.transfer(1, to: 2)
+        cluster.pass(60)
+        #expect(cluster.leaders == [2])
+        #expect((cluster.committed(3) >= 4) == (idleTicks == 100))
     }
 
     @Test func `a new leader that can commit nothing does not wait for a transfer that moves`() {

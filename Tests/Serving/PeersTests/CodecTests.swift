@@ -54,7 +54,7 @@ private func decode(_ bytes: [UInt8]) throws -> Message? { try unsafe Message.re
         var sent = message(1, 2, .heartbeatResponse(context: []))
         var remarks = Remarks(claim: LogIndex(1), incomingSnapshot: LogIndex(2), stallTicks: 3)
         (remarks.snapshotIdleTicks, remarks.priority, remarks.reach) = (4, .max, 5)
-        (remarks.isUnfit, remarks.healer) = (true, MemberID(6))
+        (remarks.isUnfit, remarks.healer, remarks.isSendingSnapshot) = (true, MemberID(6), true)
         sent.remarks = remarks
         var bytes: [UInt8] = []
         bytes.append(WireMessage(sent))

@@ -9,6 +9,7 @@ import Wire
 ///     (newer libraries add 13 vote and 14 responses)
 ///     only between our members, and only if set: 100 claim  101 incomingSnapshot  102 stallTicks
 ///     103 snapshotSize  104 snapshotIdleTicks  105 priority  106 reach  107 isUnfit  108 healer
+///     109 isSendingSnapshot
 ///
 /// Written as etcd writes it (proto2 through gogo): every scalar also when zero, the snapshot also when
 /// there is none, entries and context only when there are any. Read with any of them missing, in any
@@ -108,6 +109,7 @@ extension [UInt8] {
         appendField(106, message.remarks.reach ?? 0)
         appendField(107, UInt64(message.remarks.isUnfit ? 1 : 0))
         appendField(108, message.remarks.healer?.rawValue ?? 0)
+        appendField(109, UInt64(message.remarks.isSendingSnapshot ? 1 : 0))
     }
 
     /// Field 9 of a message without a snapshot: empty metadata with an empty configuration, zeros included.
@@ -146,6 +148,7 @@ extension WireMessage {
             case 106: message.remarks.reach = try field.number(106)
             case 107: message.remarks.isUnfit = try field.number(107) != 0
             case 108: message.remarks.healer = MemberID(try field.number(108))
+            case 109: message.remarks.isSendingSnapshot = try field.number(109) != 0
             default: break
             }
         }
