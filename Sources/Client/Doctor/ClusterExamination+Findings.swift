@@ -13,7 +13,8 @@ extension ClusterExamination {
         // Hashes that differ say less than an alarm, or than what the members have found.
         let parted = corrupt() + diverged()
         let data = (parted.isEmpty ? differing() : parted) + space()
-        let all = waits() + availability() + data + own + (move.isEmpty ? versions() : move) + clocks()
+        let machines = clocks() + unreachablePeerURLs()
+        let all = waits() + availability() + data + own + (move.isEmpty ? versions() : move) + machines
         return all.filter { $0.severity == .problem } + all.filter { $0.severity == .warning }
     }
 

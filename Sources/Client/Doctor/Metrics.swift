@@ -47,6 +47,10 @@ extension Metrics {
     /// The other members of its cluster. Older releases of etcd do not tell them.
     var knownPeers: Set<UInt64> { ids("etcd_network_known_peers", by: "Remote").filter { $0 != memberID } }
 
+    var unreachablePeerURLs: [String] {
+        values("etcd_network_peer_url_unreachable", by: "URL").filter { $0.value == 1 }.map(\.label)
+    }
+
     /// The label `reason` that a metric has for one member.
     func reason(_ name: String, of member: UInt64) -> String? {
         var own = self

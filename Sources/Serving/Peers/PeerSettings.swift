@@ -19,7 +19,7 @@ package struct PeerSettings: Sendable {
     package var redialPause: Duration = .milliseconds(100)
     /// That pause grows to this while the peer's host takes connections and the peer does not answer them.
     package var redialPauseMax: Duration = .seconds(5)
-    /// How often every peer is asked `/raft/probing`.
+    /// How often every URL of a peer is asked `/raft/probing`.
     package var probeInterval: Duration = .seconds(4)
     /// Messages waiting for one stream; more are dropped and the peer reported unreachable.
     package var streamMessagesMax = 4096

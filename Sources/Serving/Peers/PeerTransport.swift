@@ -123,6 +123,12 @@ package final class PeerTransport {
         sender.send(message, path: path, to: message.to, peers[message.to])
     }
 
+    /// The URL at which a request has the best chance to reach that member. Nil if it is not known to be a
+    /// member: the URLs of such a server are only its own word.
+    package func preferredURL(of id: MemberID) -> String? {
+        peers[id].flatMap { $0.isMember ? $0.urls.preferred : nil }
+    }
+
     /// Closes every connection. The owner is not called any more.
     package func close() {
         if isClosed { return }

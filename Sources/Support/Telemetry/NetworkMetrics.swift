@@ -6,6 +6,7 @@ package struct NetworkMetrics: Sendable {
     package let streamFailures: Labelled<Counter>
     package let activePeers: Labelled<Gauge>
     package let knownPeers: Labelled<Gauge>
+    package let unreachableURLs: Labelled<Gauge>
     package let disconnectedPeers: Labelled<Counter>
     package let peerSentBytes: Labelled<Counter>
     package let peerReceivedBytes: Labelled<Counter>
@@ -27,6 +28,9 @@ package struct NetworkMetrics: Sendable {
             "etcd_network_active_peers", "Members this one is connected with.", "Local", "Remote")
         knownPeers = r.gauges(
             "etcd_network_known_peers", "Members this one knows.", "Local", "Remote")
+        unreachableURLs = r.gauges(
+            "etcd_network_peer_url_unreachable", "1 while a member answers only at its other peer URLs.",
+            "To", "URL")
         disconnectedPeers = r.counters(
             "etcd_network_disconnected_peers_total", "Connections to members that were lost.", "Local",
             "Remote")

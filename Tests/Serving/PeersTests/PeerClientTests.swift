@@ -139,6 +139,19 @@ private final class PageServer: Sendable {
         client.close()
     }
 
+    @Test func `requests take the URL of the streams, unless only another one answers its probes`() {
+        var picker = URLPicker(["a", "b"])
+        picker.noteProbe(of: "a", wasAnswered: false)
+        #expect(picker.preferred == "a" && !picker.isUnreachable("a"))
+        picker.noteProbe(of: "b", wasAnswered: true)
+        #expect(picker.preferred == "b" && picker.isUnreachable("a"))
+        picker.change(to: ["a", "c"])
+        picker.noteProbe(of: "b", wasAnswered: true)
+        #expect(picker.preferred == "a")
+        picker.leave("a")
+        #expect(picker.preferred == "c")
+    }
+
     @Test func `peer URLs are scheme, host and port`() {
         let v6 = PeerURL("http://[::1]:2380")
         #expect(v6?.host == "::1" && v6?.port == 2380 && v6?.authority == "[::1]:2380")

@@ -9,15 +9,23 @@ import Store
 /// Sends requests of this member's clients to the leader, and to the next one as soon as it is known, until
 /// there is an answer or the request timeout has passed. Belongs to the peers thread.
 final class LeaderClient {
+    /// Where requests go.
+    private struct Route: Equatable {
+        let leader: MemberID
+        let term: Term
+        /// Nil if this member leads, or does not know the leader's URLs yet.
+        let url: String?
+    }
+
     private struct Pending {
         let request: LeaderQuery
         let deadline: MonotonicTime
         /// Of a promotion: its member was a learner when it was asked for.
         let wasLearner: Bool
-        /// How often a leader was asked. It also selects the next URL of the leader.
+        /// How often a leader was asked.
         var attempts = 0
-        /// The request that is on its way to another member, and the term that this member led.
-        var sent: (request: PeerRequest, term: Term)?
+        /// The request that is on its way to another member.
+        var sent: (request: PeerRequest, route: Route)?
     }
 
     private let membership: Membership
@@ -25,24 +33,24 @@ final class LeaderClient {
     private let requestTimeout: Duration
     private let logger: Logger
     private let loop: EventLoop
-    private let client: PeerClient
+    private let transport: PeerTransport
     private let queries: LeaderQueryHandler
     private var pending: [UInt64: Pending] = [:]
-    /// The last term whose leader `endOfPass` has seen.
-    private var followed = Term(0)
+    /// The last route that `endOfPass` has seen.
+    private var followed: Route?
 
     private static let retryPause: Duration = .milliseconds(50)
 
     init(
         membership: Membership, links: MemberLinks, requestTimeout: Duration, logger: Logger, loop: EventLoop,
-        client: PeerClient, queries: LeaderQueryHandler
+        transport: PeerTransport, queries: LeaderQueryHandler
     ) {
         self.membership = membership
         self.links = links
         self.requestTimeout = requestTimeout
         self.logger = logger
         self.loop = loop
-        self.client = client
+        self.transport = transport
         self.queries = queries
     }
 
@@ -56,36 +64,39 @@ final class LeaderClient {
         attempt(id)
     }
 
-    /// Has to be called at the end of every pass. A leader that has gone silent closes no connection, so the
-    /// requests that wait for it are given up when another one is known.
+    /// Has to be called at the end of every pass. A leader or a network that has gone silent closes no
+    /// connection, so the requests that wait for it are given up when another one is known.
     func endOfPass() {
-        if pending.isEmpty { return }
-        let status = links.status.engineStatus
-        guard status.leader != nil, status.term > followed else { return }
-        followed = status.term
+        guard !pending.isEmpty, let route, route != followed else { return }
+        followed = route
         for (id, waiting) in pending {
-            guard let sent = waiting.sent, sent.term < status.term else { continue }
+            guard let sent = waiting.sent, sent.route != route else { continue }
             sent.request.abandon()
             attempt(id)
         }
+    }
+
+    /// Nil while no leader is known.
+    private var route: Route? {
+        let status = links.status.engineStatus
+        return status.leader.map { Route(leader: $0, term: status.term, url: transport.preferredURL(of: $0)) }
     }
 
     private func attempt(_ id: UInt64) {
         pending[id]?.sent = nil
         guard let current = pending[id] else { return }
         if loop.now >= current.deadline { return end(id, .failed(.timedOut)) }
-        let status = links.status.engineStatus
-        guard let leader = status.leader else { return retry(id) }
+        guard let route else { return retry(id) }
         pending[id]?.attempts += 1
-        if leader == membership.localID {
+        if route.leader == membership.localID {
             return queries.handle(current.request) { [weak self] answer in
                 // Another member may lead now.
                 let leadsNoMore = answer == LeaderQueryHandler.notPrimary || answer == .failed(.notLeading)
                 if leadsNoMore { self?.retry(id) } else { self?.end(id, answer) }
             }
         }
-        guard let urls = membership.member(leader)?.peerURLs, !urls.isEmpty else { return retry(id) }
-        let url = urls[current.attempts % urls.count]
+        guard let url = route.url else { return retry(id) }
+        let client = transport.client
         let wire = LeaderWire.encode(current.request)
         let request = client.request(
             wire.method, url: url, path: wire.path, headers: wire.headers, body: wire.body,
@@ -100,7 +111,7 @@ final class LeaderClient {
                 retry(id)
             }
         }
-        pending[id]?.sent = (request, status.term)
+        pending[id]?.sent = (request, route)
     }
 
     /// Whether a client of this member has asked for that promotion and has no answer yet.

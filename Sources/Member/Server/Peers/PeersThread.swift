@@ -72,7 +72,7 @@ final class PeersThread {
             host: mail, logger: telemetry.logger)
         requests = LeaderClient(
             membership: store.membership, links: links, requestTimeout: configuration.requestTimeout,
-            logger: telemetry.logger, loop: loop, client: transport.client, queries: queries)
+            logger: telemetry.logger, loop: loop, transport: transport, queries: queries)
         let port = PeerPort(loop: loop, transport: transport, queries: queries, pages: pages)
         supervisor = SupervisorDriver(supervision, configuration, store, links, port, telemetry)
         mail.supervisor = supervisor

@@ -20,7 +20,8 @@ import Wire
 ///     authRevision   /metrics of the client port
 ///     status         /health, then Status, both of the client port
 ///
-/// The URLs of a peer are tried in turn, beginning with the one that has responded last.
+/// The URLs of a peer are tried in turn, beginning with the peer URL that the transport prefers, or the
+/// client URL that has responded last.
 final class QuestionClient {
     typealias Done = (Question.Response?) -> Void
 
@@ -30,7 +31,7 @@ final class QuestionClient {
     private let clientPorts: PeerClient
     private let logger: Logger
     /// By all URLs of a port.
-    private var lastResponded: [[String]: String] = [:]
+    private var firstChoice: [[String]: String] = [:]
 
     private static let timeout = Duration.seconds(5)
     /// A hash has this much more time for each megabyte of the database.
@@ -48,6 +49,7 @@ final class QuestionClient {
     /// Calls `done` once.
     func ask(_ question: Question, _ done: @escaping Done) {
         guard let peer = question.peer else { return askSelf(question.subject, done) }
+        firstChoice[peer.peerURLs] = port.transport.preferredURL(of: peer.id)
         switch question.subject {
         case .readIndex:
             get("/downgrade/enabled", at: peer.peerURLs, by: port.client, done) { _ in .caughtUp }
@@ -85,12 +87,12 @@ final class QuestionClient {
             guard let url = rest.first else { return done(nil) }
             ask(url) { [self] response in
                 guard let response else { return attempt(rest.dropFirst()) }
-                lastResponded[urls] = url
+                firstChoice[urls] = url
                 done(response)
             }
         }
-        let last = lastResponded[urls]
-        attempt((urls.filter { $0 == last } + urls.filter { $0 != last })[...])
+        let first = firstChoice[urls]
+        attempt((urls.filter { $0 == first } + urls.filter { $0 != first })[...])
     }
 
     private func get(

@@ -46,22 +46,41 @@ struct PeerURL: Hashable, Sendable {
 struct URLPicker {
     private(set) var urls: [String]
     private var place = 0
+    /// Whether the last probe of each URL was answered.
+    private var probes: [String: Bool] = [:]
 
     init(_ urls: [String]) { self.urls = urls }
 
     /// Nil when there are none.
     var current: String? { urls.isEmpty ? nil : urls[place] }
 
+    /// The URL for a new request. It differs from that of the streams if a firewall has let these stay.
+    var preferred: String? {
+        guard let current, isUnreachable(current) else { return current }
+        return urls.first { probes[$0] == true }
+    }
+
+    /// Whether the way to that URL has failed, and not the peer, which answers at another.
+    func isUnreachable(_ url: String) -> Bool { probes[url] == false && probes.values.contains(true) }
+
+    mutating func noteProbe(of url: String, wasAnswered: Bool) {
+        if urls.contains(url) { probes[url] = wasAnswered }
+    }
+
     /// Takes the next URL after one that failed. Nothing changes if the failed one is no longer in use, so
     /// that two streams that fail together do not skip a URL.
     mutating func leave(_ url: String) {
-        if url == current { place = (place + 1) % urls.count }
+        guard url == current else { return }
+        place = (place + 1) % urls.count
+        // Its last probe may have been answered before the failure.
+        probes[url] = nil
     }
 
     /// Replaces the URLs. The one in use stays in use if it is among the new ones.
     mutating func change(to urls: [String]) {
         let used = current
         self.urls = urls
+        probes = probes.filter { urls.contains($0.key) }
         place = urls.firstIndex { $0 == used } ?? 0
     }
 }

@@ -45,6 +45,7 @@ final class Peer {
     func move(to urls: [String]) {
         guard urls != self.urls.urls else { return }
         let used = self.urls.current
+        showUnreachable { _ in false }
         self.urls.change(to: urls)
         if self.urls.current != used { for stream in incoming { stream.redial() } }
     }
@@ -61,6 +62,7 @@ final class Peer {
         context.links.removeProgram(of: id)
         metrics.isActive.set(false)
         metrics.isKnown.set(false)
+        showUnreachable { _ in false }
     }
 
     /// Takes a stream that the peer has dialled, and ends an older one of the same kind.
@@ -123,18 +125,31 @@ final class Peer {
         for stream in outgoing where stream.isStalled { stream.cut() }
     }
 
-    /// Measures the time of a round trip.
+    /// Finds out which URLs answer, and measures the time of a round trip to the one in use.
     func probe() {
-        guard isMember, !hangs, let url = urls.current else { return }
+        guard isMember, !hangs else { return }
+        for url in urls.urls { probe(url) }
+    }
+
+    private func probe(_ url: String) {
         let start = MonotonicTime.now()
         context.client.request(
             "GET", url: url, path: "/raft/probing", timeout: context.settings.answerTimeout
         ) { [weak self] result in
-            guard let self, case .success(let answer) = result, answer.status == 200 else { return }
+            guard let self, isMember else { return }
+            let answer = (try? result.get()).flatMap { $0.status == 200 ? $0 : nil }
+            urls.noteProbe(of: url, wasAnswered: answer != nil)
+            showUnreachable(where: urls.isUnreachable)
+            guard let answer, url == urls.current else { return }
             let time = MonotonicTime.now() - start
             metrics.roundTripTime.observe(time)
             if let line = clock.look(at: answer.body, roundTrip: time) { report(line, roundTrip: time) }
         }
+    }
+
+    private func showUnreachable(where isUnreachable: (String) -> Bool) {
+        guard urls.urls.count > 1 else { return }
+        for url in urls.urls { context.network.unreachableURLs.with(id.hex, url).set(isUnreachable(url)) }
     }
 
     private func report(_ verdict: ClockDifference.Verdict, roundTrip: Duration) {

@@ -39,7 +39,7 @@ final class SnapshotSender {
         uploads[upload.number] = upload
         metrics.inFlight.with(id.hex).add(1)
         guard count < context.settings.snapshotSendsMax else { return upload.fail("too many snapshots") }
-        guard let url = peer?.urls.current, let target = PeerURL(url) else {
+        guard let url = peer?.urls.preferred, let target = PeerURL(url) else {
             return upload.fail("no peer URL")
         }
         upload.begin(message, target)
