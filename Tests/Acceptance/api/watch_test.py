@@ -15,7 +15,7 @@ from framework.members.clusters import Cluster
 from framework.clients.frames import (
     DATA, END_HEADERS, END_STREAM, HEADERS, WINDOW_UPDATE, Connection, frame, request_headers)
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, Server
+from framework.members.servers import OURS, REAL, Server
 
 PREFIX, END = b"w/", b"w0"
 OWN_CONNECTION = ("grpc.use_local_subchannel_pool", 1)
@@ -90,6 +90,29 @@ def test_a_loops_first_watcher_misses_nothing_though_all_is_compacted_at_once(se
     assert failures.empty(), failures.get()
     counts = [watches.get() for _ in range(watches.qsize())]
     assert len(counts) > 20 and sum(counts) > 100
+
+
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+@pytest.mark.parametrize("count, size", [(100, 10_000), (8, 1_200_000)], ids=["batches", "large"])
+def test_a_client_that_resumes_behind_any_header_misses_no_event(binary, count, size):
+    def watch(start):
+        request = message("WatchRequest")(create_request={"key": b"k", "start_revision": start, "prev_kv": True})
+        stream = reader.stream("etcdserverpb.Watch", "Watch", iter([request]), "WatchRequest", "WatchResponse", 60)
+        assert next(stream).created
+        return stream
+
+    with Server(binary).start() as server:
+        # With a window that does not grow, the live watcher falls behind.
+        writer, reader = Client(server.endpoint), Client(server.endpoint, ("grpc.http2.bdp_probe", 0))
+        live = watch(0)
+        for _ in range(count):
+            writer.kv("Put", message("PutRequest")(key=b"k", value=bytes(size)))
+        for stream in (live, watch(2)):
+            seen = []
+            while len(seen) < count:
+                response = next(stream)
+                seen += [event.kv.mod_revision for event in response.events]
+                assert seen == list(range(2, response.header.revision + 1))
 
 
 def turns(server):

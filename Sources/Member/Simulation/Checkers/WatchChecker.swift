@@ -67,6 +67,9 @@ struct WatchChecker {
     /// All events of one revision come together. So the next delivery begins behind the last revision.
     mutating func endDelivery() { next += 1 }
 
+    /// Makes the client go on behind a header, for which `verdict(onProgress:)` has found no fault.
+    mutating func resume(behind header: Int64) { next = max(next, header + 1) }
+
     /// The next revision for the client is compacted, so the client begins again behind the compaction.
     mutating func compacted(at revision: Int64, model: Model) -> String? {
         if revision > model.compacted { return "is cancelled for a compaction at \(revision) that is not" }

@@ -5,7 +5,8 @@ import Services
 import Wire
 
 /// A client that watches one or two ranges on one stream during the whole run, and now and then does not
-/// read. When it connects to another member, it goes on behind the last revision it has seen.
+/// read. When it connects to another member, it goes on behind its last event, as etcd's Go client does, or
+/// behind its last header, as Node's etcd3 does.
 final class Watching: GRPCResponseHandler {
     /// A stream may always queue 1 KiB. The rest is for the answers to its requests.
     private static let answerBytes = 2_000
@@ -128,8 +129,13 @@ final class Watching: GRPCResponseHandler {
         if answer.isFragment { cluster.count(.revisionIsSentInFragments) }
         fragments += answer.events
         if answer.isFragment || fragments.isEmpty { return nil }
-        defer { checkers[place].endDelivery() }
-        return checkers[place].verdict(on: exchange(&fragments, with: []), model: model)
+        let events = exchange(&fragments, with: [])
+        if let verdict = checkers[place].verdict(on: events, model: model) { return verdict }
+        if answer.revision < checkers[place].next { return "gets events beyond the header \(answer.revision)" }
+        checkers[place].endDelivery()
+        let resumesByHeader = (number + place).isMultiple(of: 2)
+        defer { if resumesByHeader { checkers[place].resume(behind: answer.revision) } }
+        return checkers[place].verdict(onProgress: answer.revision, model: model)
     }
 
     func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {

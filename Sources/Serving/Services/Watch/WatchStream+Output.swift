@@ -77,7 +77,7 @@ extension WatchStream {
         if separateResponsesLeft > 0, let parts = separateRevisions(of: events, id: id) {
             guard mayBegin(watcher, id: id, with: events, of: size) else { return false }
             separateResponsesLeft -= parts.count
-            for part in parts { deliverWhole(watcher, id: id, revision: revision, events: part) }
+            for part in parts { deliverWhole(watcher, id: id, revision: part.firstRevision, events: part) }
             return true
         }
         if size >= limits.sharedEventBytesMin

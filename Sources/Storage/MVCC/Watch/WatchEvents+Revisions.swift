@@ -5,7 +5,7 @@ extension WatchEvents {
     /// one is not after `revision`.
     package func splitByRevision(ifAfter revision: Int64) -> [WatchEvents]? {
         guard let content, let lastStart = content.borders.last else { return nil }
-        var present = modRevision(ofEventAt: 0)
+        var present = firstRevision
         guard present > revision, modRevision(ofEventAt: lastStart) != present else { return nil }
         var parts = [WatchEvents()]
         for (start, end) in zip([0] + content.borders, ends) {
@@ -18,6 +18,8 @@ extension WatchEvents {
         }
         return parts
     }
+
+    package var firstRevision: Int64 { modRevision(ofEventAt: 0) }
 
     /// Reads `events.kv.mod_revision`.
     private func modRevision(ofEventAt start: Int) -> Int64 {

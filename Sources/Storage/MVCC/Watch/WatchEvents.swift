@@ -104,8 +104,8 @@ package protocol WatchSink: AnyObject {
     func announce(textSize: Int, for watcher: WatcherID)
 
     /// Takes events of a watcher: whole revisions, ascending, each once. `revision` belongs into the
-    /// response's header. False when the watcher's stream has no room: nothing was taken then, and the
-    /// hub keeps the watcher's place until `WatchHub.resume`.
+    /// response's header, and the watcher lacks no event up to it. False when the watcher's stream has no
+    /// room: nothing was taken then, and the hub keeps the watcher's place until `WatchHub.resume`.
     func deliver(_ watcher: WatcherID, revision: Int64, events: WatchEvents) -> Bool
 
     /// Takes the next part of the events of one revision, which have `size` bytes together. The stream has

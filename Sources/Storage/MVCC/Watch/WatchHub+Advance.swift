@@ -78,8 +78,9 @@ extension WatchHub {
     enum Audience {
         /// Responses name the revision of their events.
         case synced
-        /// Responses name `header`, the store's revision.
-        case lagging(header: Int64)
+        /// Responses name the revision up to which the log was read. That of the store would make a client
+        /// which resumes behind its last header miss the events in between.
+        case lagging
 
         func includes(_ watcher: Watcher, at main: Int64) -> Bool {
             if case .lagging(let next) = watcher.progress {
@@ -173,12 +174,9 @@ extension WatchHub {
             work = workBefore
             return try perform(shorter, index)
         }
-        if case .lagging(let header) = scan.audience {
-            collect(&gathering.touched, header: header)
-        } else {
-            collect(&gathering.touched, header: main)
-        }
-        return .seen(isWhole ? scan.through : main)
+        let last = isWhole ? scan.through : main
+        collect(&gathering.touched, header: scan.audience == .synced ? main : last)
+        return .seen(last)
     }
 
     /// Reads a change, and puts the watchers of its key into `slotsOfKey`.
@@ -239,11 +237,11 @@ extension WatchHub {
             gathering.touched.append(slot)
             return Cost.event + (size < limits.sharedEventBytesMin ? size : Cost.step)
         }
-        if case .lagging(let header) = audience, pending[slot].to < main,
+        if audience == .lagging, pending[slot].to < main,
             pending[slot].events.byteCount >= limits.watchBatchBytes
         {
             // Between two revisions of a long catch-up: what is gathered becomes a response of its own.
-            takePending(of: slot, header: header)
+            takePending(of: slot, header: main - 1)
             pending[slot].from = main
         }
         // A first event is shared, and is copied when a second one joins it.

@@ -169,7 +169,7 @@ extension WatchHub {
             if case .compacted = error { return }
             throw error
         }
-        let (id, header) = (member.turn.watcher, reader.currentRevision)
+        let (id, header) = (member.turn.watcher, member.next)
         let isRead = read.cursor > read.subs.upperBound
         if let sent = read.sent.map({ $0 + events.byteCount }) {
             // A compaction at this very revision, begun before it was kept, may have taken a record.

@@ -132,7 +132,7 @@ extension WatchHub {
         let span = first.next...min(nextRevision - 1, first.next + budget.revisions - 1)
         let party = formParty(first, within: span, sink)
         var scan = Scan(
-            .lagging(header: reader.currentRevision), from: span.lowerBound, through: span.upperBound,
+            .lagging, from: span.lowerBound, through: span.upperBound,
             floor: isKept(first.slot) ? floor : nil, budget)
         scan.room = party.room
         // Most of such events would be refused. In a heavy read each watcher asks for room first.
