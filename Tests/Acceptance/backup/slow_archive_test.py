@@ -1,5 +1,6 @@
 """An archive that is slow follows the WAL: it holds nothing up, and has a gap only when the disk runs short."""
 
+import datetime
 import random
 import signal
 import subprocess
@@ -8,6 +9,7 @@ import pytest
 
 from framework.backup.archives import doctor, hash_of, look, metric, put, restored, spans, wait_until_archived
 from framework.clients.rpc import Client, message
+from framework.commands.tools import run
 from framework.faults.damage import segments
 from framework.faults.lagging import ONE_SEGMENT, drop_segment, fill_segment
 from framework.faults.small_disks import leave_free, on_small_disk
@@ -93,6 +95,23 @@ def test_an_archive_that_is_far_behind_keeps_its_wal_and_its_times_over_a_restar
         assert restored(share.path, tmp_path, "--to-time", early.time) == (early.revision, early.hash)
         assert restored(share.path, tmp_path) == (revision, hash_of(client))
         eventually(lambda: not oldest.exists() and not (server.data / "d/member/archive-times").exists())
+
+
+def test_the_times_of_writes_that_a_start_applies_again_are_not_made_up(share, tmp_path):
+    with Server(OURS, "--backend-batch-interval=1h") as server:
+        client = share.start(server)
+        share.limit(0)
+        writes = [(put(client, b"k"), datetime.datetime.now(datetime.UTC).isoformat()) for _ in range(5)]
+        server.kill()
+        server.start()
+        later = insist(lambda: put(client, b"later")) and look(server)
+        share.catch_up(server, put(client, b"last"))
+        for revision, time in writes:
+            status, _, errors = run(
+                "etcdutl", "snapshot", "restore", share.path, "--data-dir", tmp_path / "d", "--to-time", time)
+            assert status == 1 and "is uncertain" in errors and f"revision {writes[-1][0]}," in errors
+            assert restored(share.path, tmp_path, "--to-revision", revision)[0] == revision
+        assert restored(share.path, tmp_path, "--to-time", later.time)[0] == later.revision
 
 
 @needs_namespaces

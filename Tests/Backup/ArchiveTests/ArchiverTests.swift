@@ -185,6 +185,27 @@ struct ArchiverTests {
         #expect(member.gaps == 1 && archive.revisions == [1...6, 5...8])
     }
 
+    /// Another member goes down after `witnessed` entries. Without one, the first entry makes no revision.
+    @Test(arguments: [(nil, nil), (8, "first 7"), (5, nil), (3, nil)] as [(Int?, String?)])
+    func `a time among entries that a start applies again needs a member that was there`(
+        witnessed: Int?, expected: String?
+    ) throws {
+        try Member(archive).write(files: 5)
+        let member = Member(
+            archive, start: Member.moment(5, at: 100), logged: (1...8).map { Member.entry($0) })
+        if witnessed == nil { member.moment.revision -= 1 }
+        try member.write(files: 5)
+        if let witnessed {
+            let other = try Member(archive, id: 2).write(files: witnessed)
+            other.moment.time = Member.time(witnessed == 3 ? 50 : 104)
+            try other.write(files: 10 - witnessed)
+        }
+        let target = Target.time(Member.time(7))
+        #expect((try? archive.restored(target)) == expected)
+        #expect(archive.refusal(target)?.contains("is uncertain") != false)
+        if witnessed == nil { #expect(try archive.restored(.time(Member.time(104))) == "first 9") }
+    }
+
     @Test func `a time among entries that a start took from the log is uncertain`() throws {
         try Member(archive).write(files: 5)
         let wal = (1...8).map { Member.entry($0) }

@@ -92,7 +92,8 @@ final class Member {
             log = try? Self.log(settings, logged, start.index)
         }
         timeline = Timeline(
-            start: start, term: Term(1), savedAt: scratch.path + "/times", settings,
+            start: start, term: Term(1), logged: earlier?.moment.index ?? logged.last?.index ?? start.index,
+            savedAt: scratch.path + "/times", settings,
             pacer: ManualClock().makePacer(PacingLimits(unit: unit)))
         archiver = Archiver(settings, timeline: timeline, mayResume: true, on: disk)
     }

@@ -15,6 +15,8 @@ struct ClockVote {
     private var readings: [Reading] = []
     /// The moments between which the times of single members do not decide. These members have no vote.
     private(set) var undecided: [Moment] = []
+    /// For each member that has lost the times of entries, the moments before and after those.
+    private var untimed: [(from: Moment, to: Moment)] = []
 
     init(_ history: [Stretch], at time: Timestamp) {
         self.time = time
@@ -24,12 +26,29 @@ struct ClockVote {
                 readings.append(Reading(stretch: stretch, moment: moments[0]))
             } else {
                 undecided += moments
+                if let last = moments.last, last.time > time { untimed.append((moments[0], last)) }
             }
         }
     }
 
     /// The readings of the moment that wins, the one written last first. Empty if nobody has a vote.
     func winners() throws(ArchiveError) -> [Reading] {
+        let winners = try count()
+        let wereAbsent = untimed.contains { span in winners.allSatisfy { wasAbsent($0, during: span) } }
+        return wereAbsent ? [] : winners
+    }
+
+    /// Whether a member was down or behind, and so cannot tell the times that another one has lost.
+    private func wasAbsent(_ reading: Reading, during span: (from: Moment, to: Moment)) -> Bool {
+        guard reading.moment.index <= span.from.index else { return false }
+        guard let next = reading.stretch.time(of: span.from.index + 1), next < span.to.time else {
+            return true
+        }
+        guard reading.moment.index < span.from.index else { return false }
+        return (reading.stretch.time(of: span.from.index) ?? next) - time > Limits.clockTolerance
+    }
+
+    private func count() throws(ArchiveError) -> [Reading] {
         var left = readings.sorted { ($0.moment.index, $0.moment.time) > ($1.moment.index, $1.moment.time) }
         while let furthest = left.first {
             let index = furthest.moment.index

@@ -19,8 +19,20 @@ extension Stretch {
                 && crossings.contains { $0.from.time < fall.from.time && fall.to.time < $0.to.time }
         }
         if !falls.isEmpty { return ((crossings + falls).map(\.from) + falls.map(\.to)).distinct }
-        return first.isLate && first.to.revision > first.from.revision
-            ? [first.from, first.to] : [first.from]
+        guard first.isLate else { return [first.from] }
+        let last = endOfLateBatches(from: first.to)
+        return last.revision > first.from.revision ? [first.from, last] : [first.from]
+    }
+
+    /// A start applies the WAL again in several batches, and all of them may be from before the crash.
+    private func endOfLateBatches(from first: Moment) -> Moment {
+        var last = first
+        run.forEachBatch(after: first.index) { _, batch in
+            guard batch.isLate, batch.end.index <= to.index else { return false }
+            last = batch.end
+            return true
+        }
+        return last
     }
 
     /// When the member applied the entry at `index`, or nil if that is not in the stretch.

@@ -14,7 +14,8 @@ struct Mark: Sendable {
     }
 
     let kind: Kind
-    /// The index before the batch. If no mark ends there, the times of the entries up to it are unknown.
+    /// The entries behind this index were applied at the time of `end`. If no mark ends there, or only this
+    /// one, the times of the entries up to it are unknown.
     let after: LogIndex
     let end: Moment
     let term: Term

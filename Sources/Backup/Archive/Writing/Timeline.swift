@@ -23,9 +23,15 @@ package final class Timeline: Sendable {
     private let pacer: Pacer
     /// The point in time of the database with which the member has started.
     let start: Moment
+    /// The entries up to this one may have been applied before the start, at times that nobody knows.
+    private let logged: LogIndex
 
-    /// `term` is that of the last entry at `start`. `path` is the file of `save`, on the disk of the WAL.
-    package init(start: Moment, term: Term, savedAt path: String, _ settings: ArchiveSettings, pacer: Pacer) {
+    /// `term` is that of the last entry at `start`, and `logged` the end of the WAL at that time. `path` is
+    /// the file of `save`, on the disk of the WAL.
+    package init(
+        start: Moment, term: Term, logged: LogIndex, savedAt path: String, _ settings: ArchiveSettings,
+        pacer: Pacer
+    ) {
         var file = MarkFile(path: path, disk: settings.logDisk)
         var marks = file.read().prefix { $0.end.index <= start.index }
         if marks.last?.end.index != start.index {
@@ -36,6 +42,7 @@ package final class Timeline: Sendable {
         state = Mutex(State(marks: marks, newest: start, claims: claims, size: marks.size))
         self.file = Mutex(file)
         self.start = start
+        self.logged = logged
         self.pacer = pacer
     }
 
@@ -72,7 +79,8 @@ package final class Timeline: Sendable {
                 state.marks = state.marks.thinned()
                 state.size = state.marks.size
             }
-            state.marks.append(Mark(kind, after: state.newest.index, end: end, term: term, size: size))
+            let after = max(state.newest.index, min(logged, end.index))
+            state.marks.append(Mark(kind, after: after, end: end, term: term, size: size))
             state.newest = end
             state.size += size
             state.unsavedSize += size

@@ -24,6 +24,12 @@ package struct Boot: ~Copyable {
         if case .restart(let restart) = start { restart.amnesia != nil } else { false }
     }
 
+    /// The last entry that the member may have applied before this start, as far as its WAL tells.
+    package var lastLogged: LogIndex {
+        guard case .restart(let restart) = start else { return LogIndex(0) }
+        return restart.entries.last?.index ?? restart.compacted.index
+    }
+
     /// The members that a forced start has removed by entries which may not be applied yet. They are of
     /// another history, so the member must not connect to them meanwhile.
     package var forcedOut: Set<MemberID> {

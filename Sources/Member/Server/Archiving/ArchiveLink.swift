@@ -43,7 +43,7 @@ final class ArchiveLink: Sendable {
     /// Starts the threads, unless the member has no archive. Nothing may have been applied yet.
     static func start(
         _ configuration: ServerConfiguration, directory: DataDirectory, store: MemberStore,
-        state: StoredState,
+        state: StoredState, logged: LogIndex,
         telemetry: MemberTelemetry, threads: MemberThreads, links: MemberLinks
     ) throws -> ArchiveLink? {
         let flags = configuration.archive
@@ -59,8 +59,8 @@ final class ArchiveLink: Sendable {
         settings.sparedDirectories = [directory.snapshots, directory.wal]
         let start = store.keyspace.moment(at: state.consistentIndex)
         let timeline = Timeline(
-            start: start, term: state.consistentTerm, savedAt: directory.member + "/archive-times", settings,
-            pacer: links.backlogs.pacer)
+            start: start, term: state.consistentTerm, logged: logged,
+            savedAt: directory.member + "/archive-times", settings, pacer: links.backlogs.pacer)
         let link = try ArchiveLink(store.keyspace, timeline, settings, telemetry: telemetry)
         let view = OwnershipTransfer(try ArchiveBase(of: store.keyspace.environment, at: start.time))
         try threads.start("archive-base") {

@@ -84,8 +84,8 @@ final class Member: Sendable {
             directory: directory, environment: booted.environment, configuration: configuration,
             membership: store.membership, links: links, telemetry: telemetry)
         archive = try ArchiveLink.start(
-            configuration, directory: directory, store: store, state: booted.state, telemetry: telemetry,
-            threads: threads, links: links)
+            configuration, directory: directory, store: store, state: booted.state, logged: booted.lastLogged,
+            telemetry: telemetry, threads: threads, links: links)
     }
 
     private var localID: MemberID { store.membership.localID }

@@ -124,8 +124,8 @@ final class Running {
         catchUpWorker = CatchUpWorker(
             directory: member.directory.wal, metadata: booted.metadata, disk: member.disk,
             logger: Member.logger)
+        archive = try member.makeArchive(machine, logged: booted.lastLogged, pacer: pacer)
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
-        archive = try member.makeArchive(machine, pacer: pacer)
         if let timeline = archive?.timeline { journaler.archiveClaims = { timeline.claims } }
         journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
             try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
