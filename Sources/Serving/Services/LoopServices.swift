@@ -98,6 +98,8 @@ package final class LoopServices: GRPCApplication {
     package var drivesExpiry: Bool { expiry != nil }
     package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader, loops: loops) }
     package var watchHub: WatchHub { watches.watchers.hub }
+    /// The calls that wait for the database's disk, by the addresses of their clients.
+    package var diskWaits: [(peer: String, wait: DiskWait)] { kv.readsAtDisk.map { ($0.call.peer, $0.disk) } }
     package var clients: ClientLedger? { responder.clients }
 
     /// Sets how the event loop is made to run another pass, for tasks that can go on after `endOfPass`.

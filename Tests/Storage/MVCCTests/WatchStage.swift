@@ -101,10 +101,10 @@ final class Stage {
     let hub: WatchHub
     var flusher: Flusher
 
-    init() throws {
+    init(cache: (any RecordCache)? = nil) throws {
         keyspace = try Keyspace(in: scratch)
         flusher = Flusher(keyspace)
-        hub = WatchHub(reader: keyspace.makeReader(), number: 3)
+        hub = WatchHub(reader: keyspace.makeReader(cache: cache), number: 3)
     }
 
     func watch(

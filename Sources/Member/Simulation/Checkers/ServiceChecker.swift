@@ -67,7 +67,8 @@ struct ServiceChecker {
             max(connection.slowUntil, connection.heldBackUntil, connection.member.disturbedUntil) < call.began
         else { return nil }
         let waited = cluster.now - call.began
-        let forDisk = connection.member.running?.loop.records.slowReadTime(within: call.began..<cluster.now)
+        let forDisk = connection.member.running?.loop.records.slowReadTime(
+            of: connection.peer, within: call.began..<cluster.now)
         let waitMax = 200_000 + 2 * cluster.scenario.tick + (forDisk ?? 0)
         if call.isAlone, call.operation.isSerializable, waited > waitMax {
             return "reads, and waits \(waited / 1000) ms for other clients"

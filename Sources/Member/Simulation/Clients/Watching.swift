@@ -131,7 +131,9 @@ final class Watching: GRPCResponseHandler {
         if answer.isFragment || fragments.isEmpty { return nil }
         let events = exchange(&fragments, with: [])
         if let verdict = checkers[place].verdict(on: events, model: model) { return verdict }
-        if answer.revision < checkers[place].next { return "gets events beyond the header \(answer.revision)" }
+        if answer.revision < checkers[place].next {
+            return "gets events beyond the header \(answer.revision)"
+        }
         checkers[place].endDelivery()
         let resumesByHeader = (number + place).isMultiple(of: 2)
         defer { if resumesByHeader { checkers[place].resume(behind: answer.revision) } }

@@ -90,6 +90,8 @@ final class ClientConnection {
     private var server: HTTP2ServerSession?
     private let clientSocket: Socket
     private let serverSocket: Socket
+    /// The address by which the member knows the client.
+    var peer: String { serverSocket.peerDescription }
     private var unwritten: [UInt8] = []
     private var isTransferPlanned = false
     private var hasEnded = false

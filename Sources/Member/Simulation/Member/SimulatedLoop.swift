@@ -95,6 +95,7 @@ final class SimulatedLoop {
         let hasMore = services.endOfPass()
         isPassPlanned = false
         cluster.service.checkBudget(of: member, self)
+        for (peer, wait) in services.diskWaits { records.attribute(wait, to: peer) }
         countLongPaths()
         if hasMore { wake() }
         // The daemon's loop has a timer for the end of a pause.

@@ -21,7 +21,7 @@ final class SimulatedRecordCache: RecordCache {
     private var loaded: Set<Int64> = []
     private var missing: [Int64] = []
     private var reads: [(read: DiskRead, records: [Int64], due: Moment)] = []
-    private var slowReads: [Range<Moment>] = []
+    private var slowReads: [(read: DiskRead, time: Range<Moment>, peer: String?)] = []
 
     init(_ member: Member, _ boot: BootID) {
         (self.member, self.boot) = (member, boot)
@@ -50,10 +50,15 @@ final class SimulatedRecordCache: RecordCache {
     /// Draws whether the database is defragmented now, which is most telling while a read waits.
     func drawsDefragmentation() -> Bool { !reads.isEmpty && chance.happens(30) }
 
-    /// The microseconds of the slow reads that lie wholly within a span. A call of that span may have asked
-    /// for them itself.
-    func slowReadTime(within span: Range<Moment>) -> UInt64 {
-        slowReads.filter(span.contains).reduce(0) { $0 + ($1.upperBound - $1.lowerBound) }
+    /// Notes the client for whose call a read is.
+    func attribute(_ wait: DiskWait, to peer: String) {
+        if let place = slowReads.lastIndex(where: { $0.read === wait.read }) { slowReads[place].peer = peer }
+    }
+
+    /// The microseconds of a client's own slow reads that lie wholly within a span.
+    func slowReadTime(of peer: String, within span: Range<Moment>) -> UInt64 {
+        slowReads.filter { $0.peer == peer && span.contains($0.time) }
+            .reduce(0) { $0 + ($1.time.upperBound - $1.time.lowerBound) }
     }
 
     func sample(_ record: Revision) { isCold = losesRecords && chance.happens(100) }
@@ -74,7 +79,7 @@ final class SimulatedRecordCache: RecordCache {
         let isSlow = member.cluster.scenario.isCrowded && member.cluster.phase == .wild && chance.happens(100)
         let (read, time) = (DiskRead(), chance.skewed(10, isSlow ? Self.slowReadTimeMax : Self.readTimeMax))
         reads.append((read, exchange(&missing, with: []), member.cluster.now + time))
-        if isSlow { slowReads.append(member.cluster.now..<member.cluster.now + time) }
+        if isSlow { slowReads.append((read, member.cluster.now..<member.cluster.now + time, nil)) }
         member.plan(.pass(boot), in: time)
         member.cluster.count(.readWaitsForTheDisk)
         return read

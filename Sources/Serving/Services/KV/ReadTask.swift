@@ -30,7 +30,7 @@ final class ReadTask: ScheduledTask, MessageSource {
     private static let idleTimeMin = Duration.seconds(1)
 
     private let service: KVService
-    private let call: GRPCCall
+    let call: GRPCCall
     private let request: Request
     private let times: AnswerTimes
     /// The bytes of the request that are kept.

@@ -53,6 +53,8 @@ final class WatchService: WatchSink {
 
     func announce(textSize: Int, for watcher: WatcherID) { stream(of: watcher)?.announcedTextSize = textSize }
 
+    func waitsForDisk(_ watcher: WatcherID) { stream(of: watcher)?.separateNextRevisions() }
+
     private func stream(of watcher: WatcherID) -> WatchStream? {
         guard case .stream(let stream, _) = watchers.router[watcher] else { return nil }
         return unsafe stream.takeUnretainedValue()

@@ -57,7 +57,7 @@ extension WatchStream {
     }
 
     func block(_ watcher: WatcherID) {
-        separateResponsesLeft = Self.separateResponsesMax
+        separateNextRevisions()
         if sending?.watcher == watcher { sending?.isBlocked = true } else { blocked.append(watcher) }
         call.expectDrained()
     }
@@ -98,6 +98,8 @@ extension WatchStream {
     /// look only at the first event of a response. Our queue is bounded in bytes, so a burst of large values
     /// fills it although the client keeps up. The batches in which the hub then catches up are taken apart.
     private static let separateResponsesMax = 256
+
+    func separateNextRevisions() { separateResponsesLeft = Self.separateResponsesMax }
 
     /// Returns nil for the events of one revision, and for history, which etcd sends in batches too.
     private func separateRevisions(of events: WatchEvents, id: Int64) -> [WatchEvents]? {

@@ -39,7 +39,7 @@ package struct DiskWait {
     /// however short the memory is.
     private static let attemptsMax = 32
 
-    private var read: DiskRead?
+    package private(set) var read: DiskRead?
     private var attempts = 0
 
     package init() {}

@@ -112,6 +112,9 @@ package protocol WatchSink: AnyObject {
     /// said that it has room.
     func deliver(_ watcher: WatcherID, revision: Int64, part: WatchEvents, of size: Int)
 
+    /// A watcher whose client has kept up falls behind, and will get several revisions at a time.
+    func waitsForDisk(_ watcher: WatcherID)
+
     /// The watcher ended because what it should see next is compacted; it is gone from the hub. This may
     /// come between two parts.
     func compacted(_ watcher: WatcherID, compactRevision: Int64)
@@ -119,6 +122,7 @@ package protocol WatchSink: AnyObject {
 
 extension WatchSink {
     package func mayBegin(_ watcher: WatcherID, with part: WatchEvents, of size: Int) -> Bool { true }
+    package func waitsForDisk(_ watcher: WatcherID) {}
     package func takesSlices(_ watcher: WatcherID) -> Bool { false }
     package func textSize(of part: WatchEvents, for watcher: WatcherID) -> Int { 0 }
     package func announce(textSize: Int, for watcher: WatcherID) {}

@@ -19,7 +19,7 @@ extension WatchHub {
 
     /// Whether records have arrived for which `advance` has waited. It has to be called again then.
     package var hasRecordsArrived: Bool {
-        syncedWait.isOver && canAdvanceSynced || laggingWait.isOver && canAdvanceLagging
+        syncedWait.isOver && canAdvanceSynced || atDisk.contains(where: \.wait.isOver) && canAdvanceLagging
     }
 
     private var canAdvanceSynced: Bool {
@@ -28,7 +28,7 @@ extension WatchHub {
 
     /// Watchers that are being unsynced need revisions that the hub's cursor has not passed yet.
     private var canAdvanceLagging: Bool {
-        floor != nil && unsyncing == nil && (hasTurns || survey != nil) && !laggingWait.isPending
+        floor != nil && unsyncing == nil && canGiveTurn
     }
 
     /// Whether a walk has to end at the next place from which it can go on.
@@ -63,7 +63,7 @@ extension WatchHub {
         case .seen(let last):
             delivering = nextRevision
             nextRevision = last + 1
-            deliver(into: sink)
+            if lackingPairs.isEmpty { deliver(into: sink) } else { deliverExceptLacking(into: sink) }
             delivering = .max
         }
     }
@@ -136,10 +136,11 @@ extension WatchHub {
     }
 
     /// Gathers the events of the watchers in `index` into `deliveries`. Ends early, between revisions, when
-    /// the budget or the room is used up, and before a revision that is heavy or not in memory.
+    /// the budget or the room is used up, and before a revision that is heavy or not in memory. For the
+    /// synced watchers it goes on without those that are `lackingPairs`.
     func perform(_ scan: Scan, _ index: WatcherIndex) throws(MVCCError) -> ScanEnd {
         let workBefore = work
-        missingPairs = nil
+        (missingPairs, lackingPairs) = (nil, [:])
         var gathering = Gathering()
         var main = scan.from - 1
         var (isWhole, isHeavy) = (true, false)
@@ -153,7 +154,7 @@ extension WatchHub {
                 gathering.bytesBefore = gathering.bytes
             }
             isHeavy = !self.visit(main, isTombstone, record, scan, index, &gathering)
-            return !isHeavy && self.mayReadOn
+            return !isHeavy && (scan.audience == .synced ? self.failedRead == nil : self.mayReadOn)
         }
         do throws(MVCCError) {
             guard
@@ -165,6 +166,7 @@ extension WatchHub {
             forget(gathering.touched)
             throw error
         }
+        if scan.audience == .synced { missingPairs = nil }
         if let obstacle = missingPairs?.first ?? (isHeavy ? main : nil) {
             forget(gathering.touched)
             if isHeavy, main == scan.from { return .heavy }
@@ -199,18 +201,21 @@ extension WatchHub {
         // The events are encoded when the first watcher needs them.
         var plain = WatchEvents()
         var withPrevious = WatchEvents()
+        let missingBefore = missingPairs?.count
         var left = gathering.workMax - work
         for slot in slotsOfKey where left >= 0 {
             guard let watcher = watchers[slot], watcher.wants(isTombstone: isTombstone),
                 scan.audience.includes(watcher, at: main)
             else { continue }
             if watcher.wantsPrevious {
+                if scan.audience == .synced, lackingPairs[watcher.id] != nil { continue }
                 if withPrevious.isEmpty {
                     withPrevious = WatchEvents(
                         isTombstone: isTombstone, record: record, modRevision: main,
                         previous: previous(of: change, isTombstone: isTombstone, at: main))
                     left -= Cost.previousPair + Cost.encoding + withPrevious.byteCount
                 }
+                if missingPairs?.count != missingBefore { lackingPairs[watcher.id] = main }
                 left -= add(withPrevious, of: main, to: slot, scan.audience, &gathering)
             } else {
                 if plain.isEmpty {

@@ -164,7 +164,7 @@ extension WatchHub {
             }
             events = portion
         } catch {
-            unusedTurns.append(member.turn)
+            if error == .notInMemory { stalledTurns = [member.turn] } else { unusedTurns.append(member.turn) }
             // The state was replaced during the portion, which the next one finds out.
             if case .compacted = error { return }
             throw error

@@ -67,25 +67,19 @@ extension WatchHub {
         work = 0
         var budget = budget
         repeat {
-            guard let floor else { return }
-            let hasGivenTurn = try laggingWait.attempt(through: reader) { () throws(MVCCError) in
-                try giveTurn(above: floor, &budget, into: sink)
+            guard let floor, canGiveTurn else { break }
+            try attemptTurn { resumed throws(MVCCError) in
+                try giveTurn(resumed, above: floor, &budget, into: sink)
             }
-            guard hasGivenTurn == true else { break }
         } while work < budget.bytes && budget.revisions > 0
         if !hasTurns { lastLargeEvent = nil }
     }
 
-    /// Returns false if no watcher waits for one.
     private func giveTurn(
-        above floor: WatchFloor, _ budget: inout Budget, into sink: any WatchSink
-    ) throws(MVCCError) -> Bool {
-        if survey != nil {
-            try continueSurvey(above: floor, budget)
-            return true
-        }
-        guard let turn = drawTurn() else { return false }
-        guard let first = admit(turn, sink) else { return true }
+        _ resumed: DrawnTurn?, above floor: WatchFloor, _ budget: inout Budget, into sink: any WatchSink
+    ) throws(MVCCError) {
+        if survey != nil { return try continueSurvey(above: floor, budget) }
+        guard let turn = resumed ?? drawTurn(), let first = admit(turn, sink) else { return }
         if isCompacted(first) {
             endCompacted(first, sink)
         } else if heavyReads[first.slot] != nil {
@@ -95,7 +89,6 @@ extension WatchHub {
         } else {
             try readOn(from: first, above: floor, &budget, into: sink)
         }
-        return true
     }
 
     /// Returns nil, and ends the turn, if there is nothing to read for its watcher.
@@ -139,7 +132,10 @@ extension WatchHub {
         if party.members.count > 1 { scan.eventBytesMax = 2 * max(party.room, limits.watchBatchBytes) }
         let end: ScanEnd
         do { end = try perform(scan, party.index) } catch {
-            unusedTurns += party.members.map(\.turn)
+            for member in party.members {
+                let isStalled = error == .notInMemory && lacksRecords(member, in: scan)
+                if isStalled { stalledTurns.append(member.turn) } else { unusedTurns.append(member.turn) }
+            }
             // A compaction has come since the watcher was admitted. Its next turn ends it.
             if case .compacted = error { return }
             throw error

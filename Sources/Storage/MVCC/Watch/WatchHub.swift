@@ -15,10 +15,13 @@ import Scheduling
 /// Synced watchers that it concerns become lagging (`Unsyncing`), so that the others go on. A party finds out
 /// where in it the events of each member are (`Survey`), and each then reads those in portions (`HeavyRead`).
 ///
+/// A synced watcher also becomes lagging when its previous pair is not in memory. Lagging watchers that lack
+/// records wait for the disk aside (`TurnsAtDisk`).
+///
 /// Invariants: every watcher sees each revision from its first on once and in order; all events of one
 /// revision for a watcher are delivered together, or as the parts of one delivery; a synced watcher has seen
 /// everything below `max(nextRevision, its first revision)`; `index` has exactly the synced watchers; a
-/// lagging watcher has exactly one turn, in `turns`, `unusedTurns` or `survey`.
+/// lagging watcher has exactly one turn, in `turns`, `unusedTurns`, `survey` or `atDisk`.
 package final class WatchHub {
     /// Limits of one call of `advance`, for each of its two steps.
     package struct Budget: Sendable {
@@ -80,9 +83,13 @@ package final class WatchHub {
     /// How many such pairs the scan has not found in memory, and the revision that lacked the first. It goes
     /// on for a while, so that they are read side by side.
     var missingPairs: (count: Int, first: Int64)?
-    /// The two kinds of watchers wait for the disk apart, so that history holds up no new event.
+    /// The watchers that want those pairs, each with the last revision at which the scan has looked for one.
+    var lackingPairs: [WatcherID: Int64] = [:]
+    /// The synced watchers wait together only for the newest records, of which nobody knows the keys yet.
     var syncedWait = DiskWait()
-    var laggingWait = DiskWait()
+    var atDisk: [TurnsAtDisk] = []
+    /// The turns for which the present attempt has lacked records.
+    var stalledTurns: [DrawnTurn] = []
     var slotsOfKey: [Int] = []
     /// The work of the present step so far (`Cost`).
     var work = 0
@@ -117,6 +124,7 @@ package final class WatchHub {
     private func leave() {
         guard let floor = floor.take() else { return }
         reader.remove(floor, hub: number)
+        cancelDiskReads()
         (turns, unusedTurns) = (FairQueue(), [])
         unsyncing = nil
         survey = nil
@@ -290,6 +298,7 @@ package final class WatchHub {
     func rejoin(_ floor: WatchFloor) {
         let start = reader.rejoin(floor)
         unsyncing = nil
+        cancelDiskReads()
         for member in survey.take()?.members ?? [] { unusedTurns.append(member.turn) }
         for slot in watchers.indices {
             release(slot)

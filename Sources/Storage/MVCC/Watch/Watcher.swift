@@ -41,7 +41,7 @@ package struct WatchOptions: Sendable, Equatable {
 /// The state of a watcher.
 ///
 ///     create ──▶ synced ──(stream full)──▶ blocked ──resume──▶ lagging ──▶ synced
-///        │         └──(too much work)──▶ lagging
+///        │         └──(too much work, or a previous pair on the disk)──▶ lagging
 ///        └─────▶ lagging ─(stream full)──▶ blocked
 ///
 /// A compaction above the next revision of a lagging watcher ends it, unless that revision is kept for it.
