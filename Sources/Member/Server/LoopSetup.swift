@@ -172,7 +172,8 @@ struct LoopSetup: Sendable {
             let web = Acceptors(loop, security.web?.identity, "client", telemetry.logger)
             let main = server(loop, services, grpc: services, web: sockets.web.isEmpty ? pages : nil, budget)
             try listeners.serve(main, sockets.client, client)
-            try listeners.serve(server(loop, services, grpc: nil, web: pages, budget), sockets.web, web)
+            try listeners.serve(
+                server(loop, services, grpc: nil, web: pages, budget.forPages), sockets.web, web)
         } catch {
             telemetry.fatal(
                 "the member cannot accept connections of clients: \(error). Correct its certificates or "

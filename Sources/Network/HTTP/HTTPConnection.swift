@@ -177,7 +177,8 @@ final class HTTPConnection: ByteMachine, SessionHost {
         }
     }
 
-    var peer: SocketAddress { connection.peer }
+    /// The address of the client without its port.
+    private(set) lazy var host = connection.peer.host ?? peerDescription
     var lastRead: MonotonicTime { connection.lastRead }
 
     /// Whether no request is open, and the client has sent nothing for as long as a handshake may take.

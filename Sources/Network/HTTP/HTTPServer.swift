@@ -8,6 +8,8 @@ import Net
 package final class HTTPServer {
     /// While new connections wait for descriptors, so many idle ones are closed in each interval.
     private static let (evictionsMax, evictionInterval) = (256, Duration.seconds(1))
+    /// Fewer idle connections of one address are no leak.
+    private static let leakedMin = 8
 
     package let loop: EventLoop
     package let configuration: HTTPConfiguration
@@ -27,7 +29,8 @@ package final class HTTPServer {
     private var listeners: [Listener] = []
     private var connections: [ObjectIdentifier: HTTPConnection] = [:]
     private var whenDrained: (() -> Void)?
-    private var nextEviction = MonotonicTime(nanoseconds: 0)
+    private var nextReport = MonotonicTime(nanoseconds: 0)
+    private var isEvictionPlanned = false
 
     /// Without an application for a protocol, connections that use that protocol are closed. `budget` may be
     /// shared by the servers of all loops.
@@ -51,22 +54,37 @@ package final class HTTPServer {
             [unowned self] (descriptor: consuming Descriptor, peer) in
             adopt(descriptor, peer, carry)
         }
-        listener.whenExhausted = { [unowned self] in evictIdleConnections() }
+        listener.whenExhausted = { [unowned self] in reportShortage() }
         listeners.append(listener)
     }
 
-    /// Frees descriptors for the clients that wait. A leak shows as an address with many connections, so
-    /// those go first, and of them the ones that were idle longest.
-    private func evictIdleConnections() {
-        guard loop.now >= nextEviction else { return }
-        nextEviction = loop.now + Self.evictionInterval
-        let byAddress = Dictionary(grouping: connections.values) { $0.peer.host ?? $0.peerDescription }
-            .sorted { $0.value.count > $1.value.count }
+    private func reportShortage() {
+        guard loop.now >= nextReport else { return }
+        nextReport = loop.now + Self.evictionInterval
         var who = ["open-connections": "\(budget.count)"]
-        who["remote"] = byAddress.first?.key
+        who["remote"] = budget.census.largestHolder
         whenLimited?(.connections, who)
-        guard let evicted = byAddress.first(where: { $0.value.contains(where: \.isIdle) }) else { return }
-        let idle = evicted.value.filter(\.isIdle).sorted { $0.lastRead < $1.lastRead }
+    }
+
+    /// A new connection may wait at another port or event loop, so each server looks for itself.
+    private func planEviction() {
+        guard !isEvictionPlanned, connections.count >= Self.leakedMin else { return }
+        isEvictionPlanned = true
+        loop.schedule(after: Self.evictionInterval) { [weak self] in
+            guard let self else { return }
+            isEvictionPlanned = false
+            if budget.census.isShort(at: loop.now) { evictLeakedConnections() }
+            planEviction()
+        }
+    }
+
+    /// Frees descriptors if the address with the most connections leaks idle ones. No other connection is
+    /// closed, because the leak would take its descriptor, and its client could not return.
+    private func evictLeakedConnections() {
+        let holder = budget.census.largestHolder
+        let held = connections.values.filter { $0.host == holder }
+        let idle = held.filter(\.isIdle).sorted { $0.lastRead < $1.lastRead }
+        guard idle.count >= Self.leakedMin, idle.count > held.count / 2 else { return }
         for connection in idle.prefix(Self.evictionsMax) { connection.evict() }
     }
 
@@ -105,6 +123,8 @@ package final class HTTPServer {
         let connection = Connection(loop: loop, descriptor: descriptor, peer: peer, budget: budget)
         let machine = HTTPConnection(server: self, connection: connection)
         connections[ObjectIdentifier(machine)] = machine
+        budget.census.add(machine.host)
+        planEviction()
         carry?(connection)
         do throws(NetError) {
             try connection.attach(machine)
@@ -115,7 +135,9 @@ package final class HTTPServer {
     }
 
     func forget(_ connection: HTTPConnection) {
-        connections[ObjectIdentifier(connection)] = nil
+        if connections.removeValue(forKey: ObjectIdentifier(connection)) != nil {
+            budget.census.remove(connection.host)
+        }
         if connections.isEmpty { finish() }
     }
 

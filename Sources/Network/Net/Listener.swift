@@ -66,6 +66,7 @@ package final class Listener: ReadinessHandler {
         guard let registration else { return }
         loop.deregister(registration, socket.number)
         self.registration = nil
+        budget.census.noteShortage(at: loop.now)
         whenExhausted?()
         pause = loop.schedule(after: NetLimits.acceptPause) { [unowned self] in resume() }
     }

@@ -67,7 +67,10 @@ package final class ListeningSocket: Sendable {
 
 /// Limits the number of open connections of all event loops.
 package final class ConnectionBudget: Sendable {
-    private final class Counter: Sendable { let open = Atomic<Int>(0) }
+    private final class Counter: Sendable {
+        let open = Atomic<Int>(0)
+        let census = ConnectionCensus()
+    }
 
     /// The number of open connections of all event loops, also of those under an `extended` budget.
     private let counter: Counter
@@ -81,6 +84,10 @@ package final class ConnectionBudget: Sendable {
 
     private init(_ counter: Counter, limit: Int) { (self.counter, self.limit) = (counter, limit) }
 
+    package var census: ConnectionCensus { counter.census }
+
+    /// The same budget for a port of plain HTTP, which has both probes and clients.
+    package var forPages: ConnectionBudget { extended(by: NetLimits.probeDescriptors / 2) }
     /// The same budget for health probes and scrapes, which still get in when clients have used it up.
     package var forProbes: ConnectionBudget { extended(by: NetLimits.probeDescriptors) }
     /// The same budget for connections with members, which neither clients nor probes can crowd out.

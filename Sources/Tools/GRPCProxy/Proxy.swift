@@ -36,7 +36,8 @@ final class Proxy {
         let limitLog = LimitLog(logger)
         func server(_ grpc: ProxyCalls?) -> HTTPServer {
             let server = HTTPServer(
-                loop: loop, configuration: configuration, grpc: grpc, web: pages, budget: budget)
+                loop: loop, configuration: configuration, grpc: grpc, web: pages,
+                budget: grpc == nil ? budget.forProbes : budget)
             server.whenLimited = { limit, who in
                 limitLog.write(limit: limit.rawValue, limit.explanation, who: who, at: loop.now.nanoseconds)
             }

@@ -2,6 +2,9 @@
 
 import contextlib
 import itertools
+import socket
+import time
+import urllib.request
 
 import grpc
 import pytest
@@ -10,11 +13,13 @@ from framework.clients import frames
 from framework.clients.rpc import Client, message
 from framework.members.logs import wait_for
 from framework.members.proxies import Proxy, Watch
-from framework.members.servers import OURS, REAL, Server
+from framework.members.servers import OURS, REAL, Server, free_ports
 
 WATCH, PUT = message("WatchRequest"), message("PutRequest")(key=b"k")
 CREATE, CANCEL = WATCH(create_request={"key": b"k"}), WATCH(cancel_request={"watch_id": 0})
 LIMIT = "a client has reached a limit"
+# After this time without a request a connection may be closed.
+IDLE_SECONDS = 10
 
 
 def half_closed(client, *requests):
@@ -75,3 +80,43 @@ def test_idle_connections_make_room_when_the_file_descriptors_are_used_up():
         assert wait_for(server, LIMIT, limit="connections", remote="127.0.0.1")
         assert server.etcdctl("--dial-timeout=50s", "--command-timeout=50s", "put", "k", "v", timeout=60)[0] == 0
         assert next(watch.call).events
+
+
+@pytest.mark.slow(keep=1)
+@pytest.mark.parametrize("binary, leaker", [
+    (OURS, "127.0.0.2"), (OURS, "127.0.0.1"), (REAL, "127.0.0.2")], ids=["ours", "neighbour", "etcd"])
+def test_a_leak_of_watches_costs_no_other_client_its_idle_connection(binary, leaker):
+    def put_by_each(stream):
+        for each in others:
+            each.send(frames.call(stream, b"/etcdserverpb.KV/Put", PUT.SerializeToString()))
+            assert message("PutResponse").FromString(each.answer(stream)[0]).header.revision
+
+    with Server(binary).start(prefix=["prlimit", "--nofile=250"]) as server, contextlib.ExitStack() as stack:
+        others = [stack.enter_context(contextlib.closing(frames.Connection(server))) for _ in range(20)]
+        put_by_each(1)
+        for _ in range(100):
+            leaked = stack.enter_context(contextlib.closing(frames.Connection(server, leaker)))
+            leaked.send(frames.call(1, b"/etcdserverpb.Watch/Watch", CREATE.SerializeToString()))
+        time.sleep(IDLE_SECONDS + 2.5)
+        put_by_each(3)
+        assert binary == REAL or wait_for(server, LIMIT, limit="connections", remote=leaker)
+
+
+@pytest.mark.slow(keep=1)
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_a_port_for_http_responds_while_idle_grpc_connections_have_all_descriptors(binary):
+    (port,) = free_ports(1)
+    url = f"http://127.0.0.1:{port}"
+    with Server(binary, f"--listen-client-http-urls={url}") as server, contextlib.ExitStack() as stack:
+        server.start(wait=False, prefix=["prlimit", "--nofile=200"]).logged("serving client traffic", 60)
+        # No further one waits at the port for gRPC. etcd takes some itself, and so accepts fewer.
+        for _ in range(50):
+            leaked = stack.enter_context(contextlib.closing(frames.Connection(server, "127.0.0.2")))
+            assert binary == REAL or next(leaked.frames())
+        assert urllib.request.urlopen(url + "/health", timeout=IDLE_SECONDS / 2).status == 200
+        # These take the port's own reserve and stay, so that the next one needs a descriptor of the leak.
+        for _ in range(8):
+            stack.enter_context(socket.create_connection(("127.0.0.1", port))).sendall(
+                b"GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        assert urllib.request.urlopen(url + "/health", timeout=50).status == 200
+        assert binary == REAL or wait_for(server, LIMIT, limit="connections", remote="127.0.0.2")

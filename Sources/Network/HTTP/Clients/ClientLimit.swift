@@ -13,8 +13,9 @@ package enum ClientLimit: String, Sendable {
     package var explanation: String {
         switch self {
         case .connections:
-            "no file descriptor is left, and this address has the most connections. New ones wait while idle "
-                + "ones are closed. Look for a leak there, or raise LimitNOFILE or ulimit -n"
+            "no file descriptor is left, and this address has the most connections. New ones wait. If most "
+                + "of its own are idle, those are closed. Look for a leak there, or raise LimitNOFILE or "
+                + "ulimit -n"
         case .openCalls: "it leaves too many calls open, and is asked to use a new connection"
         case .concurrentStreams: "its further calls wait until it ends one of its open calls"
         case .unreadResponses: "it leaves too much unread, and is asked to use a new connection"

@@ -97,8 +97,8 @@ class SecureSocket:
 class Connection:
     """A socket that has said the preface, over TLS where the server has credentials for its clients."""
 
-    def __init__(self, server):
-        self.socket = socket.create_connection(("127.0.0.1", server.client_port))
+    def __init__(self, server, source=None):
+        self.socket = socket.create_connection(("127.0.0.1", server.client_port), source_address=source and (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.socket.settimeout(10)
         if server.channel_credentials:
