@@ -71,6 +71,36 @@ import Testing
         #expect(lines[500].hasSuffix(#""msg":"last","member":"other"}"#))
     }
 
+    @Test func `an output that hangs drops and counts lines, and holds up neither callers nor other outputs`()
+        throws
+    {
+        let scratch = Scratch()
+        let (hanging, file) = (scratch.path + "/pipe", scratch.path + "/file")
+        try #require(mkfifo(hanging, 0o600) == 0)
+        // It stays open, because the sink's thread lives on.
+        let reader = open(hanging, O_RDWR | O_CLOEXEC)
+        let sink = try LogSink([hanging, file], pendingBytesMax: 100_000) { "dropped \($0)\n" }
+        let line = String(repeating: "x", count: 99_999) + "\n"
+        for count in 1...20 {
+            sink.write(line, .info)
+            for _ in 0..<1000 {
+                if readFile(file).count == count * 100_000 { break }
+                sink.flush(timeoutMilliseconds: 10)
+            }
+            try #require(readFile(file).count == count * 100_000)
+        }
+        var (told, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 16))
+        var (written, dropped) = (0, 0)
+        while written + dropped < 20 {
+            let count = read(reader, &buffer, buffer.count)
+            told += buffer[..<count]
+            let lines = told.split(separator: 10, omittingEmptySubsequences: false).dropLast()
+            written = lines.count { $0.count == 99_999 }
+            dropped = lines.compactMap { Int(text(Array($0.dropFirst(8).prefix(9)))) }.reduce(0, +)
+        }
+        #expect(dropped > 0 && sink.dropped.value == dropped && written + dropped == 20)
+    }
+
     @Test func `lines that a full disk refuses are counted`() throws {
         let sink = try LogSink(["/dev/full"])
         sink.write("one\n", .info)
