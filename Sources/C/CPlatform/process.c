@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 int platform_processor_count(void) {
@@ -41,6 +42,21 @@ int platform_open_unnamed(const char *directory) {
   int error = errno;
   close(descriptor);
   return -error;
+}
+
+// The headers of older systems have neither.
+enum { ZFS_MAGIC = 0x2fc12fc1, POPULATE_READ = 22 };
+
+bool platform_is_on_zfs(int descriptor) {
+  struct statfs system;
+  return fstatfs(descriptor, &system) == 0 && system.f_type == ZFS_MAGIC;
+}
+
+bool platform_populate(void *pages, size_t size) {
+  if (madvise(pages, size, POPULATE_READ) == 0) return true;
+  if (errno == EFAULT || errno == ENOMEM || errno == EHWPOISON) return false;
+  for (size_t offset = 0; offset < size; offset += getpagesize()) (void)((volatile char *)pages)[offset];
+  return true;
 }
 
 static int fill_and_seal(int file, const char *bytes, size_t count) {

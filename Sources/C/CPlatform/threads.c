@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include "process.h"
 #include "sockets.h"
 
 #include <linux/futex.h>
@@ -67,6 +68,7 @@ int platform_thread_has_faulted(void) {
 }
 
 void platform_thread_stand_back(int steps) {
+    if (!platform_has_setpriority()) return;
     // On Linux 0 is the calling thread, and the id of the process is its main thread.
     setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, (id_t)getpid()) + steps);
 }

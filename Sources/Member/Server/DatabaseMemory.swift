@@ -1,23 +1,26 @@
 import DaemonConfiguration
+import Glibc
 
 /// How much memory the machine and the control group leave to the pages of the database.
 enum DatabaseMemory {
-    /// The bytes that the database may take now, those that it has included; nil if /proc does not tell. A
-    /// quarter is left for requests, and for the files of other programs.
+    /// The bytes that the database may take now, those that it has included. A quarter is left for
+    /// requests, and for the files of other programs.
     static func room(
         locksPages: Bool, limit: Int? = ControlGroup.own.memoryBytes,
+        installed: Int = sysconf(Int32(_SC_PHYS_PAGES)) &* Int(getpagesize()),
         read: (String) -> String? = { try? StartInputs.systemFile($0) }
-    ) -> Int? {
+    ) -> Int {
         let lines = ["/proc/meminfo", "/proc/self/status"].flatMap { (read($0) ?? "").split(separator: "\n") }
         func bytes(_ name: String) -> Int? {
             let words = lines.first { $0.hasPrefix(name + ":") }?.split(whereSeparator: \.isWhitespace)
             return words?.dropFirst().first.flatMap { Int($0) }.map { $0 << 10 }
         }
         // Linux has had MemAvailable since 3.14. It counts the page cache, but no locked page.
-        guard let available = bytes("MemAvailable") ?? bytes("MemFree").map({ $0 + (bytes("Cached") ?? 0) })
-        else { return nil }
-        let ofMachine = available + (locksPages ? bytes("RssFile") ?? 0 : 0)
-        let ofGroup = (limit ?? .max) - (bytes("RssAnon") ?? 0)
+        let available = bytes("MemAvailable") ?? bytes("MemFree").map { $0 + (bytes("Cached") ?? 0) }
+        let (own, locked) = (bytes("RssAnon") ?? 0, locksPages ? bytes("RssFile") ?? 0 : 0)
+        // systemd's ProcSubset=pid hides /proc/meminfo, and with it what other programs take.
+        let ofMachine = available.map { $0 + locked } ?? max(0, installed) - own
+        let ofGroup = (limit ?? .max) - own
         return max(0, min(ofMachine, ofGroup)) / 4 * 3
     }
 }

@@ -67,6 +67,7 @@ import Synchronization
             unsafe mdb_env_close(environment)
             throw error
         }
+        noteFileSystem()
         reportAssertions()
     }
 
@@ -91,6 +92,7 @@ import Synchronization
             unsafe mdb_env_close(environment)
             throw error
         }
+        noteFileSystem()
     }
 
     deinit {

@@ -4,6 +4,7 @@ import concurrent.futures
 import itertools
 import os
 import random
+import sys
 
 import pytest
 
@@ -12,9 +13,10 @@ from framework.commands.doctor import findings
 from framework.faults.damage import count_keys, flip, flush, put_many, segments, snapshots, wait_until_logged
 from framework.host.control_groups import memory_cap
 from framework.host.page_cache import cached_bytes, database, evict, major_faults
+from framework.host.rights import needs_namespaces
 from framework.members.clusters import Cluster
 from framework.members.metrics import Metrics
-from framework.members.servers import OURS, Server, eventually
+from framework.members.servers import OURS, TEST_PROGRAMS, Server, eventually
 
 KEYS, SIZE, LEASE, MIB = 300, 20_000, 7, 1 << 20
 # Each read below needs 1,500 pages. A few of LMDB's and of the binary may be missed, and the first value.
@@ -185,8 +187,13 @@ def wait_until_warm(server):
     eventually(lambda: Metrics(server).values.get("etcd_disk_backend_cold") == 0, 60)
 
 
-def test_a_member_warms_itself_by_large_requests(rebooted):
-    wait_until_warm(rebooted.start())
+@pytest.mark.parametrize("prefix", [
+    pytest.param([], id="plain"),
+    pytest.param([sys.executable, TEST_PROGRAMS / "hardened.py", "@system-service"], id="SystemCallFilter"),
+    pytest.param(["unshare", "--mount", "sh", "-c", 'mount -t proc -o subset=pid proc /proc && exec "$@"', "sh"],
+                 id="ProcSubset", marks=needs_namespaces)])
+def test_a_member_warms_itself_by_large_requests(rebooted, prefix):
+    wait_until_warm(rebooted.start(prefix=prefix))
     metrics = Metrics(rebooted)
     assert metrics["etcd_disk_backend_read_bytes_total"] > 100e6
     assert metrics["etcd_disk_backend_read_bytes_total"] > metrics["etcd_disk_backend_reads_total"] * 150_000

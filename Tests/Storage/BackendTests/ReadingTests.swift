@@ -88,7 +88,8 @@ import Testing
 
     @Test func `a flipped bit anywhere in a file is refused or harmless to every read`() throws {
         let scratch = Scratch()
-        _ = try fill(scratch)
+        let contents = try fill(scratch)
+        let earlier = contents.filter { $0.key != Array("lease/l".utf8) }
         let bytes = readFile(scratch.database)
         var random = Seeded(seed: 5)
         let descriptor = open(scratch.database, O_RDWR)
@@ -96,15 +97,24 @@ import Testing
         for position in stride(from: 0, to: bytes.count, by: 7) {
             var byte = bytes[position] ^ (1 << UInt8(random.below(8)))
             #expect(pwrite(descriptor, &byte, 1, off_t(position)) == 1)
-            do throws(BackendError) {
+            do {
                 let environment = try Environment(reading: scratch.database)
+                let found = try environment.contents()
+                // A wrong number of a transaction may select the commit before. The WAL has the rest.
+                let mayBeEarlier = position < 8192 && (144..<152).contains(position % 4096)
+                #expect(found == contents || mayBeEarlier && found == earlier, "byte \(position)")
                 let transaction = try environment.read()
+                var backwards: [[UInt8]: [UInt8]] = [:]
                 for bucket in Bucket.allCases {
-                    try transaction.forEach(bucket) { _, _ in true }
-                    try transaction.forEachDescending(bucket) { _, _ in true }
+                    try transaction.forEachDescending(bucket) { key, value in
+                        let name = Array("\(bucket.name)/".utf8) + key.withUnsafeBytes { [UInt8]($0) }
+                        backwards[name] = value.withUnsafeBytes { [UInt8]($0) }
+                        return true
+                    }
                 }
+                #expect(backwards == found, "byte \(position)")
                 _ = try environment.statistics()
-            } catch {}
+            } catch is BackendError {}
             byte = bytes[position]
             #expect(pwrite(descriptor, &byte, 1, off_t(position)) == 1)
         }

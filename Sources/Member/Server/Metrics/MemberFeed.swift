@@ -57,7 +57,7 @@ final class MemberFeed: Sendable {
         disk.openReadTransactions.compute { Double(keyspace.environment.openReads) }
         disk.isDatabaseCold.compute { keyspace.environment.cache.isCold ? 1 : 0 }
         disk.databaseMemory.compute { [locksPages = configuration.storage.memoryLock] in
-            Double(DatabaseMemory.room(locksPages: locksPages) ?? 0)
+            Double(DatabaseMemory.room(locksPages: locksPages))
         }
         disk.snapshotBacklog.compute { Double(pacer.backlog(of: .snapshot)) }
         disk.compactionBacklog.compute { Double(pacer.backlog(of: .compaction)) }

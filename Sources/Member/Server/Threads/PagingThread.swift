@@ -20,7 +20,7 @@ final class PagingThread: Sendable {
     /// Runs until `stop` is called. `locksPages` is --memory-mlock.
     func run(_ environment: Environment, pacer: Pacer, locksPages: Bool) {
         var loader = PageLoader(environment, requests, pacer: pacer, locksPages: locksPages) {
-            DatabaseMemory.room(locksPages: locksPages) ?? 0
+            DatabaseMemory.room(locksPages: locksPages)
         }
         while !isStopping.load(ordering: .acquiring) {
             step.begin(at: MonotonicTime.now().nanoseconds)

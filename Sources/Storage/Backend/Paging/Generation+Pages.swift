@@ -1,4 +1,6 @@
+import CPlatform
 import Glibc
+import Synchronization
 
 /// The file as pages of the kernel's cache.
 ///
@@ -16,13 +18,15 @@ extension Generation {
     }
 
     /// The extent from the first to the last page of `extent` that is wanted and not in memory. Nil if there
-    /// is none, or if the kernel does not tell.
+    /// is none. Unless the cache `isVisible`, no page counts as being in memory.
     func missingPart(of extent: Extent, where isWanted: (Extent) -> Bool = { _ in true }) -> Extent? {
         let unit = Extent.kernelPageSize
         let whole = extent.aligned(to: unit)
         // The kernel writes one byte for each page.
         return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: whole.count / unit) { flags in
-            guard unsafe mincore(address(of: whole.lowerBound), whole.count, flags.baseAddress) == 0 else {
+            if !cache.isVisible {
+                unsafe flags.initialize(repeating: 0)
+            } else if unsafe mincore(address(of: whole.lowerBound), whole.count, flags.baseAddress) != 0 {
                 return nil
             }
             var missing: Extent?
@@ -39,9 +43,27 @@ extension Generation {
         _ = posix_fadvise(descriptor, extent.lowerBound, extent.count, POSIX_FADV_WILLNEED)
     }
 
-    /// Returns when these bytes are in memory; false if the disk fails, or the file ends before them. Through
-    /// the map each page that `startReading` has left out would be a request of its own.
+    /// Returns when these pages are in memory; false if the disk fails, or the file ends before them.
     func read(_ extent: Extent) -> Bool {
+        if !cache.isFilledOnlyByMap.load(ordering: .relaxed) {
+            guard readByDescriptor(extent) else { return false }
+            // A lack of memory may have taken some pages again, but hardly the first and the last.
+            guard cache.isVisible, missingPart(of: extent) == extent else { return true }
+            cache.isFilledOnlyByMap.store(true, ordering: .relaxed)
+        }
+        return unsafe extent.upperBound - Extent.kernelPageSize < fileSize
+            && platform_populate(address(of: extent.lowerBound), extent.count)
+    }
+
+    /// ZFS does not even get the one read that would show how it caches. Older releases can return wrong
+    /// bytes when a file is read both ways (VictoriaMetrics pull request 10332).
+    func noteFileSystem() {
+        if platform_is_on_zfs(descriptor) { cache.isFilledOnlyByMap.store(true, ordering: .relaxed) }
+    }
+
+    /// This way is preferred, because through the map each page that `startReading` has left out is a request
+    /// of its own.
+    private func readByDescriptor(_ extent: Extent) -> Bool {
         // The buffer has room for the extent.
         unsafe withUnsafeTemporaryAllocation(byteCount: extent.count, alignment: 8) { buffer in
             let count = unsafe pread(descriptor, buffer.baseAddress, extent.count, extent.lowerBound)

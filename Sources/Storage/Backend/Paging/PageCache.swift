@@ -9,6 +9,11 @@ package final class PageCache: Sendable {
     /// A view that was open for so many nanoseconds may have waited for the disk.
     private static let slowViewTime: Int64 = 250_000
 
+    /// Whether the kernel may be asked which pages it has. If not, readers simply wait for the others.
+    let isVisible = platform_has_mincore()
+    /// Set when the file system turns out to have a cache of its own, and fills the kernel's only for a map.
+    let isFilledOnlyByMap = Atomic(false)
+
     private let cold = Atomic(false)
     private let observer = Mutex<(@Sendable () -> Void)?>(nil)
     private let reads = Atomic<UInt64>(0)

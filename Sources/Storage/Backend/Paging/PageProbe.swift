@@ -89,7 +89,7 @@ import CLMDB
 
     /// Returns whether the extent is in memory, and otherwise notes what it lacks.
     @discardableResult private mutating func check(_ extent: Extent?) -> Bool {
-        guard let extent else { return true }
+        guard let extent, file.cache.isVisible else { return true }
         // The head of a block has another end than the whole.
         if let isPresent = known[extent.upperBound] { return isPresent }
         let part = file.missingPart(of: extent)
