@@ -7,6 +7,8 @@ extension ClusterExamination {
     private static let clockSecondsMax = 2.0
 
     var findings: [Finding] {
+        // Any other command might reach the wrong cluster, or remove a member that holds writes.
+        if let split = split() { return [split] + waits() }
         let own = members.flatMap { $0.findings(leader: leader, etcdctl) }
         // Versions differ during a move, whose finding says more.
         let move = mixture()

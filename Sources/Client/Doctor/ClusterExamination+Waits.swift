@@ -30,11 +30,23 @@ extension ClusterExamination {
                 member.name, "runs without its data, and waits for \(awaited)",
                 next: Supervisor.local.status(of: member.name) + "; see docs/operating/automatic.md")
         }
+        if servesAnotherCluster(member) {
+            return .problem(
+                member.name, "runs as a member of another cluster",
+                next: Supervisor.local.status(of: member.name)
+                    + "; see docs/operating/troubleshooting.md#two-clusters")
+        }
         guard let reason = reason("etcd_server_silent_peers", of: member) else { return finding }
         let urls = member.member.peerUrls.joined(separator: ",")
         return .problem(
             member.name, "\(finding.text). The others do not reach it at \(urls): \(reason)",
             next: finding.next)
+    }
+
+    private func servesAnotherCluster(_ member: Examination) -> Bool {
+        let words = pages.flatMap { $0.values("etcd_server_foreign_peers", by: "peers") }
+            .flatMap { $0.label.split(whereSeparator: " ,;()".contains) }
+        return words.contains { member.member.peerUrls.contains(String($0)) }
     }
 
     private func reason(_ metric: String, of member: Examination) -> String? {

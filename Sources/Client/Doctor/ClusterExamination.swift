@@ -16,6 +16,8 @@ struct ClusterExamination: Sendable {
     let etcdctl: SuggestedCommand
     var roster = Roster.members
     var members: [Examination] = []
+    /// Empty if only one endpoint was given.
+    var views: [EndpointView] = []
     /// Every page of metrics that was read. Behind a load balancer it may be that of any member.
     var pages: [Metrics] = []
     var alarms: [AlarmMember] = []
@@ -42,21 +44,32 @@ struct ClusterExamination: Sendable {
     ) async throws(EtcdError) -> ClusterExamination {
         _ = try Client(configuration)
         var cluster = ClusterExamination(etcdctl: etcdctl)
+        // The examination begins with the first list, so that a dead endpoint is not waited for twice.
+        async let views = EndpointView.all(configuration)
         let list = await memberList(configuration)
-        if list.allSatisfy({ $0.id == 0 }) {
-            cluster.roster = list.isEmpty ? .endpoints : .proxies
-            cluster.members = await cluster.examine(
-                configuration.endpoints.map(Examination.init), configuration)
-        } else {
-            let listed = list.map { Examination(member: $0, endpoint: $0.clientUrls.first ?? "") }
-            cluster.members = await cluster.examine(listed, configuration)
-            await cluster.tryOtherAddresses(configuration)
+        await cluster.examine(listed: list, configuration)
+        cluster.views = await views
+        if let newest = cluster.views.newestMembers, Set(newest) != Set(list) {
+            await cluster.examine(listed: newest, configuration)
         }
         await cluster.askMajority(configuration)
         cluster.excuseWorkingMembers()
         await cluster.weighKeys(configuration)
         if comparesData { await cluster.compareHashes(configuration) }
         return cluster
+    }
+
+    private mutating func examine(listed list: [EtcdAPI.Member], _ configuration: Configuration) async {
+        pages = []
+        if list.allSatisfy({ $0.id == 0 }) {
+            roster = list.isEmpty ? .endpoints : .proxies
+            members = await examine(configuration.endpoints.map(Examination.init), configuration)
+        } else {
+            roster = .members
+            let listed = list.map { Examination(member: $0, endpoint: $0.clientUrls.first ?? "") }
+            members = await examine(listed, configuration)
+            await tryOtherAddresses(configuration)
+        }
     }
 
     /// Returns the list of the first endpoint that tells it. Each member knows it, also without a majority.

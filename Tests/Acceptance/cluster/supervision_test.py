@@ -227,6 +227,7 @@ def test_a_machine_that_was_started_once_without_its_settings_is_named_everywher
         assert any(each.peer_url in first.logged(FOREIGN)[0] for each in others)
         for each in (first, others[0]):
             eventually(lambda each=each: "serve another cluster" in str(findings(each.endpoint)))
+        assert "member remove" not in str(findings(others[0].endpoint))
         status, text = check(first)
         assert status == 1 and f"not of the cluster of {others[0].name}" in text
 

@@ -10,6 +10,7 @@ from framework.clients.rpc import Client, message, outcome
 from framework.commands.doctor import advice, findings
 from framework.faults.advice import KEYS, has_keys, shell
 from framework.faults.damage import PUT, count_keys, put_many
+from framework.members.automatic import QUICK, start, unstarted
 from framework.members.clusters import Cluster
 from framework.members.servers import OURS, REAL, Server, eventually
 
@@ -26,6 +27,18 @@ def test_members_that_are_only_slow_are_asked_again_and_not_restored():
         cluster.leader()
         assert eventually(lambda: "3 members" in shell(found[0]["next"] + " || true"))
         assert count_keys(cluster.leader()) == KEYS
+
+
+@pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
+def test_endpoints_of_two_clusters_are_found_in_any_order(binary):
+    with unstarted(Cluster(*QUICK, binary=binary)) as cluster:
+        cluster.members[0].initial = cluster.initial_of(cluster.members[:1])
+        start(cluster.members[1:])
+        cluster.members[0].start()
+        for members in (cluster.members, cluster.members[::-1]):
+            found = findings(",".join(each.endpoint for each in members))
+            assert "endpoints of different clusters" in str(found[:1]) and "member remove" not in str(found)
+        assert len({each["Status"]["header"]["cluster_id"] for each in json.loads(shell(found[0]["next"]))}) == 2
 
 
 def test_members_that_are_down_are_to_be_started():
