@@ -7,6 +7,15 @@ package enum FormatFile {
 
     package static func path(inMember folder: String) -> String { folder + "/format" }
 
+    /// The number in the file; nil if there is none. A start also looks for damage, by `DataFormat`.
+    package static func read(inMember folder: String, on disk: any Disk) -> Int? {
+        guard let file = try? disk.open(path(inMember: folder), .read) else { return nil }
+        defer { disk.close(file) }
+        var bytes: [UInt8] = []
+        try? disk.read(file, at: 0, count: 40, into: &bytes)
+        return Int(String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self))
+    }
+
     /// Returns when the file has the number durably. After a crash it says that, or what it said before.
     package static func write(_ number: Int, inMember folder: String, on disk: any Disk) throws(DiskError) {
         try disk.replace(path(inMember: folder), by: Array("\(number) \(number)\n".utf8))

@@ -29,7 +29,12 @@ package struct InitialCluster: Sendable, Equatable {
             do throws(ValueError) {
                 urls[name, default: []].append(try ListenURL(value))
             } catch {
-                throw Problem(description: "error setting up initial cluster: \(error.text)")
+                let isPair = pair.count == 2 && !value.contains("=")
+                throw Problem(
+                    description: "error setting up initial cluster: \(error.text)"
+                        + (isPair
+                            ? "" : " (--initial-cluster is a list of NAME=URL, so --name can have no , or =)")
+                )
             }
         }
         let members = urls.keys.sorted().map { Member(name: $0, peerURLs: urls[$0, default: []].sorted()) }

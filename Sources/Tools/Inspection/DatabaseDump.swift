@@ -1,6 +1,7 @@
 import Backend
 import Bolt
 import CPlatform
+import Journal
 import MVCC
 import Terminal
 import Transfer
@@ -117,9 +118,18 @@ package struct DatabaseDump {
         return damages.isEmpty
     }
 
+    /// Nil for a database outside a data directory.
+    private var directoryFormat: Int? {
+        let ending = "/snap/db"
+        guard path.hasSuffix(ending) else { return nil }
+        return FormatFile.read(inMember: String(path.dropLast(ending.count)), on: SystemDisk())
+    }
+
     private func show(_ statistics: DatabaseStatistics) {
         output.line("kind: LMDB")
-        output.line("format: \(statistics.format.rawValue)")
+        let ofFile = statistics.savedSize > 0 ? FormatFile.compressed : statistics.format.rawValue
+        output.line("format: \(directoryFormat ?? ofFile)")
+        output.line("record layout: \(statistics.format.rawValue)")
         output.line("file size: \(statistics.fileSize)")
         if statistics.savedSize > 0 { output.line("saved by compression: \(statistics.savedSize)") }
         output.line("page size: \(statistics.pageSize)")

@@ -65,6 +65,9 @@ package struct LogDamage: Equatable, Sendable, CustomStringConvertible {
         case .gap(let path, let record, let expected, let found):
             (self.path, offset) = (path, record)
             text = "entry \(found.rawValue), expected \(expected.rawValue): entries are missing"
+        case .noSegment(let directory, LogIndex(0)):
+            (path, offset) = (directory, nil)
+            text = "no .wal file; give a data directory, the directory of a WAL, or a .wal file"
         default:
             (path, offset) = ("wal", nil)
             text = "\(error)"

@@ -18,6 +18,8 @@ struct Defrag: ParsableCommand {
             try OfflineDatabase.defragment(dataDirectory)
         }
         if !common.quiet {
+            // Scripts and etcd's own tests wait for this line of its log.
+            report("finished defragmenting directory")
             report("defragmented \(dataDirectory): \(sizeText(before)) to \(sizeText(after))")
         }
         Output.standard().line("Finished defragmenting directory \(dataDirectory)")

@@ -121,6 +121,10 @@ struct RestoreCommand: ParsableCommand {
         }
         for damage in report.damage { Terminal.report("warning: \(damage)") }
         if !common.quiet {
+            // Scripts and etcd's own tests wait for the first two words.
+            for member in members {
+                Terminal.report("added member \(member.id.hex): \(member.peerURLs.joined(separator: ","))")
+            }
             let cluster = String(report.clusterID, radix: 16)
             let origin: String = report.archived.map { ", as of \($0.time), from \($0.folder)" } ?? ""
             Terminal.report(

@@ -8,7 +8,7 @@ import pytest
 
 from framework.faults.damage import PUT, flip, put_many, snapshots
 from framework.clients.rpc import Client, message
-from framework.members.servers import OURS, REAL, Server, eventually
+from framework.members.servers import OURS, REAL, REPOSITORY, Server, eventually
 from framework.commands.tools import BOLT_SNAPSHOT, FIXTURES, golden, root_page, run
 
 BUCKETS = "alarm auth authRoles authUsers cluster key lease members members_removed meta".split()
@@ -181,3 +181,10 @@ def test_a_backup_a_database_and_another_file_are_called_what_they_are(tmp_path)
     other.write_text("some notes\n" * 100)
     status, _, errors = run("etcd-dump-snap", other)
     assert status == 1 and "is no snapshot, backup or database" in errors
+
+
+@pytest.mark.parametrize("number", [1, 2, 3, 4])
+def test_stats_names_the_format_of_the_directory(number, tmp_path):
+    shutil.unpack_archive(REPOSITORY / f"Tests/Acceptance/Formats/format-{number}.tar.gz", tmp_path)
+    for path in (tmp_path / "d", tmp_path / "d/member/snap/db"):
+        assert f"format: {number}" in run("etcd-dump-db", "stats", path)[1].splitlines()

@@ -220,3 +220,10 @@ def test_a_later_segment_is_read_by_itself_under_any_name(three_segments, tmp_pa
     (tmp_path / "copy.wal").symlink_to(last)
     status, output, errors = run("etcd-dump-logs", "--quiet", "--start-index=101", tmp_path / "copy.wal")
     assert status == 0 and "\tnorm\t" in output, errors
+
+
+@pytest.mark.parametrize("mode", ["--verify", "--summary"])
+def test_a_wrong_path_is_said_to_have_no_wal(mode, tmp_path):
+    for path in (tmp_path, tmp_path / "missing"):
+        status, output, _ = run("etcd-dump-logs", mode, path)
+        assert status == 1 and f"{path}/member/wal: no .wal file" in output

@@ -25,7 +25,7 @@ def formats(server):
     """What member/format says, and what the database has."""
     mark = server.data / "d/member/format"
     stats = run("etcd-dump-db", "stats", server.data / "d")[1]
-    return int(mark.read_text().split()[0]) if mark.exists() else 1, int(stats.split("format: ")[1].split()[0])
+    return int(mark.read_text().split()[0]) if mark.exists() else 1, int(stats.split("record layout: ")[1].split()[0])
 
 
 def assert_opens_whole(server, expected):
