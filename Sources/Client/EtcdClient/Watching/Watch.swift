@@ -13,7 +13,7 @@ import FoundationEssentials
 public struct Watch: AsyncSequence, Sendable {
     /// Events that a server told at a time. Those of one transaction are never parted.
     public struct Update: Sendable {
-        /// The revision up to which the watch has had all events. etcd may name a later one in a long history.
+        /// The revision up to which the watch has had all events. In a long history etcd names a later one.
         public let revision: Int64
         /// None where the server only says how far it is (`reportsProgress`).
         public let events: [Event]
