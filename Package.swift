@@ -46,11 +46,9 @@ func tests(
 let package = Package(
     name: "swift-etcd",
     products: [
-        .executable(name: "etcd", targets: ["etcd"]), .executable(name: "sim", targets: ["sim"]),
-        .executable(name: "benchmark", targets: ["benchmark"]),
-        // The client for programs in Swift, the one product for other packages. For a library of no kind
-        // SwiftPM builds every tool of every dependency here, protoc among them.
-        .library(name: "EtcdClient", type: .static, targets: ["EtcdClient"]),
+        // The one product for other packages. A program named here would bring them its modules, whose names
+        // may be taken. For a library of no kind SwiftPM builds every tool of every dependency, even protoc.
+        .library(name: "EtcdClient", type: .static, targets: ["EtcdClient"])
     ],
     dependencies: [
         // Without its traits it needs FoundationEssentials only. Foundation would bring ICU: 45 MB.
@@ -66,7 +64,8 @@ let package = Package(
     // The examples, the micro benchmarks (Benchmarks/README.md), and what tests share.
     targets: [
         .executableTarget(name: "worker", dependencies: ["EtcdClient"], path: "Examples/Worker"),
-        .executableTarget(name: "swift-client", dependencies: ["EtcdClient"], path: "Tests/Client/Recipes"),
+        .executableTarget(
+            name: "swift-client", dependencies: ["EtcdClient", logging], path: "Tests/Client/Recipes"),
         .executableTarget(
             name: "getting-started", dependencies: ["EtcdClient"], path: "Examples/GettingStarted",
             swiftSettings: common),

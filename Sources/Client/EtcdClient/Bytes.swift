@@ -24,6 +24,13 @@ extension Bytes: ExpressibleByStringInterpolation, CustomStringConvertible {
     public var description: String { text }
 }
 
+extension Bytes: Comparable {
+    /// The order of etcd's keys: byte by byte.
+    public static func < (left: Bytes, right: Bytes) -> Bool {
+        left.array.lexicographicallyPrecedes(right.array)
+    }
+}
+
 /// The keys that a call is about, written as a text where it is one key.
 public struct KeyRange: Hashable, Sendable {
     package let key: [UInt8]

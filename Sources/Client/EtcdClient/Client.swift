@@ -16,6 +16,7 @@ import SwiftProtobuf
 public final class Client: Sendable {
     let transport: Transport
     let timeout: Duration?
+    var logger: Logger? { transport.configuration.logger }
 
     /// Endpoints as `Configuration.endpoints` has them. Throws where one cannot be read.
     public convenience init(_ endpoints: String...) throws(EtcdError) {

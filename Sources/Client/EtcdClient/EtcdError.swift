@@ -32,17 +32,28 @@ public struct EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
     public let message: String
     /// What went wrong last with the connection, where that is why nobody answered.
     public let connectionFailure: String?
+    /// Whether a write has reached a server, and may or may not have happened.
+    public let isOutcomeUnknown: Bool
 
-    init(_ code: Code, _ message: String, connectionFailure: String? = nil) {
+    public init(
+        _ code: Code, _ message: String, connectionFailure: String? = nil, isOutcomeUnknown: Bool = false
+    ) {
         self.code = code
         self.message = message
         self.connectionFailure = connectionFailure
+        self.isOutcomeUnknown = isOutcomeUnknown
     }
 
-    init(_ status: GRPCStatus, connectionFailure: String? = nil) {
+    init(_ status: GRPCStatus, connectionFailure: String? = nil, mayHaveWritten: Bool = false) {
+        let isUnanswered = [.unavailable, .cancelled, .internal].contains(status.code) || status.isTimeout
         self.init(
             Code(rawValue: status.code.rawValue) ?? .unknown, status.message,
-            connectionFailure: connectionFailure)
+            connectionFailure: connectionFailure, isOutcomeUnknown: mayHaveWritten && isUnanswered)
+    }
+
+    /// The same error for a call of which an earlier attempt may have written.
+    var withUnknownOutcome: EtcdError {
+        EtcdError(code, message, connectionFailure: connectionFailure, isOutcomeUnknown: true)
     }
 
     static let cancelled = EtcdError(.cancelled, "context canceled")
@@ -50,6 +61,8 @@ public struct EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
     static let sessionExpired = EtcdError(.aborted, "mutex: session is expired")
     static let locked = EtcdError(.alreadyExists, "mutex: Locked by another session")
     static let notLeader = EtcdError(.failedPrecondition, "election: not leader")
+    static let secondReader = EtcdError(
+        .failedPrecondition, "another task is reading this watch or snapshot: give each task its own")
 
     /// Whether the same call may succeed later: no server responded, or it had no leader or too much to do.
     /// A write may have happened all the same.
@@ -61,6 +74,9 @@ public struct EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
 
     /// The server has refused the call for now, and has done nothing. Only the text tells that.
     var isOverload: Bool { message == "etcdserver: too many requests" || message == "raft proposal dropped" }
+
+    /// The alarm NOSPACE is raised, until an operator has made room.
+    var isOutOfSpace: Bool { message == "etcdserver: mvcc: database space exceeded" }
 
     /// As etcd's own client has it: the server's words alone where etcd itself speaks.
     public var description: String {

@@ -135,7 +135,7 @@ class Contest:
 
 
 @pytest.mark.timed
-@pytest.mark.slow
+@pytest.mark.slow(keep=1)
 @pytest.mark.parametrize("binary", [OURS, REAL], ids=["ours", "etcd"])
 def test_nothing_is_held_twice_no_item_is_lost_and_views_follow_the_store(binary, programs, tmp_path):
     go = build("GoContender", tmp_path)

@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import Logging
 import SwiftProtobuf
 import TestSupport
 import Testing
@@ -13,6 +14,7 @@ private final class Pair: Sendable {
     let configuration: Configuration
     /// The members that have taken a Put, in order.
     let puts = Record<Int>()
+    let log = LoggedLines()
     private let servers: [FakeServer]
 
     init(_ sickness: Sickness) async throws {
@@ -44,7 +46,9 @@ private final class Pair: Sendable {
     func clientOfSickMember() async throws -> Client {
         var configuration = configuration
         configuration.dialTimeout = .seconds(300)
-        let client = try Client(configuration)
+        var logger = log.logger
+        logger.logLevel = .debug
+        let client = try Client(configuration, logger: logger)
         try await client.put("a", "first")
         return client
     }
@@ -70,6 +74,16 @@ private final class Pair: Sendable {
         if method == .range { _ = try await client.get("a") } else { _ = try await client.watch("a") }
         try await client.put("a", "b")
         #expect(pair.putsOfSoundMember == 1)
+    }
+
+    @Test func `tells its logger of the outage, the retry, the move and the recovery`() async throws {
+        let pair = try await Pair(.sendsOn)
+        try await pair.clientOfSickMember().put("a", "b")
+        #expect(
+            Set(pair.log.texts) == [
+                "an endpoint of etcd does not serve", "repeating a call to etcd",
+                "moving to another endpoint of etcd", "etcd responds again",
+            ])
     }
 
     @Test func `does not repeat a write that may have run`() async throws {

@@ -3,6 +3,7 @@ import FoundationEssentials
 import Glibc
 import HTTP
 import SwiftProtobuf
+import TestSupport
 import Testing
 
 @testable import EtcdClient
@@ -112,6 +113,39 @@ extension FakeServer.Reply {
             #expect(asked.all.starts(with: expected))
             withExtendedLifetime((server, lease)) {}
         }
+    }
+
+    @Test func `the logger is told of a lost lease, and not of a revoked one`() async throws {
+        let log = LoggedLines()
+        let lasting = try await lessor(seconds: day) { _ in .silence }
+        try await Client(.patient(lasting.endpoint), logger: log.logger).withLock("lock") { _ in }
+        #expect(log.texts.isEmpty)
+        let server = try await lessor(seconds: 3) { _ in try .renewed(0) }
+        try await Client(.patient(server.endpoint), logger: log.logger).grantLease(timeToLive: .seconds(3))
+            .ended()
+        #expect(log.texts.contains("a lease of etcd is lost"))
+    }
+
+    @Test func `work that resigns or unlocks and then returns has run once`() async throws {
+        let server = try await lessor(seconds: day) { _ in .silence }
+        let client = try Client(.patient(server.endpoint))
+        var runs = 0
+        try await client.whileLeading("election", as: "me") { leader in
+            runs += 1
+            if runs == 1 { try await leader.resign() }
+        }
+        #expect(runs == 1)
+        try await client.withLock("lock") { try await $0.unlock() }
+    }
+
+    @Test func `a leader that another task deposes campaigns again`() async throws {
+        let server = try await lessor(seconds: day) { _ in .silence }
+        var runs = 0
+        try await Client(.patient(server.endpoint)).whileLeading("election", as: "me") { leader in
+            runs += 1
+            if runs == 1 { try await Task.detached { try await leader.resign() }.value }
+        }
+        #expect(runs == 2)
     }
 
     @Test func `a refused renewal is tried again`() async throws {

@@ -1,5 +1,6 @@
 import EtcdClient
 import Glibc
+import Logging
 
 /// The code of docs/client-library.md. A test compares the two.
 struct Page {
@@ -28,7 +29,7 @@ struct Page {
         configuration.tls = .init(authorities: "ca.crt", certificate: "client.crt", key: "client.key")
         configuration.credentials = .init(name: "app", password: "secret")
         configuration.timeout = .seconds(10)
-        let client = try Client(configuration)
+        let client = try Client(configuration, logger: Logger(label: "etcd"))
         try await client.put("app/started", "yes")
     }
 

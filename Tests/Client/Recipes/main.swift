@@ -4,6 +4,7 @@
 //     swift-client ENDPOINTS contend NAME    see `Contender`
 //     swift-client ENDPOINTS add ITEM…       adds to the queue of the contenders
 //     swift-client ENDPOINTS put COUNT       writes so often, from 20 tasks
+//     swift-client ENDPOINTS use NAME NUMBER see `Uses`
 import EtcdClient
 import Glibc
 
@@ -20,6 +21,8 @@ do {
         try await withThrowingDiscardingTaskGroup { group in
             for _ in 0..<20 { group.addTask { for _ in 0..<share { try await client.put("key", "value") } } }
         }
+    case "use":
+        try await Uses(endpoint: arguments[1], client: client).run(arguments[3], Int(arguments[4]) ?? 0)
     default: for item in arguments[3...] { try await client.workQueue("jobs").add(Bytes(item)) }
     }
 } catch {

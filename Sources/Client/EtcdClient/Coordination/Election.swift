@@ -43,6 +43,7 @@ extension Client {
     ///
     /// `body` is cancelled before the leadership can expire, and when its key is seen to be gone. The program
     /// then campaigns again, and runs `body` anew when it wins. So it does after a transient error of `body`.
+    /// A `body` that resigns is cancelled too, but what it then returns or throws is the result.
     public func whileLeading<Result>(
         _ election: Bytes, as value: Bytes, timeToLive: Duration = .seconds(60),
         isolation: isolated (any Actor)? = #isolation, _ body: (Leadership) async throws -> Result
@@ -66,7 +67,7 @@ extension Client {
 
     /// Who leads, now and whenever that or the leader's word changes.
     public func leaders(of election: Bytes) -> Leaders {
-        Leaders(observer: ElectionObserver(Queue(self, election)))
+        Leaders(queue: Queue(self, election))
     }
 }
 
@@ -88,9 +89,10 @@ public struct Leaders: AsyncSequence, Sendable {
         }
     }
 
-    let observer: ElectionObserver
+    let queue: Queue
 
-    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(observer: observer) }
+    /// Each iterator begins with the current leader.
+    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(observer: ElectionObserver(queue)) }
 }
 
 /// Reads an election: its oldest key, then what happens to that, until it is deleted.
@@ -119,11 +121,7 @@ package actor ElectionObserver {
                 }
                 hasBegun = true
                 let range = found.kvs.first.map { KeyRange.key(Bytes($0.key)) } ?? .prefix(queue.prefix)
-                var request = WatchCreateRequest()
-                request.key = .init(range.key)
-                request.rangeEnd = .init(range.end)
-                request.startRevision = found.header.revision + 1
-                watcher = queue.client.watcher(request)
+                watcher = queue.client.changes(of: range, after: found.header.revision).watcher
                 if !found.kvs.isEmpty { return found }
             }
         }

@@ -1,3 +1,5 @@
+import Logging
+
 /// A key that this program holds by a lease of its own: a lock, a leadership, a registration, or the claim
 /// to an item of a queue.
 struct LeasedKey: Sendable {
@@ -22,6 +24,7 @@ struct LeasedKey: Sendable {
         let watching = watchForLoss()
         let result = await lease.whileAlive(body)
         watching.cancel()
+        if lease.revokedByWork.isOpen { return try result.get() }
         guard case .success(let value) = result else {
             await lease.release()
             return try result.get()
@@ -40,9 +43,14 @@ struct LeasedKey: Sendable {
         return Task {
             while true {
                 let found = try await lease.client.read(.key(key), within: nil)
-                guard found.first?.createRevision == revision else { return lease.end() }
+                guard found.first?.createRevision == revision else { break }
                 try await lease.client.waitForChange(of: .key(key), after: found.revision, only: .delete)
             }
+            if !lease.hasEnded {
+                lease.client.logger?.warning(
+                    "a key that was held in etcd is gone", metadata: ["key": "\(key)"])
+            }
+            lease.end()
         }
     }
 }

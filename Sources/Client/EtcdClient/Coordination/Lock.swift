@@ -39,7 +39,7 @@ extension Client {
         do throws(EtcdError) {
             return Lock(place: try await Queue(self, name).enterIfEmpty(timeToLive: timeToLive))
         } catch {
-            if error == .locked { return nil }
+            if error.message == EtcdError.locked.message { return nil }
             throw error
         }
     }

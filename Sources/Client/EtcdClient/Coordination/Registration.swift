@@ -39,13 +39,7 @@ extension Client {
 
     /// The sorted addresses of a service, now and after each change. Values of another form are left out.
     public func addresses(of service: String) -> some AsyncSequence<[String], EtcdError> & Sendable {
-        view(.prefix("\(service)/")).map { state in
-            state.keyValues.values
-                .compactMap {
-                    try? JSONDecoder().decode(RegisteredEndpoint.self, from: Data($0.value)).address
-                }
-                .sorted()
-        }
+        Addresses(client: self, service: service)
     }
 
     private func register(
@@ -58,7 +52,7 @@ extension Client {
 }
 
 /// Source: etcd client/v3/naming/endpoints/internal/update.go. Go reads a missing `Op` as an addition.
-private struct RegisteredEndpoint: Codable {
+struct RegisteredEndpoint: Codable {
     enum CodingKeys: String, CodingKey { case address = "Addr" }
 
     let address: String

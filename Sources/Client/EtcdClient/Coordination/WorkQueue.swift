@@ -13,11 +13,11 @@ public struct WorkQueue: Sendable {
         public let isHeld: Condition
     }
 
-    fileprivate let client: Client
-    fileprivate let name: Bytes
+    let client: Client
+    let name: Bytes
 
-    private var items: Bytes { Bytes(name.array + "/items/".utf8) }
-    private var claims: Bytes { Bytes(name.array + "/claims/".utf8) }
+    var items: Bytes { Bytes(name.array + "/items/".utf8) }
+    var claims: Bytes { Bytes(name.array + "/claims/".utf8) }
 
     /// Adds an item behind all whose `add` has returned. If it throws, the item may still have been added.
     public func add(_ value: Bytes) async throws(EtcdError) {
@@ -53,8 +53,8 @@ public struct WorkQueue: Sendable {
         }
     }
 
-    /// Works on one item after the other as `withNext` does, and goes on after lost claims and transient
-    /// errors. It ends by throwing: when the task is cancelled, or at any other error of `body`.
+    /// Works on one item after the other as `withNext` does, and goes on after lost claims, transient errors
+    /// and NOSPACE. It ends by throwing: when the task is cancelled, or at any other error of `body`.
     public func work(
         timeToLive: Duration = .seconds(10), isolation: isolated (any Actor)? = #isolation,
         _ body: (Item) async throws -> Void
@@ -65,22 +65,6 @@ public struct WorkQueue: Sendable {
             do { try await withNext(timeToLive: timeToLive, body) } catch let error as EtcdError {
                 try await client.recover(from: error)
             }
-        }
-    }
-
-    private func claimNext(with lease: Lease) async throws(EtcdError) -> LeasedKey? {
-        func claim(to item: KeyValue) -> Bytes { Bytes(claims.array + item.key.dropFirst(items.count)) }
-        while true {
-            let claimed = try await client.get(.prefix(claims))
-            let ofOthers = Set(claimed.filter { $0.lease != lease.id }.map(\.key))
-            let oldest = try await client.get(.prefix(items), limit: claimed.total + 1, keysOnly: true)
-            guard let item = oldest.first(where: { !ofOthers.contains(claim(to: $0)) }) else {
-                try await client.waitForChange(
-                    of: .prefix(Bytes(name.array + "/".utf8)), after: claimed.revision)
-                continue
-            }
-            let isFree: [Condition] = [.exists(item.key), .isMissing(claim(to: item))]
-            if let held = try await lease.hold(claim(to: item), "", if: isFree) { return held }
         }
     }
 }

@@ -6,10 +6,10 @@ extension Client {
     ///
     /// `revision`: as it was then. `isSerializable`: from the state of the member asked, which may be behind.
     public func get(
-        _ range: KeyRange, limit: Int64 = 0, revision: Int64 = 0, order: Operation.Order? = nil,
+        _ range: KeyRange, limit: Int64 = 0, revision: Int64 = 0, order: EtcdOperation.Order? = nil,
         keysOnly: Bool = false, countOnly: Bool = false, isSerializable: Bool = false
     ) async throws(EtcdError) -> GetResponse {
-        let operation = Operation.get(
+        let operation = EtcdOperation.get(
             range, limit: limit, revision: revision, order: order, keysOnly: keysOnly, countOnly: countOnly,
             isSerializable: isSerializable)
         guard case .requestRange(let request) = operation.request else {
@@ -26,7 +26,7 @@ extension Client {
     public func put(
         _ key: Bytes, _ value: Bytes, lease: LeaseID? = nil, returnsPrevious: Bool = false
     ) async throws(EtcdError) -> PutResponse {
-        let operation = Operation.put(key, value, lease: lease, returnsPrevious: returnsPrevious)
+        let operation = EtcdOperation.put(key, value, lease: lease, returnsPrevious: returnsPrevious)
         guard case .requestPut(let request) = operation.request else {
             fatalError("This operation was made as a put, but its request is no put.")
         }
@@ -38,7 +38,7 @@ extension Client {
     public func delete(
         _ range: KeyRange, returnsPrevious: Bool = false
     ) async throws(EtcdError) -> DeleteResponse {
-        let operation = Operation.delete(range, returnsPrevious: returnsPrevious)
+        let operation = EtcdOperation.delete(range, returnsPrevious: returnsPrevious)
         guard case .requestDeleteRange(let request) = operation.request else {
             fatalError("This operation was made as a delete, but its request is no delete.")
         }
@@ -48,7 +48,7 @@ extension Client {
     /// Does the first operations if all conditions hold, else the second, all at one revision.
     @discardableResult
     public func transaction(
-        if conditions: [Condition] = [], then success: [Operation], else failure: [Operation] = []
+        if conditions: [Condition] = [], then success: [EtcdOperation], else failure: [EtcdOperation] = []
     ) async throws(EtcdError) -> TransactionResponse {
         TransactionResponse(try await ask(.txn, TxnRequest(conditions, success, failure)))
     }

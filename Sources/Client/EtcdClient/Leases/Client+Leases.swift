@@ -14,7 +14,8 @@ extension Client {
     /// count whole seconds.
     public func grantLease(timeToLive: Duration) async throws(EtcdError) -> Lease {
         var request = LeaseGrantRequest()
-        request.ttl = timeToLive.components.seconds + (timeToLive.components.attoseconds > 0 ? 1 : 0)
+        let time = min(max(timeToLive, .zero), .seconds(Int64.max)).components
+        request.ttl = time.seconds + (time.attoseconds > 0 ? 1 : 0)
         return try await transport.grant(request, for: self)
     }
 

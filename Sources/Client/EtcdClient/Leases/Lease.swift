@@ -10,8 +10,13 @@ public final class Lease: Sendable {
     let client: Client
     /// Opened when work begins that must have stopped before the lease expires.
     let working = Latch()
+    /// Opened when the work under the lease revokes it, which is no loss.
+    let revokedByWork = Latch()
     private let ending = Latch()
     private let keeping: Task<Void, Never>
+
+    /// The leases under which the current task works.
+    @TaskLocal private static var enclosing: [ObjectIdentifier] = []
 
     /// How long a task that has failed or is cancelled still waits for the revocation of its lease.
     private static let releaseTimeout: Duration = .seconds(1)
@@ -31,19 +36,32 @@ public final class Lease: Sendable {
 
     /// Ends the lease, and deletes its keys. A cancelled task still tries that, for a second at most.
     public func revoke() async throws(EtcdError) {
+        if Self.enclosing.contains(ObjectIdentifier(self)), !ending.isOpen {
+            // The end of the lease cancels this very task.
+            revokedByWork.open()
+            return await release()
+        }
         do throws(EtcdError) { try await revoke(within: client.timeout) } catch {
             if Task.isCancelled { await release() }
             throw error
         }
     }
 
-    /// Runs `body`, and cancels it when the lease ends. It has then failed, whatever it returns.
+    /// Runs `body`, and cancels it when the lease ends. It has then failed, whatever it returns, unless
+    /// it has revoked the lease itself.
     func whileAlive<Value>(
         isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Value
     ) async -> Result<Value, any Error> {
-        if !ending.isOpen, case let result = await ending.cancelling(body), !ending.isOpen { return result }
+        if !ending.isOpen {
+            let result = await Self.$enclosing.withValue(Self.enclosing + [ObjectIdentifier(self)]) {
+                await ending.cancelling(isolation: isolation, body)
+            }
+            if !ending.isOpen || revokedByWork.isOpen { return result }
+        }
         return .failure(await client.transport.isClosed ? EtcdError.closed : EtcdError.sessionExpired)
     }
+
+    var hasEnded: Bool { ending.isOpen }
 
     /// Stops the renewals, and cancels the work under the lease.
     func end() {

@@ -1,4 +1,5 @@
 import EtcdAPI
+import Logging
 import Net
 
 /// The times that follow from one grant or renewal of a lease.
@@ -39,13 +40,22 @@ extension Transport {
         Task {
             var current: LeaseTerm? = first
             while let term = current, !ending.isOpen {
-                let timer = loop.schedule(at: term.endOfWork) { if working.isOpen { ending.open() } }
+                let timer = loop.schedule(at: term.endOfWork) { [self] in
+                    if working.isOpen { giveUp(lease, ending) }
+                }
                 await rest(term.timeToLive, until: term.renewal)
                 current = await renew(lease, within: term)
                 loop.cancel(timer)
             }
-            ending.open()
+            giveUp(lease, ending, isLoss: !Task.isCancelled && !isClosed)
         }
+    }
+
+    private func giveUp(_ lease: LeaseID, _ ending: Latch, isLoss: Bool = true) {
+        if isLoss, !ending.isOpen {
+            configuration.logger?.warning("a lease of etcd is lost", metadata: ["lease": "\(lease)"])
+        }
+        ending.open()
     }
 
     /// Tries until the term ends. Returns the next term, or nil if the lease is lost.

@@ -16,7 +16,7 @@ final class MessageStream: GRPCResponseHandler {
 
     private static let heldMax = 1024 * 1024
 
-    private var messages: [[UInt8]] = []
+    private(set) var messages: [[UInt8]] = []
     private var heldBytes = 0
     private var reader: CheckedContinuation<Next, Never>?
     private var end: GRPCStatus?
@@ -95,6 +95,8 @@ extension Transport {
     private func read(_ stream: MessageStream) async -> MessageStream.Next {
         await withCheckedContinuation { stream.read($0) }
     }
+
+    func hasMessages(_ number: Int) -> Bool { streams[number]?.messages.isEmpty == false }
 
     func send(_ message: [UInt8], to number: Int) { streams[number]?.call?.send(message) }
 

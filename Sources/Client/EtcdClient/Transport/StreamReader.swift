@@ -11,6 +11,7 @@ package actor StreamReader {
     private var mayAskAgain = true
     /// What came and was not read yet, the next one last.
     private var waiting: [[UInt8]] = []
+    private var isBeingRead = false
 
     package init(_ client: Client, _ method: Method, _ requests: [[UInt8]]) {
         transport = client.transport
@@ -33,6 +34,9 @@ package actor StreamReader {
 
     /// The next message, or nil after the last one.
     package func next() async throws(EtcdError) -> [UInt8]? {
+        if isBeingRead { throw .secondReader }
+        isBeingRead = true
+        defer { isBeingRead = false }
         if waiting.isEmpty {
             switch try await receive() {
             case .messages(let messages): waiting = messages.reversed()

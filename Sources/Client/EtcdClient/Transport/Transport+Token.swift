@@ -45,7 +45,9 @@ extension Transport {
             outcome = await persist(method, request, deadline)
         }
         guard outcome.status.code == .ok else {
-            throw EtcdError(outcome.status, connectionFailure: outcome.connectionFailure)
+            throw EtcdError(
+                outcome.status, connectionFailure: outcome.connectionFailure,
+                mayHaveWritten: outcome.mayHaveRun && !method.isRepeatable)
         }
         return outcome.message
     }

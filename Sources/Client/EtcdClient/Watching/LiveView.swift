@@ -1,15 +1,24 @@
 /// The state of some keys, and then their state after each revision that changes them.
 ///
-/// It waits through an outage. If the revisions that it has missed are compacted, it skips to the newest
-/// state. Every state is one that the store has had, so a transaction is never seen in part.
+/// It waits through an outage. If the revisions that it has missed are compacted, or the store is restored,
+/// it skips to the newest state. Every state is one that the store has had, so a transaction is never seen in
+/// part.
 public struct LiveView: AsyncSequence, Sendable {
+    typealias Tables = Recycler<[Bytes: KeyValue], Event>
+
     /// All keys of the view at one revision.
     public struct State: Equatable, Sendable {
-        public fileprivate(set) var revision: Int64 = 0
-        public fileprivate(set) var keyValues: [Bytes: KeyValue] = [:]
+        public let revision: Int64
+        fileprivate let table: Tables.Version
+
+        public var keyValues: [Bytes: KeyValue] { table.value }
 
         /// The value of a key, which is given with its prefix.
         public subscript(key: Bytes) -> Bytes? { keyValues[key]?.value }
+
+        public static func == (left: State, right: State) -> Bool {
+            left.revision == right.revision && left.keyValues == right.keyValues
+        }
     }
 
     public typealias Element = State
@@ -19,33 +28,26 @@ public struct LiveView: AsyncSequence, Sendable {
         public typealias Element = State
         public typealias Failure = EtcdError
 
-        private let view: LiveView
-        private var state = State()
-        /// Nil until the keys have been read.
-        private var watch: Watch?
-        /// Events that have arrived and are not part of the state yet.
-        private var pending: ArraySlice<Event> = []
+        private var follower: RangeFollower
+        private(set) var tables = Tables([:], apply: Self.apply)
 
-        fileprivate init(_ view: LiveView) { self.view = view }
+        fileprivate init(_ view: LiveView) { follower = RangeFollower(view.client, view.range) }
 
         public mutating func next(
             isolation actor: isolated (any Actor)? = #isolation
         ) async throws(EtcdError) -> State? {
-            if Task.isCancelled { throw .cancelled }
-            while pending.isEmpty {
-                guard let events = try await watch?.nextEvents() else {
-                    // Only the first read may time out, so that wrong endpoints are noticed.
-                    (state, watch) = try await view.read(within: watch == nil ? view.client.timeout : nil)
-                    return state
-                }
-                pending = events[...]
+            switch try await follower.next() {
+            case .keys(let found):
+                tables = Tables(Dictionary(found.map { ($0.key, $0) }) { $1 }, apply: Self.apply)
+                return State(revision: found.revision, table: tables.newest)
+            case .revision(let revision, let events):
+                tables.advance(by: events)
+                return State(revision: revision, table: tables.newest)
             }
-            state.revision = pending[pending.startIndex].keyValue.modRevision
-            while let event = pending.first, event.keyValue.modRevision == state.revision {
-                state.keyValues[event.keyValue.key] = event.kind == .put ? event.keyValue : nil
-                pending.removeFirst()
-            }
-            return state
+        }
+
+        private static func apply(_ event: Event, to table: inout [Bytes: KeyValue]) {
+            table[event.keyValue.key] = event.kind == .put ? event.keyValue : nil
         }
     }
 
@@ -54,12 +56,12 @@ public struct LiveView: AsyncSequence, Sendable {
 
     /// Each iterator begins with the newest state.
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(self) }
+}
 
-    private func read(within time: Duration?) async throws(EtcdError) -> (State, Watch) {
-        let found = try await client.read(range, within: time)
-        let state = State(
-            revision: found.revision, keyValues: Dictionary(found.map { ($0.key, $0) }) { $1 })
-        return (state, try await client.watch(range, from: found.revision + 1))
+extension LiveView.State: CustomReflectable {
+    /// A state is printed with its keys.
+    public var customMirror: Mirror {
+        Mirror(self, children: ["revision": revision, "keyValues": keyValues], displayStyle: .struct)
     }
 }
 

@@ -39,10 +39,10 @@ public struct Watch: AsyncSequence, Sendable {
 
     let watcher: Watcher
 
-    /// Reads on where the last reader stopped; one reads at a time.
+    /// Reads on where the last reader stopped. A second task that reads meanwhile gets an error.
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(watcher: watcher) }
 
-    /// Returns nil if the next events are compacted.
+    /// Returns nil if the next events are compacted, or lost to a restore.
     func nextEvents() async throws(EtcdError) -> [Event]? {
         var updates = makeAsyncIterator()
         do throws(EtcdError) { return try await updates.next(isolation: nil)?.events } catch {
@@ -81,26 +81,39 @@ extension Client {
         _ range: KeyRange, from revision: Int64? = nil, only kind: Event.Kind? = nil,
         returnsPrevious: Bool = false, reportsProgress: Bool = false
     ) async throws(EtcdError) -> Watch {
-        var request = WatchCreateRequest()
-        request.key = Data(range.key)
-        request.rangeEnd = Data(range.end)
-        request.startRevision = revision ?? 0
+        var request = WatchCreateRequest(range, from: revision ?? 0, only: kind)
         request.prevKv = returnsPrevious
         request.progressNotify = reportsProgress
-        if let kind { request.filters = [kind == .put ? .nodelete : .noput] }
         let watcher = self.watcher(request)
         try await watcher.begin()
         return Watch(watcher: watcher)
+    }
+
+    /// A watch behind a revision that the store has had. It begins when it is first read, and a restore ends
+    /// it as a compaction does.
+    func changes(of range: KeyRange, after revision: Int64, only kind: Event.Kind? = nil) -> Watch {
+        let request = WatchCreateRequest(range, from: revision + 1, only: kind)
+        return Watch(watcher: Watcher(transport, request, endsAtRestore: true))
     }
 
     /// Returns when the keys have changed after `revision`, or when a compaction hides whether they have.
     func waitForChange(
         of range: KeyRange, after revision: Int64, only kind: Event.Kind? = nil
     ) async throws(EtcdError) {
-        let changes = try await watch(range, from: revision + 1, only: kind)
+        let changes = changes(of: range, after: revision, only: kind)
         while try await changes.nextEvents()?.isEmpty == true {}
     }
 
     /// A watch that begins when it is first read.
     package func watcher(_ request: WatchCreateRequest) -> Watcher { Watcher(transport, request) }
+}
+
+extension WatchCreateRequest {
+    fileprivate init(_ range: KeyRange, from revision: Int64, only kind: Event.Kind?) {
+        self.init()
+        key = Data(range.key)
+        rangeEnd = Data(range.end)
+        startRevision = revision
+        if let kind { filters = [kind == .put ? .nodelete : .noput] }
+    }
 }

@@ -1,5 +1,7 @@
 import EtcdAPI
 import HTTP
+import Logging
+import SwiftProtobuf
 
 /// One watch as its server tells it. When that is lost, the next one is asked to go on behind what has been
 /// told.
@@ -23,8 +25,13 @@ package actor Watcher {
     private var waiting: EtcdAPI.WatchResponse?
     /// Before a lost watch is asked for again.
     private var pause = Transport.pauseMin
+    private var isBeingRead = false
+    /// Only for a watch that begins behind a revision which the store has had.
+    private let endsAtRestore: Bool
+    private var lastHeader: ResponseHeader?
 
-    init(_ transport: Transport, _ request: WatchCreateRequest) {
+    init(_ transport: Transport, _ request: WatchCreateRequest, endsAtRestore: Bool = false) {
+        self.endsAtRestore = endsAtRestore
         self.transport = transport
         self.request = request
     }
@@ -43,10 +50,22 @@ package actor Watcher {
 
     /// The next message: events, how far there are none, or that the server has ended the watch (`canceled`).
     package func next() async throws(EtcdError) -> EtcdAPI.WatchResponse {
+        if isBeingRead { throw .secondReader }
+        isBeingRead = true
+        defer { isBeingRead = false }
         while true {
             if let response = waiting.take() { return response }
             if isOver { throw .closed }
             try await receive()
+        }
+    }
+
+    /// Whether messages have arrived that `next` has not returned yet.
+    var hasUnread: Bool {
+        get async {
+            if waiting != nil || !unread.isEmpty { return true }
+            guard let call else { return false }
+            return await transport.hasMessages(call)
         }
     }
 
@@ -60,7 +79,11 @@ package actor Watcher {
 
     private func receive() async throws(EtcdError) {
         if let message = unread.popLast() {
-            let response: EtcdAPI.WatchResponse = try decoded(message)
+            var response: EtcdAPI.WatchResponse = try decoded(message)
+            if endsAtRestore, response.created, !response.canceled {
+                response.canceled = await mayBeRestored(response.header)
+            }
+            if !response.canceled { lastHeader = response.header }
             if try await take(response) { waiting = response }
             return
         }
@@ -84,6 +107,27 @@ package actor Watcher {
             transport.logRepetition(of: .watch, after: status)
             try await rest()
         }
+    }
+
+    /// Whether the store has another history than the one that was told. A member may also just be behind,
+    /// which a linearizable read rules out.
+    private func mayBeRestored(_ header: ResponseHeader) async -> Bool {
+        if continuesHistory(header) { return false }
+        let read = RangeRequest.with { ($0.key, $0.countOnly) = (request.key, true) }
+        let time = transport.configuration.timeout
+        guard
+            let found: RangeResponse = try? decoded(await transport.ask(.range, encoded(read), within: time))
+        else { return true }
+        if continuesHistory(found.header) { return false }
+        transport.configuration.logger?.warning(
+            "etcd seems to be restored from a backup, so keys are read again")
+        return true
+    }
+
+    private func continuesHistory(_ header: ResponseHeader) -> Bool {
+        guard header.revision >= request.startRevision - 1 else { return false }
+        guard let lastHeader, lastHeader.clusterID != 0 else { return true }
+        return header.clusterID == lastHeader.clusterID && header.raftTerm >= lastHeader.raftTerm
     }
 
     private func open() async throws(EtcdError) -> Int {

@@ -1,8 +1,11 @@
 import EtcdAPI
 import FoundationEssentials
 
+/// The shorter name, which is ambiguous in a file that imports Foundation.
+public typealias Operation = EtcdOperation
+
 /// A read or a write, alone or in a transaction.
-public struct Operation: Sendable {
+public struct EtcdOperation: Sendable {
     let request: RequestOp.OneOf_Request
 
     /// The order of what a read finds.
@@ -35,7 +38,7 @@ public struct Operation: Sendable {
     public static func get(
         _ range: KeyRange, limit: Int64 = 0, revision: Int64 = 0, order: Order? = nil,
         keysOnly: Bool = false, countOnly: Bool = false, isSerializable: Bool = false
-    ) -> Operation {
+    ) -> EtcdOperation {
         var request = RangeRequest()
         request.key = Data(range.key)
         request.rangeEnd = Data(range.end)
@@ -48,7 +51,7 @@ public struct Operation: Sendable {
         request.keysOnly = keysOnly
         request.countOnly = countOnly
         request.serializable = isSerializable
-        return Operation(request: .requestRange(request))
+        return EtcdOperation(request: .requestRange(request))
     }
 
     /// Writes a key.
@@ -57,34 +60,34 @@ public struct Operation: Sendable {
     /// was.
     public static func put(
         _ key: Bytes, _ value: Bytes, lease: LeaseID? = nil, returnsPrevious: Bool = false
-    ) -> Operation {
+    ) -> EtcdOperation {
         var request = PutRequest()
         request.key = Data(key.array)
         request.value = Data(value.array)
         request.lease = lease?.rawValue ?? 0
         request.prevKv = returnsPrevious
-        return Operation(request: .requestPut(request))
+        return EtcdOperation(request: .requestPut(request))
     }
 
     /// Deletes keys.
-    public static func delete(_ range: KeyRange, returnsPrevious: Bool = false) -> Operation {
+    public static func delete(_ range: KeyRange, returnsPrevious: Bool = false) -> EtcdOperation {
         var request = DeleteRangeRequest()
         request.key = Data(range.key)
         request.rangeEnd = Data(range.end)
         request.prevKv = returnsPrevious
-        return Operation(request: .requestDeleteRange(request))
+        return EtcdOperation(request: .requestDeleteRange(request))
     }
 
     /// A transaction within a transaction.
     public static func transaction(
-        if conditions: [Condition], then success: [Operation], else failure: [Operation] = []
-    ) -> Operation {
-        Operation(request: .requestTxn(TxnRequest(conditions, success, failure)))
+        if conditions: [Condition], then success: [EtcdOperation], else failure: [EtcdOperation] = []
+    ) -> EtcdOperation {
+        EtcdOperation(request: .requestTxn(TxnRequest(conditions, success, failure)))
     }
 }
 
 extension TxnRequest {
-    init(_ conditions: [Condition], _ success: [Operation], _ failure: [Operation]) {
+    init(_ conditions: [Condition], _ success: [EtcdOperation], _ failure: [EtcdOperation]) {
         self.init()
         compare = conditions.map(\.compare)
         self.success = success.map(RequestOp.init)
@@ -93,7 +96,7 @@ extension TxnRequest {
 }
 
 extension RequestOp {
-    fileprivate init(_ operation: Operation) {
+    fileprivate init(_ operation: EtcdOperation) {
         self.init()
         request = operation.request
     }
