@@ -18,7 +18,8 @@ LONGEST = [
     "doctor_ways", "own_files", "flow_control", "console_tasks", "auth", "advice", "access", "names", "peer_healing",
     "damaged_files", "memory_cap", "last_copy", "careless_clients", "certificate_forms", "automatic", "doctor",
     "backlog", "etcd_snapshots", "suggested_commands", "lifecycle", "disaster_page", "revert", "old_kernel", "waits",
-    "benchmark_watch", "moving_metrics", "benchmark", "archive_history", "undo_safety", "crash", "client_package", "client_uses",
+    "benchmark_watch", "moving_metrics", "benchmark", "archive_history", "undo_safety", "crash",
+    "client_package", "client_uses",
 ]
 
 # With CI=true a test that is skipped for any other reason fails.
