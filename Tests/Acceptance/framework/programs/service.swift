@@ -19,8 +19,11 @@ router.get(":key") { [etcd] _, context in
 let application = Application(
     router: router, configuration: .init(address: .hostname("127.0.0.1", port: port)),
     onServerRunning: { [port] _ in
-        let response = try? await HTTPClient.shared.get(url: "http://127.0.0.1:\(port)/greeting").get()
-        print(response?.body.map { String(buffer: $0) } ?? "no response")
-        exit(0)
+        // Hummingbird accepts connections only when this has returned.
+        Task {
+            let response = try? await HTTPClient.shared.get(url: "http://127.0.0.1:\(port)/greeting").get()
+            print(response?.body.map { String(buffer: $0) } ?? "no response")
+            exit(0)
+        }
     })
 try await application.run()
