@@ -130,8 +130,9 @@ package final class Failover {
     /// Called before the caller hears of the end.
     func ended(_ routed: RoutedCall, _ status: GRPCStatus) {
         open[ObjectIdentifier(routed)] = nil
-        // A connection that ends with GOAWAY says nothing about its member.
-        guard routed.channel === current, !isClosed, status != .refusedStream else { return }
+        guard routed.channel === current, !isClosed else { return }
+        // After GOAWAY a refusal says nothing about the member. Without one, the member sends a stream on.
+        if status == .refusedStream, !current.acceptsCalls || !hasChoice { return }
         guard status.code == .unavailable || status.isTimeout else { return }
         if !isOutageLogged {
             isOutageLogged = true

@@ -91,6 +91,10 @@ package final class Channel {
 
     package var isConnected: Bool { if case .connected = state { true } else { false } }
 
+    var acceptsCalls: Bool {
+        if case .connected(let connection) = state { connection.acceptsCalls } else { false }
+    }
+
     /// One message, then no more. `metadata`: of this call, besides what all have.
     @discardableResult
     package func ask(
