@@ -27,6 +27,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} knows no leader"
+      - alert: EtcdDiskHangs
+        expr: etcd_disk_wal_stalled{job=~".*etcd.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its WAL, and counts for no majority"
+      - alert: EtcdSendsClientsOn
+        expr: etcd_server_sends_clients_on{job=~".*etcd.*"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} sends its clients to other members: {{ $labels.reason }}"
       - alert: EtcdLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m]) > 3
         for: 5m

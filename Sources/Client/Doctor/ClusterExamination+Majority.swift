@@ -105,6 +105,9 @@ extension ClusterExamination {
         guard case .unwell(let reason) = member.health, !member.isHealing, roster != .proxies,
             !isRaised(.nospace), !isRaised(.corrupt)
         else { return nil }
-        return .problem(member.name, "says that it is not healthy: \(reason)", next: log)
+        let stalled = voters.count(where: \.isDiskStalled)
+        let isLastSpare = roster == .members && member.isDiskStalled && available - stalled <= needed
+        let margin = isLastSpare ? ". The cluster cannot lose another member" : ""
+        return .problem(member.name, "says that it is not healthy: \(reason)\(margin)", next: log)
     }
 }

@@ -30,6 +30,8 @@ struct Examination: Sendable {
     var name: String { member.name.isEmpty ? String(member.id, radix: 16) : member.name.oneLine.shellWord }
     var isVoter: Bool { !member.isLearner }
     var isHealing: Bool { status == nil && metrics.isHealing }
+    /// Such a member may serve its clients, but counts for no majority.
+    var isDiskStalled: Bool { metrics.value("etcd_disk_wal_stalled") == 1 }
     var hasStarted: Bool { status != nil || !endpoint.isEmpty && !member.name.isEmpty }
     /// Whether it gave no answer, and nothing but a fault of its own explains that.
     var isSilent: Bool { obstacle?.isSilence == true && !isHealing && hasStarted }

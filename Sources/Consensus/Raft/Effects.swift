@@ -79,8 +79,8 @@ extension Node {
         /// A received snapshot that is durable. It replaces the state machine, and then the driver calls
         /// `applied` with its index.
         package var restore: SnapshotMetadata?
-        /// Entries that are committed and durable on this member, each once and in order. They end at the
-        /// first configuration change; more come after `configurationDecided`.
+        /// Committed entries, each once and in order. They end at the first configuration change; more come
+        /// after `configurationDecided`. No file may get their effects before `Status.durable` covers them.
         package var committed: [Entry] = []
         /// The driver reads these from the WAL, beside everything else, and answers each by `logRead`. There
         /// are none before `assumeEarlierEntries` or `evict` was called.

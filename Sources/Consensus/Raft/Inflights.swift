@@ -39,6 +39,16 @@ struct Inflights {
         while count > 0, ring[start].last <= index { freeFirst() }
     }
 
+    /// Counts the oldest messages up to `index` as one, with all their bytes, until half the places are free.
+    mutating func join(through index: LogIndex) {
+        while count > 1, count > countMax / 2, case let second = (start + 1) % ring.count,
+            ring[second].last <= index
+        {
+            ring[second].bytes += ring[start].bytes
+            (start, count) = (second, count - 1)
+        }
+    }
+
     /// Frees the oldest message; requires one.
     mutating func freeFirst() {
         invariant(count > 0, "An unacknowledged message was removed, but there is none.")

@@ -1,7 +1,7 @@
 /// The replicated log in memory: the entries after `compacted`, and how far each stage has come.
 ///
 ///     compacted <= applied <= emitted <= committed <= last
-///     persisted <= written <= last,  emitted <= persisted
+///     compacted <= persisted <= written <= last
 ///
 /// - `compacted`: the position before the first entry still held. `forgotten`, at or before it: the position
 ///   before the first entry that the WAL may still have.
@@ -9,9 +9,8 @@
 ///   `committed`: a quorum has it.
 /// - `written`: the driver was given it to write. `persisted`: it is durable on this member.
 ///
-/// Entries are given out as committed only after `persisted`, because the database must never have more than
-/// the log. While a received snapshot is being installed `applied` lags behind `compacted`; `Node` then holds
-/// the snapshot as pending.
+/// `applied` may be ahead of `persisted`. While a received snapshot is being installed it lags behind
+/// `compacted`; `Node` then holds the snapshot as pending.
 struct Log {
     /// `slots[head]` is the entry after `compacted`; the slots before `head` are empty.
     private var slots: [Entry]
@@ -20,6 +19,8 @@ struct Log {
     private(set) var bytes = 0
     /// The sizes of those that are not applied.
     private(set) var unappliedBytes = 0
+    /// The sizes of those that are not durable.
+    private(set) var unpersistedBytes = 0
     private(set) var forgotten: LogIndex
     private(set) var compacted: EntryID
     private(set) var applied: LogIndex
@@ -87,7 +88,7 @@ struct Log {
     }
 
     /// How far entries after `emitted` may be handed out: up to `upper`, at most `bytesMax` of them but the
-    /// first when `atLeastOne`, and not past a configuration change.
+    /// first when `atLeastOne`, and not past a configuration change. That waits until it is durable.
     func emittable(
         through upper: LogIndex, bytesMax: Int, atLeastOne: Bool
     ) -> (last: LogIndex, bytes: Int, endsAtChange: Bool) {
@@ -100,7 +101,8 @@ struct Log {
         for slot in start...position(of: upper) {
             let size = slots[slot].size
             let isForced = atLeastOne && slot == start
-            if bytes + size > bytesMax && !isForced {
+            let awaitsDisk = slots[slot].kind != .normal && slots[slot].index > persisted
+            if awaitsDisk || (bytes + size > bytesMax && !isForced) {
                 return (emitted + UInt64(slot - start), bytes, false)
             }
             bytes += size
@@ -155,6 +157,7 @@ struct Log {
         slots.append(entry)
         bytes += entry.size
         unappliedBytes += entry.size
+        unpersistedBytes += entry.size
     }
 
     /// Removes every entry after `index`, written or not; requires `index >= committed`.
@@ -166,6 +169,7 @@ struct Log {
         let removed = bytes(after: index, through: last)
         bytes -= removed
         unappliedBytes -= removed
+        unpersistedBytes -= min(removed, unpersistedBytes)
         slots.removeLast(Int(last - index))
         written = min(written, index)
         persisted = min(persisted, index)
@@ -178,6 +182,7 @@ struct Log {
             index <= written,
             "Entries up to index \(index.rawValue) were called durable, but only those up to "
                 + "\(written.rawValue) were written.")
+        unpersistedBytes = index == last ? 0 : unpersistedBytes - bytes(after: persisted, through: index)
         persisted = max(persisted, index)
     }
 
@@ -193,8 +198,8 @@ struct Log {
 
     mutating func markEmitted(through index: LogIndex) {
         invariant(
-            index >= emitted && index <= committed && index <= persisted,
-            "Entries up to index \(index.rawValue) were handed out that are not committed and durable.")
+            index >= emitted && index <= committed,
+            "Entries up to index \(index.rawValue) were handed out that are not committed.")
         emitted = index
     }
 
@@ -216,16 +221,16 @@ struct Log {
     /// The entries up to `index` are not to be read from the WAL. Those in memory are not affected.
     mutating func forget(through index: LogIndex) { forgotten = max(forgotten, min(index, compacted.index)) }
 
-    /// Drops the entries up to `index`, which must be applied. Earlier positions change nothing.
+    /// Drops the entries up to `index`, which must be applied and durable. Earlier positions change nothing.
     ///
     /// Amortised O(1) per entry: empty slots are removed only when they are at least half of all. The data of
     /// an entry is released at once.
     mutating func compact(through index: LogIndex) {
         if index <= compacted.index { return }
         invariant(
-            index <= applied,
+            index <= min(applied, persisted),
             "Entries up to index \(index.rawValue) were removed, but only those up to "
-                + "\(applied.rawValue) are applied.")
+                + "\(applied.rawValue) are applied, and up to \(persisted.rawValue) durable.")
         let end = position(of: index) + 1
         bytes -= bytes(after: compacted.index, through: index)
         compacted = slots[end - 1].id
@@ -244,10 +249,11 @@ struct Log {
             id.index > committed,
             "A snapshot at index \(id.index.rawValue) would replace entries that are committed up to "
                 + "\(committed.rawValue).")
+        invariant(emitted <= persisted, "A snapshot would keep applied entries from becoming durable.")
         slots = []
         head = 0
         bytes = 0
-        unappliedBytes = 0
+        (unappliedBytes, unpersistedBytes) = (0, 0)
         forgotten = id.index
         compacted = id
         committed = id.index
@@ -292,9 +298,8 @@ extension Log {
             "The log is durable up to \(persisted.rawValue), written to \(written.rawValue) and ends at "
                 + "\(last.rawValue).")
         invariant(
-            emitted <= persisted,
-            "Entries were handed out up to \(emitted.rawValue), but are durable up to "
-                + "\(persisted.rawValue) only.")
+            unpersistedBytes == bytes(after: persisted, through: last),
+            "The entries that are not durable do not have the \(unpersistedBytes) bytes that are counted.")
         let held = bytes(after: compacted.index, through: last)
         invariant(bytes == held, "The entries in memory have \(held) bytes, but \(bytes) are counted.")
         let unapplied = bytes(after: max(applied, compacted.index), through: last)

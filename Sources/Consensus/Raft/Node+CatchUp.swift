@@ -42,10 +42,10 @@ extension Node {
     /// begin before the entries of the start.
     package mutating func assumeEarlierEntries() { log.assumeEarlierEntries() }
 
-    /// Drops the entries up to `index` from memory, but none that is not applied. They are read from the WAL
-    /// for a follower that needs them.
+    /// Drops the entries up to `index` from memory, as far as they are applied and durable. They are read
+    /// from the WAL for a follower that needs them.
     package mutating func evict(through index: LogIndex) {
-        if applying.restore == nil { log.compact(through: min(index, log.applied)) }
+        if applying.restore == nil { log.compact(through: min(index, log.applied, log.persisted)) }
         refreshStatus()
     }
 

@@ -126,6 +126,7 @@ extension Node {
         clock.sinceHeartbeat = 0
         clock.redraw(electionTicks: settings.electionTicks, isAlone: isSoleVoter)
         leading = LeaderState()
+        receipt = Receipt()
         reads.abandon()
         let next = log.last + 1
         for place in roster.progress.indices { roster[place].reset(next: next) }

@@ -10,6 +10,7 @@ extension Node {
         } else {
             becomeFollower(term: term, leader: message.from)
         }
+        clock.sinceCluster = 0
         if healing != nil, distrusts(message) { return }
         if let adoptedSnapshot { acknowledge(adoptedSnapshot, on: message) }
         switch message.payload {
@@ -24,18 +25,18 @@ extension Node {
             loss = LogLoss(leader: message.from, acknowledged: commit, last: log.last)
         case .heartbeat(let commit, let context):
             log.commit(through: commit)
-            send(.heartbeatResponse(context: context), to: message.from, revealing: .ballot)
+            send(.heartbeatResponse(context: context), to: message.from, revealing: .nothing)
         case .snapshot(let metadata): take(metadata, from: message.from)
         default: fatalError("A message that no leader sends was handled as a leader's.")
         }
     }
 
-    /// Whether a follower takes more entries. Once it is full it waits until half of them are applied,
-    /// because the leader sends a whole window again. Without an entry to apply it never waits.
+    /// Whether a follower takes more entries. Once it is full it waits until half of them are applied and
+    /// durable, because the leader sends a whole window again. It never waits for entries to be committed.
     private mutating func hasRoom() -> Bool {
         let bytesMax = settings.limits.unappliedBytesMax / 2 * 3
-        applying.isFull =
-            log.unappliedBytes > (applying.isFull ? bytesMax / 2 : bytesMax) && log.applied < log.committed
+        let waiting = max(log.applied < log.committed ? log.unappliedBytes : 0, log.unpersistedBytes)
+        applying.isFull = waiting > (applying.isFull ? bytesMax / 2 : bytesMax)
         return !applying.isFull
     }
 
@@ -43,7 +44,7 @@ extension Node {
         if append.previous.index < log.committed {
             if append.entries.contains(where: { partsHistory($0.id, of: leader) }) { return }
             // The message is old or was repeated. The committed entries are equal in any case (Raft §5.4).
-            return send(.appendAccepted(log.committed), to: leader, revealing: .log)
+            return acceptAppend(through: log.committed, from: leader)
         }
         guard log.contains(append.previous) else { return reject(append, from: leader) }
         guard append.isContiguous else { return }
@@ -61,7 +62,7 @@ extension Node {
         }
         let last = append.previous.index + UInt64(entries.count)
         log.commit(through: min(append.commit, last))
-        send(.appendAccepted(last), to: leader, revealing: .log)
+        acceptAppend(through: last, from: leader)
     }
 
     /// Notes a `LogLoss` if the leader has this entry where another one is committed here.
@@ -77,7 +78,7 @@ extension Node {
         if partsHistory(append.previous, of: leader) { return }
         let hint = log.conflict(at: append.previous) ?? log.compacted
         let answer = Message.Payload.appendRejected(rejected: append.previous.index, hint: hint)
-        send(answer, to: leader, revealing: .ballot)
+        send(answer, to: leader, revealing: .nothing)
     }
 
     /// Takes a snapshot whose sender has lost its leadership during the transfer. Its state is committed, so

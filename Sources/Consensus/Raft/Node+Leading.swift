@@ -3,6 +3,7 @@ extension Node {
         invariant(role == .candidate, "A member became leader without an election.")
         reset(to: term)
         role = .leader
+        clock.sinceCluster = 0
         leader = settings.id
         // Any entry that may not be applied yet can be a configuration change.
         leading.pendingConfigurationIndex = log.last
@@ -14,6 +15,11 @@ extension Node {
     }
 
     mutating func tickLeader() {
+        let own = settings.id
+        let silence = clock.sinceCluster
+        if roster.tally({ $0.id == own || $0.silentTicks ?? .max < silence }) == .won {
+            clock.sinceCluster = 0
+        }
         clock.sinceHeartbeat += 1
         for place in roster.progress.indices { roster[place].tick() }
         tickSearch()
@@ -85,7 +91,7 @@ extension Node {
             outcome = appendProposal(count: count, data: data)
         } else if let leader {
             let bound = binding == .presentTerm ? term : Term(0)
-            send(.proposal((0..<count).map(data)), to: leader, term: bound, revealing: .ballot)
+            send(.proposal((0..<count).map(data)), to: leader, term: bound, revealing: .nothing)
             outcome = .forwarded
         } else {
             outcome = .dropped(.noLeader)
@@ -102,7 +108,7 @@ extension Node {
         if role == .leader {
             outcome = appendChange(change)
         } else if let leader {
-            send(.configurationProposal(change), to: leader, term: Term(0), revealing: .ballot)
+            send(.configurationProposal(change), to: leader, term: Term(0), revealing: .nothing)
             outcome = .forwarded
         } else {
             outcome = .dropped(.noLeader)

@@ -83,6 +83,8 @@ extension Node {
         /// The oldest and the newest entry in memory; `first` is one above `last` when there is none.
         package var first: LogIndex
         package var last: LogIndex
+        /// The last committed entry that is durable on this member. `applied` may be ahead of it.
+        package var durable = LogIndex(0)
         /// Nil unless this member has `Amnesia`.
         package var healing: HealingStage?
     }
@@ -93,16 +95,19 @@ extension Node {
         status = Status(
             term: term, role: role, leader: leader, committed: log.committed, applied: log.applied,
             transferee: leading.transferee, hasOfferedLeadership: leading.hasOfferedLeadership,
-            isSoleVoter: isSoleVoter, first: log.first, last: log.last)
+            isSoleVoter: isSoleVoter, first: log.first, last: log.last,
+            durable: min(log.committed, log.persisted))
         if healing != nil { status.healing = healingStage }
     }
 
     package var configuration: ConfigurationState { roster.configuration }
     /// The memory that the log takes.
     package var logBytes: Int { log.bytes }
-    /// True on a leader that should not be given proposals before it has applied more entries.
+    /// The ticks since this member has heard a leader, or has led a quorum that responds.
+    package var ticksWithoutCluster: UInt64 { clock.sinceCluster }
+    /// True on a leader that should not be given proposals before more entries are applied and durable.
     package var isLeaderFull: Bool {
-        role == .leader && log.unappliedBytes > settings.limits.unappliedBytesMax
+        role == .leader && max(log.unappliedBytes, log.unpersistedBytes) > settings.limits.unappliedBytesMax
     }
 
     /// What a leader knows of a member.

@@ -11,7 +11,7 @@ extension Node {
         } else if let leader {
             send(
                 .readIndex(context: ReadRounds.context(of: token)), to: leader, term: Term(0),
-                revealing: .ballot)
+                revealing: .nothing)
         } else {
             reads.drop(.local(token))
         }

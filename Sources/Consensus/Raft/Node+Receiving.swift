@@ -9,7 +9,10 @@ extension Node {
 
     /// The term rules, then the handling by kind.
     mutating func receive(_ message: Message) {
-        if message.term.rawValue == 0 {
+        if case .snapshot = message.payload, log.emitted > log.persisted {
+            // It would replace entries that are applied, and so keep them from ever reaching the WAL.
+            applying.postponedSnapshot = message
+        } else if message.term.rawValue == 0 {
             if message.payload.isHandedOn { receiveHandedOn(message) }
         } else if message.term > term {
             receiveLater(message)
@@ -94,7 +97,7 @@ extension Node {
             if message.term == Term(0), let leader, leader != message.from, leader != settings.id {
                 let onward = Message(
                     from: message.from, to: leader, term: Term(0), payload: message.payload)
-                outbox.stage(onward, revealing: .ballot)
+                outbox.stage(onward, revealing: .nothing)
             }
             return
         }

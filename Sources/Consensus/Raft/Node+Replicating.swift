@@ -15,9 +15,8 @@ extension Node {
             roster[place].resume()
             // The whole window may have been lost. But each read round has a heartbeat too, and entries from
             // the WAL would fill the memory if each of them made room.
-            if !isBehindMemory(place) || roster[place].stalledTicks >= settings.electionTicks {
-                roster[place].freeFirstInflight()
-            }
+            let mayBeLost = !isBehindMemory(place) || roster[place].stalledTicks >= settings.electionTicks
+            if !takeReceipt(of: message, at: place), mayBeLost { roster[place].freeFirstInflight() }
             if roster[place].match < log.last || roster[place].state == .probe {
                 _ = sendAppend(at: place, allowsEmpty: true)
             }

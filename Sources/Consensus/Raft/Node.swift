@@ -2,10 +2,10 @@
 ///
 /// Order of reading: this file (state, time, settling), `Node+Receiving` (the term rules), `Node+Elections`,
 /// `Node+Following`, `Node+Leading`, `Node+Replicating`, `Node+CatchUp`, `Node+Reading`, `Node+Membership`,
-/// `Node+Healing`.
+/// `Node+Receipts`, `Node+Healing`.
 ///
 /// Invariants:
-/// 1. No message leaves before the term, vote or entries it reveals are durable (`Outbox`).
+/// 1. No message leaves before the term, vote or entries it promises are durable (`Outbox`).
 /// 2. A member's own vote and a leader's own entries count only when they are durable.
 /// 3. `log` positions as stated there; commit only moves over an entry of the leader's own term by counting.
 /// 4. The same calls with the same seed give the same effects: nothing depends on an unordered collection, on
@@ -27,6 +27,7 @@ package struct Node: Sendable {
     var roster: Roster
     var outbox = Outbox()
     var leading = LeaderState()
+    var receipt = Receipt()
     var reads: ReadRounds
     var applying = Applying()
     /// Once this is set, all messages are ignored.
@@ -62,7 +63,7 @@ package struct Node: Sendable {
             term: origin.term, role: .follower, leader: nil, committed: origin.log.committed,
             applied: origin.log.applied, transferee: nil, hasOfferedLeadership: false,
             isSoleVoter: origin.configuration.isSoleVoter(settings.id), first: origin.log.first,
-            last: origin.log.last)
+            last: origin.log.last, durable: min(origin.log.committed, origin.log.persisted))
         if case .restart(let restart) = start {
             clock.quietTicks = settings.quietTicks
             healing = restart.amnesia.map { Healing($0, restart.remains, term: origin.term) }
@@ -76,6 +77,7 @@ package struct Node: Sendable {
     /// One tick of the driver's clock has passed.
     package mutating func tick(into effects: inout Effects) {
         clock.sinceContact += 1
+        clock.sinceCluster += 1
         if clock.quietTicks > 0 { clock.quietTicks -= 1 }
         if healing != nil { tickHealing() }
         if role == .leader {
@@ -108,6 +110,7 @@ package struct Node: Sendable {
     package mutating func persisted(_ sequence: WriteSequence, into effects: inout Effects) {
         if let last = outbox.persisted(sequence) {
             log.markPersisted(through: last)
+            receipt.waitingCount = 0
             if role == .leader { acknowledgeOwn() }
         }
         if let metadata = applying.takeRestore(durable: outbox.durable) {
@@ -116,6 +119,7 @@ package struct Node: Sendable {
             effects.restore = metadata
         }
         for message in outbox.release(into: &effects.messages) { receive(message) }
+        if let snapshot = applying.postponedSnapshot.take(), loss == nil { receive(snapshot) }
         settle(into: &effects)
     }
 
@@ -136,8 +140,8 @@ package struct Node: Sendable {
         }
     }
 
-    /// Drops the entries up to `index`, but none that is not applied. Followers that need one of them get a
-    /// snapshot.
+    /// Drops the entries up to `index`, as far as they are applied and durable. Followers that need one of
+    /// them get a snapshot.
     package mutating func compact(through index: LogIndex) {
         evict(through: index)
         log.forget(through: index)
@@ -179,8 +183,14 @@ package struct Node: Sendable {
         write.mustSync = write.mustSync || hasBallot || hasLog
     }
 
+    /// A committed entry is durable on a majority, so it need not be so here. But a snapshot has to take its
+    /// place in the order of the WAL, and a healing ends by what is applied.
+    var mayApplyAheadOfDisk: Bool {
+        applying.restore == nil && applying.postponedSnapshot == nil && healing == nil
+    }
+
     private mutating func emitCommitted(into committed: inout [Entry]) {
-        let upper = min(log.committed, log.persisted)
+        let upper = log.committed <= log.persisted || mayApplyAheadOfDisk ? log.committed : log.persisted
         guard log.emitted < upper, applying.undecided == nil else { return }
         let room = settings.limits.applyingBytesMax - applying.bytes
         let run = log.emittable(through: upper, bytesMax: room, atLeastOne: applying.bytes == 0)
@@ -210,6 +220,9 @@ struct ElectionClock {
     /// The ticks since the last message of the leader; on a leader, since it last checked for a quorum.
     var sinceContact: UInt64 = 0
     var sinceHeartbeat: UInt64 = 0
+    /// The ticks since this member has heard a leader, or has led a quorum that responds. No election resets
+    /// them.
+    var sinceCluster: UInt64 = 0
     /// What is left of `Node.Settings.quietTicks`.
     var quietTicks: UInt64 = 0
     /// A new election begins at this; in `electionTicks..<2 * electionTicks`.
@@ -248,8 +261,10 @@ struct Applying {
     var undecided: LogIndex?
     /// A received snapshot until it is installed.
     var restore: SnapshotMetadata?
+    /// A snapshot message that waits until the entries that were given out are durable.
+    var postponedSnapshot: Message?
     var isCommitWriteDue = false
-    /// True while a follower takes no entries, because too many are not applied.
+    /// True while a follower takes no entries, because too many are not applied or not durable.
     var isFull = false
     var taken: [ConfigurationTaken] = []
     private(set) var isRestoreUnwritten = false

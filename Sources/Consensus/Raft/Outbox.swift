@@ -7,6 +7,8 @@
 struct Outbox {
     /// What must be durable before a message leaves.
     enum Revealed {
+        /// The message promises nothing that a crash could break (docs/protocol/raft.md).
+        case nothing
         /// Term and vote.
         case ballot
         /// Term, vote and every entry of the log.
@@ -23,6 +25,10 @@ struct Outbox {
         var sequence: WriteSequence
         var last: LogIndex
     }
+
+    /// Beyond so many held messages a new one replaces the one before, which to Raft is a lost message. It is
+    /// twice a leader's window, so only a disk that lags behind the majority gets there.
+    static let heldMax = 1024
 
     private var staged: [(message: Message, revealed: Revealed)] = []
     private var held: [Held] = []
@@ -61,10 +67,16 @@ struct Outbox {
     mutating func flush(into messages: inout [Message]) {
         if staged.isEmpty { return }
         for (message, revealed) in staged {
-            let until = revealed == .ballot ? ballotWrite : logWrite
+            let until =
+                switch revealed {
+                case .nothing: durable
+                case .ballot: ballotWrite
+                case .log: logWrite
+                }
             if until <= durable, !isLoop(message) {
                 messages.append(message)
             } else {
+                if held.count >= Self.heldMax, !isLoop(held[held.count - 1].message) { held.removeLast() }
                 held.append(Held(until: until, message: message))
             }
         }
@@ -79,14 +91,11 @@ struct Outbox {
             "Write \(sequence.rawValue) was reported as durable, but the last one begun is "
                 + "\(issued.rawValue).")
         if sequence > durable { durable = sequence }
-        var last: LogIndex?
-        while let oldest = pending.first, oldest.sequence <= durable {
-            // Writes are in the order of the log, so a later one proves at least as much, unless it replaced
-            // entries.
-            last = oldest.last
-            pending.removeFirst()
-        }
-        return last
+        // Writes are in the order of the log, so a later one proves at least as much, unless it replaced
+        // entries.
+        guard let newest = pending.lastIndex(where: { $0.sequence <= durable }) else { return nil }
+        defer { pending.removeFirst(newest + 1) }
+        return pending[newest].last
     }
 
     /// Takes out the messages that may leave now. Those to others go into `messages`; those to this member

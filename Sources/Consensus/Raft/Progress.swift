@@ -1,6 +1,6 @@
 /// What a member knows of another: its answers in elections, and, on a leader, how far its log has come.
 ///
-///                 append acknowledged
+///           append acknowledged, or received
 ///     probe ─────────────────────────────► replicate
 ///      ▲  ▲                                  │    │
 ///      │  └──── rejected, unreachable ───────┘    │ next entry forgotten
@@ -24,6 +24,8 @@ struct Progress {
     private(set) var state = State.probe
     /// The last entry known to be durable on the member.
     private(set) var match = LogIndex(0)
+    /// The last entry that the member has said to have in memory. A crash may take it back.
+    private var received = LogIndex(0)
     /// The next entry to send.
     private(set) var next: LogIndex
     /// The commit index the member was told last.
@@ -85,7 +87,7 @@ struct Progress {
         if case .snapshot(let pending) = state {
             next = max(match + 1, pending + 1)
         } else {
-            next = match + 1
+            next = max(match, received) + 1
         }
         enter(.probe)
     }
@@ -93,6 +95,14 @@ struct Progress {
     mutating func becomeReplicate() {
         enter(.replicate)
         next = match + 1
+    }
+
+    /// The entries up to `index` have arrived, and their acknowledgement waits for the member's disk.
+    mutating func noteReceipt(of index: LogIndex) {
+        received = index
+        if state == .probe { becomeReplicate() }
+        next = max(next, index + 1)
+        inflights.join(through: index)
     }
 
     mutating func becomeSnapshot(_ index: LogIndex) {
@@ -185,6 +195,7 @@ struct Progress {
     ///
     /// `hint` is the last position at which the two logs may agree.
     mutating func reject(_ rejected: LogIndex, hint: LogIndex) -> Bool {
+        received = min(received, hint)
         if state == .replicate {
             if rejected <= match { return false }
             next = match + 1

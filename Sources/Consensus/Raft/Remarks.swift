@@ -4,6 +4,12 @@ package struct Remarks: Equatable, Sendable {
     /// From a leader: a member that gets a snapshot needs the entries behind this index. The followers keep
     /// them too, in case one of them leads next.
     package var claim: LogIndex?
+    /// From a leader: its commit index. That of the heartbeat itself ends at what the follower has.
+    package var commit: LogIndex?
+    /// From a follower: it has the leader's entries up to this index, but not yet on its disk.
+    package var received: LogIndex?
+    /// Whether a write of the member's WAL does not return. It is then no part of any quorum.
+    package var isDiskStalled = false
     /// From a follower: it is getting the snapshot at this index, and needs no other.
     package var incomingSnapshot: LogIndex?
     /// The ticks of the longest stall that the member has or has had lately.
@@ -34,12 +40,17 @@ extension Node {
     /// The remarks that a message of this kind carries.
     func remarks(on payload: Message.Payload) -> Remarks {
         switch payload {
-        case .heartbeat: return Remarks(claim: remarks.claim)
+        case .heartbeat(let commit, _):
+            var told = Remarks(claim: remarks.claim)
+            if commit < log.committed { told.commit = log.committed }
+            return told
         case .heartbeatResponse, .appendAccepted, .appendRejected:
             var told = remarks
             (told.claim, told.incomingSnapshot) = (nil, remarks.incomingSnapshot ?? adoptedSnapshot)
             told.isSendingSnapshot = roster.progress.contains { $0.ownSnapshotTicks != nil }
             if healing != nil || applying.restore != nil { told.isUnfit = true }
+            if case .heartbeatResponse = payload { told.received = toldReceipt }
+            told.isDiskStalled = impediment == .disk
             return told
         case .transferLeadership where healing != nil:
             var told = Remarks()

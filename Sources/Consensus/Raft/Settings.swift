@@ -48,8 +48,8 @@ extension Node {
         package var uncommittedBytesMax = Int.max
         /// The size of committed entries that were given out and are not applied; more follow when they are.
         package var applyingBytesMax = 4 << 20
-        /// The size of the entries that a leader has not applied; beyond it proposals wait. A follower
-        /// takes one and a half times as much, so that it takes whatever the leader has under way.
+        /// The size of the entries that a leader has not applied or not synced; beyond it proposals wait. A
+        /// follower takes one and a half times as much, so that it takes whatever the leader has under way.
         package var unappliedBytesMax = 64 << 20
         /// Reads waiting on a leader; further ones are dropped.
         package var waitingReadsMax = 16_384

@@ -14,7 +14,7 @@ import Raft
 /// 1. A proposal is committed at most once, and never after it was refused. One that is proved to be lost
 ///    with its leader goes to the next (`OpenProposals`).
 /// 2. Each read token is returned once, as readable or as dropped.
-/// 3. Each committed entry is returned once per start, in order, and is durable.
+/// 3. Each committed entry is returned once per start and in order.
 package struct Replica: Sendable {
     private var node: Node
     private let settings: Settings
@@ -26,6 +26,8 @@ package struct Replica: Sendable {
     private var snapshots: SnapshotPolicy
     private var lastStatus: Node.Status?
     private var ticks: UInt64 = 0
+    /// The highest commit index that a leader has told.
+    private var leaderCommit = LogIndex(0)
 
     package init(_ settings: Settings, start: Node.Start) throws(Node.StartError) {
         node = try Node(settings.node, start: start)
@@ -91,6 +93,15 @@ package struct Replica: Sendable {
     /// How far the log of each member is, as this leader knows it.
     package var progress: [Node.MemberProgress] { node.progress }
 
+    /// What `Availability` judges by.
+    package var observation: Availability.Observation {
+        let status = node.status
+        return Availability.Observation(
+            ticksWithoutCluster: node.ticksWithoutCluster,
+            clusterCommit: max(status.committed, leaderCommit, remarks.incomingSnapshot ?? leaderCommit),
+            applied: status.applied, bytesAheadOfDisk: node.bytesAheadOfDisk, isSoleVoter: status.isSoleVoter)
+    }
+
     package var remarks: Remarks {
         get { node.remarks }
         set { node.remarks = newValue }
@@ -134,6 +145,8 @@ package struct Replica: Sendable {
             let bound = message.term == Term(0) ? nil : message.term
             return backlog.add(forwarded: data, term: bound, at: ticks)
         }
+        if case .append(let append) = message.payload { leaderCommit = max(leaderCommit, append.commit) }
+        if let commit = message.remarks.commit { leaderCommit = max(leaderCommit, commit) }
         node.step(message, into: &effects.node)
     }
 

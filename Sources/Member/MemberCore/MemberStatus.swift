@@ -1,4 +1,5 @@
 import Raft
+import Replication
 import Store
 import Synchronization
 
@@ -16,6 +17,7 @@ package final class MemberStatus: Sendable {
         package fileprivate(set) var leaderSince: Instant?
         package fileprivate(set) var hasOfferedLeadership = false
         package fileprivate(set) var healing: HealingStage?
+        package fileprivate(set) var unavailability: Unavailability?
         /// How often a leader has asked this member to take over.
         fileprivate(set) var handoverCount = 0
     }
@@ -33,12 +35,16 @@ package final class MemberStatus: Sendable {
         var leaderChanges: UInt64 = 0
         /// On a leader: the index up to which the log of each member equals its own.
         var progress: [MemberID: LogIndex] = [:]
+        var stalledPeers: [MemberID] = []
     }
 
     /// Protects the status of Raft. It is locked only for a copy.
     private let state = Mutex(State())
     /// Index of the last entry applied.
     private let applied = Atomic<UInt64>(0)
+    private let durable = Atomic<UInt64>(0)
+    private let diskStalled = Atomic(false)
+    private let databaseStalled = Atomic(false)
     private let replayed = Atomic<UInt64>(0)
     private let applyPaused = Atomic(false)
     private let walAllowance = Atomic(0)
@@ -97,6 +103,33 @@ package final class MemberStatus: Sendable {
 
     package var appliedIndex: LogIndex { LogIndex(applied.load(ordering: .acquiring)) }
 
+    /// The last committed entry that the WAL has. `appliedIndex` may be ahead of it, but no file may.
+    package var durableIndex: LogIndex { LogIndex(durable.load(ordering: .acquiring)) }
+
+    /// Has to be called when the replica has stopped and the WAL is closed, with all that it was given.
+    package func walClosed() { publishDurable(standing.committed) }
+
+    func publishDurable(_ index: LogIndex) { durable.store(index.rawValue, ordering: .releasing) }
+
+    /// Whether a write of the WAL does not return. The member may serve, but is no part of any quorum.
+    package internal(set) var isDiskStalled: Bool {
+        get { diskStalled.load(ordering: .relaxed) }
+        set { diskStalled.store(newValue, ordering: .relaxed) }
+    }
+
+    /// On a leader: the other members that say so of themselves.
+    package var stalledPeers: [MemberID] { state.withLock { $0.stalledPeers } }
+
+    /// Whether a read of the database has not returned for an election timeout.
+    package var isDatabaseStalled: Bool {
+        get { databaseStalled.load(ordering: .relaxed) }
+        set { databaseStalled.store(newValue, ordering: .relaxed) }
+    }
+
+    func publish(unavailability: Unavailability?) {
+        state.withLock { $0.standing.unavailability = unavailability }
+    }
+
     /// The last entry that was committed before this member got it, or before its start.
     var replayEnd: LogIndex {
         get { LogIndex(replayed.load(ordering: .relaxed)) }
@@ -150,6 +183,7 @@ package final class MemberStatus: Sendable {
             state.standing.leader = status.leader
             state.standing.term = status.term
             state.standing.committed = status.committed
+            publishDurable(status.durable)
             state.standing.hasOfferedLeadership = status.hasOfferedLeadership
             state.standing.healing = status.healing
             state.isSoleLeader = isAlone && status.isSoleVoter && status.role == .leader
@@ -161,7 +195,8 @@ package final class MemberStatus: Sendable {
     /// Publishes how far the other members are, as their leader knows it.
     func publish(_ progress: [Node.MemberProgress]) {
         let matches = Dictionary(progress.map { ($0.id, $0.match) }, uniquingKeysWith: { $1 })
-        state.withLock { $0.progress = matches }
+        let stalled = progress.filter(\.remarks.isDiskStalled).map(\.id)
+        state.withLock { ($0.progress, $0.stalledPeers) = (matches, stalled) }
     }
 
     /// Whether this member leads `term`.

@@ -23,9 +23,6 @@ final class LoopHealth: HealthSource {
 
     /// How long a scrape waits for a busy loop. It then shows the counters that this loop published last.
     private static let counterPatience: Duration = .milliseconds(250)
-    /// Unlike in etcd, a read does not wait for the WAL. So a disk that hangs for this long is reported by
-    /// itself.
-    private static let walCallTimeMax: Duration = .seconds(3)
 
     init(
         store: MemberStore, links: MemberLinks, probe: HealthProbe, healing: HealingProgress?,
@@ -75,10 +72,10 @@ final class LoopHealth: HealthSource {
         guard isServing else { return completion("member does not serve clients yet") }
         if status.hasLostDirectory { return completion("member has lost its data directory") }
         if status.hasDiverged { return completion("member holds other data than the cluster") }
-        if wal.duration(at: loop.now.nanoseconds) >= Self.walCallTimeMax {
-            return completion("the disk of the WAL hangs")
+        if wal.duration(at: loop.now.nanoseconds) >= HealthProbe.diskTimeMax {
+            return completion(HealthProbe.hangingWAL)
         }
-        if paging.duration(at: loop.now.nanoseconds) >= Self.walCallTimeMax {
+        if paging.duration(at: loop.now.nanoseconds) >= HealthProbe.diskTimeMax {
             return completion("the disk of the database hangs")
         }
         probe.readLinearizable(completion)

@@ -2,6 +2,9 @@
 /// that a threshold which no run reaches any more is noticed.
 package enum LongPath: CaseIterable, Sendable {
     case entriesAreReadFromTheWAL
+    case entriesAreAppliedAheadOfTheWAL
+    case powerFailsAheadOfTheWAL
+    case callIsSentOn
     case writesAreSlowed
     case entriesWaitForBacklog
     case archiveIsBehind

@@ -122,7 +122,8 @@ struct Operator {
         let others = voters.filter { $0 != id }.compactMap { cluster.member($0) }
         guard !others.contains(where: \.isHealing) else { return }
         guard proposed.isEmpty, voters.count > 2, let member = cluster.member(id),
-            others.allSatisfy({ $0.running?.replica.configuration.voters.sorted() == voters })
+            others.allSatisfy({ $0.running?.replica.configuration.voters.sorted() == voters }),
+            !others.contains(where: { $0.running?.isAheadOfWAL == true })
         else { return }
         for other in others { if let running = other.running { other.flush(running) } }
         cluster.note("operator: the disk of member \(member.place) is lost")

@@ -115,6 +115,18 @@ struct Tormentor {
         }
     }
 
+    /// Has to be called when a member has applied entries that its WAL lacks. Now and then its power fails once
+    /// it has answered them, or that of all members does.
+    mutating func isAheadOfWAL(_ running: Running, in cluster: Cluster) {
+        cluster.count(.entriesAreAppliedAheadOfTheWAL)
+        guard cluster.phase == .wild, scenario.torments.contains(.powerCut), chance.happens(5) else { return }
+        cluster.count(.powerFailsAheadOfTheWAL)
+        let moment = min(cluster.now + chance.skewed(1, 5_000), cluster.calmBegins)
+        for victim in chance.happens(300) ? cluster.members.compactMap(\.running) : [running] {
+            cluster.queue.add(.crash(victim.boot), at: moment)
+        }
+    }
+
     private mutating func hang(_ work: Impediment, _ cluster: Cluster) {
         let end = cluster.now + chance.between(500_000, 8_000_000)
         anyone(cluster).hangs[work] = min(end, cluster.calmBegins)

@@ -28,6 +28,8 @@ package enum EndReason: String, CaseIterable, Sendable {
     case leaderChanged = "leader_changed"
     case timedOut = "timed_out"
     case overloaded
+    /// The member cannot serve, and the client is to repeat the call at another one.
+    case sentOn = "sent_on"
     case noSpace = "no_space"
     /// The database could not be read, or an alarm says that it is not to be trusted.
     case databaseFailed = "database_failed"

@@ -1,6 +1,7 @@
 import Logging
 import Net
 import Raft
+import Replication
 import Scheduling
 import Store
 
@@ -117,10 +118,15 @@ package struct EngineStatus: Equatable, Sendable {
     package var leaderSince: MonotonicTime?
     /// This member leads and has asked another one to lead instead (`Node.Status`).
     package var hasOfferedLeadership: Bool
+    /// The last committed entry that this member's WAL has. `applied` may be ahead of it.
+    package var durable: LogIndex
+    package var unavailability: Unavailability?
 
     package init(
         leader: MemberID? = nil, term: Term = Term(0), committed: LogIndex = LogIndex(0),
-        applied: LogIndex = LogIndex(0), leaderSince: MonotonicTime? = nil, hasOfferedLeadership: Bool = false
+        applied: LogIndex = LogIndex(0), leaderSince: MonotonicTime? = nil,
+        hasOfferedLeadership: Bool = false,
+        durable: LogIndex = LogIndex(.max), unavailability: Unavailability? = nil
     ) {
         self.leader = leader
         self.term = term
@@ -128,6 +134,8 @@ package struct EngineStatus: Equatable, Sendable {
         self.applied = applied
         self.leaderSince = leaderSince
         self.hasOfferedLeadership = hasOfferedLeadership
+        self.durable = durable
+        self.unavailability = unavailability
     }
 }
 

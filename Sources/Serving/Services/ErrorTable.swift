@@ -102,6 +102,8 @@ extension GRPCStatus {
         .unavailable, "request timed out, waiting for the applied index took too long")
     static let notSupportedForLearner = etcd(.unavailable, "rpc not supported for learner")
     static let healing = etcd(.unavailable, "member is healing from damage; ask another member")
+    /// The only status after which etcd's Go client repeats a write (client/v3/retry.go).
+    static let sentOn = GRPCStatus(.unavailable, "there is no connection available")
     static let serverStopped = etcd(.unavailable, "server stopped")
     static let noLeader = etcd(.unavailable, "no leader")
     static let leaderChanged = etcd(.unavailable, "leader changed")

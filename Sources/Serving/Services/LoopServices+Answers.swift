@@ -116,6 +116,7 @@ extension LoopServices {
         if requests.scheduler.isLogPaused { requests.pace(isLarge: true) }
         if requests.scheduler.areSmallEntriesPaused { requests.pace(isLarge: false) }
         kv.resumeLoadedReads()
+        if !requests.walWaits.isEmpty { requests.reviewWALWaits(at: context.clock()) }
         responder.clients.endOfPass(clock: context.clock)
         if watches.watchers.haveWork || watches.watchers.hub.hasRecordsArrived {
             responder.refreshTerm()
@@ -151,6 +152,7 @@ extension LoopServices {
                 + concurrency.open.values.compactMap { ($0 as? ObserveStream)?.call }
         }
         followRefusal()
+        followAvailability()
         maintenance.tickMoves()
         publishCountersIfDue()
     }

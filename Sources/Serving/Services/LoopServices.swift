@@ -70,6 +70,8 @@ package final class LoopServices: GRPCApplication {
     private var publishDue: MonotonicTime
     private var isStopping = false
     private var refusal: GRPCStatus?
+    /// Nil while this member can serve.
+    var detour: Detour?
 
     /// `index` is the number of the event loop. `reader` must belong to its thread.
     package init(context: ServicesContext, index: Int, reader: KeyspaceReader) {
@@ -131,7 +133,12 @@ package final class LoopServices: GRPCApplication {
             return responder.finish(call, method, .notSupportedForLearner)
         }
         let requiresLeader = Self.requiresLeader(call)
-        if requiresLeader, context.engine.status.leader == nil {
+        let lacksLeader = requiresLeader && context.engine.status.leader == nil
+        if detour != nil {
+            if let status = detourRefusal(ofOpened: call, method, lacksLeader: lacksLeader) {
+                return responder.finish(call, method, status)
+            }
+        } else if lacksLeader {
             return responder.finish(call, method, .noLeader)
         }
         switch method {
@@ -142,7 +149,7 @@ package final class LoopServices: GRPCApplication {
     }
 
     /// Whether the call has the metadata `hasleader: true`.
-    private static func requiresLeader(_ call: GRPCCall) -> Bool {
+    static func requiresLeader(_ call: GRPCCall) -> Bool {
         guard let value = call.metadata("hasleader") else { return false }
         return value == [UInt8]("true".utf8)
     }
@@ -196,7 +203,9 @@ package final class LoopServices: GRPCApplication {
 
     /// Takes a request whose bytes every member reads alike.
     private func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
-        if context.membership.expectsEtcd, requests.wouldScreenOut(call, method, bytes) {
+        if detour != nil, let status = detourRefusal(of: call, method, bytes) {
+            responder.finish(call, method, status)
+        } else if context.membership.expectsEtcd, requests.wouldScreenOut(call, method, bytes) {
             requests.reads.gather(.admission(call, method, bytes.copied()))
         } else if !context.auth.isEnabled {
             dispatch(call, method, bytes)

@@ -47,10 +47,14 @@ package struct Flusher: ~Copyable {
     let clock: @Sendable () -> Int64
     private var flushedThrough: Int64
     private var position: UInt64? = nil
+    /// The batch that `seal` has set aside.
+    private var sealed: PendingFlush? = nil
     var compactions: [Compaction] = []
     var scan: CompactionScan? = nil
     /// What a compaction may add to the next transaction. A member asks its pacer for this.
     package var share = CompactionShare()
+    /// Returns the last position that the WAL has. Nothing beyond it is written.
+    package var durablePosition: @Sendable () -> UInt64 = { .max }
 
     /// There is one for each keyspace, created before its first write. `compactionBatch` is the number of
     /// records that a slice may find. `clock` gives the time of `NeededRevisions`; without one no pin lapses.
@@ -71,8 +75,18 @@ package struct Flusher: ~Copyable {
     /// The compactions that flushes have taken, and that have still to delete.
     package var compactionCount: Int { compactions.count }
 
-    /// Does one slice of compaction, or as many as its `share` asks for. Then it writes everything
-    /// that was enqueued, and deletes the records that were found, in one durable transaction.
+    /// Sets what was enqueued aside for the next flush, unless that was done before. Returns whether the WAL
+    /// has all of it. A member that is always ahead of its WAL could otherwise never flush.
+    package mutating func seal() -> Bool {
+        keyspace.writerLock.lock()
+        defer { keyspace.writerLock.unlock() }
+        startOverIfReplaced()
+        if sealed == nil { sealed = keyspace.pending.withLock { $0.through == nil ? nil : $0.takeBatch() } }
+        return sealed?.position ?? 0 <= durablePosition()
+    }
+
+    /// Does one slice of compaction, or as many as its `share` asks for. Then it writes what was enqueued, as
+    /// far as the WAL has it, and deletes the records that were found, in one durable transaction.
     ///
     /// After an error nothing of the batch is lost and nothing of it is in the database; the next
     /// flush tries again. (`full` may pass, for example after files were removed; what to do about other
@@ -143,17 +157,22 @@ package struct Flusher: ~Copyable {
         }
     }
 
-    private mutating func write(_ report: inout FlushReport) throws(BackendError) {
-        let work = keyspace.pending.withLock { pending in
-            defer {
-                pending.changes = []
-                pending.rolePlaces = [:]
-                pending.compactions = []
-                pending.through = nil
-                (pending.leaseBytes, pending.hasSettings, pending.entryCount) = (0, false, 0)
+    /// Takes everything that was enqueued if the WAL has it, or else the sealed batch, or nothing.
+    private mutating func takeDurableBatch() -> PendingFlush {
+        let durable = durablePosition()
+        guard sealed?.position ?? 0 <= durable else { return PendingFlush() }
+        let earlier = sealed.take()
+        return keyspace.pending.withLock { pending in
+            guard pending.through != nil, pending.position <= durable else {
+                return earlier ?? PendingFlush()
             }
-            return pending
+            if let earlier { pending.putBack(earlier) }
+            return pending.takeBatch()
         }
+    }
+
+    private mutating func write(_ report: inout FlushReport) throws(BackendError) {
+        let work = takeDurableBatch()
         let deletions = beginDeletions()
         defer { keyspace.environment.holds.endDeleting() }
         if work.through == nil, deletions == nil { return }
@@ -161,7 +180,7 @@ package struct Flusher: ~Copyable {
         do throws(BackendError) {
             try write(work, deletions, &report)
         } catch {
-            giveBack(work)
+            keyspace.pending.withLock { $0.putBack(work) }
             throw error
         }
         report.writeTime = clock() - began
@@ -205,7 +224,8 @@ package struct Flusher: ~Copyable {
     /// the new index.
     private mutating func startOverIfReplaced() {
         guard let replaced = keyspace.pending.withLock({ $0.replacement.take() }) else { return }
-        let waiting = compactions.compactMap(\.completion) + replaced.completions
+        let waiting =
+            (compactions + (sealed.take()?.compactions ?? [])).compactMap(\.completion) + replaced.completions
         flushedThrough = replaced.through
         position = replaced.position
         compactions = replaced.unfinished.map { [$0] } ?? []
@@ -238,17 +258,6 @@ package struct Flusher: ~Copyable {
             try transaction.apply(edits)
             report.records += records
             report.bytes += bytes
-        }
-    }
-
-    /// Puts a batch back that could not be written; newer changes stay behind it.
-    private func giveBack(_ work: PendingFlush) {
-        keyspace.pending.withLock { pending in
-            pending.changes = work.changes + pending.changes
-            pending.leaseBytes += work.leaseBytes
-            pending.rolePlaces = [:]
-            pending.compactions = work.compactions + pending.compactions
-            pending.through = pending.through ?? work.through
         }
     }
 }

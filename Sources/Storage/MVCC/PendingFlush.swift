@@ -96,6 +96,24 @@ struct PendingFlush {
         }
     }
 
+    /// Takes out what was enqueued.
+    mutating func takeBatch() -> PendingFlush {
+        defer {
+            (changes, rolePlaces, compactions, through) = ([], [:], [], nil)
+            (leaseBytes, hasSettings, entryCount) = (0, false, 0)
+        }
+        return self
+    }
+
+    /// Puts a batch back that was not written. Newer changes stay behind it.
+    mutating func putBack(_ batch: PendingFlush) {
+        changes = batch.changes + changes
+        leaseBytes += batch.leaseBytes
+        rolePlaces = [:]
+        compactions = batch.compactions + compactions
+        through = through ?? batch.through
+    }
+
     mutating func takeStaged() {
         for compaction in staged {
             let key = RevisionKey(Revision(main: compaction.revision))

@@ -44,6 +44,8 @@ package struct MemberMetrics: Sendable {
     package let hasLeader: Gauge
     package let isLeader: Gauge
     package let isLearner: Gauge
+    package let isDiskStalled: Gauge
+    package let sendsClientsOn: Labelled<Gauge>
     package let leaderChanges: Counter
     /// Label: the id in hexadecimal. Set to 1.
     package let id: Labelled<Gauge>
@@ -68,6 +70,9 @@ package struct MemberMetrics: Sendable {
 
     init(_ r: MetricsRegistry) {
         hasLeader = r.gauge("etcd_server_has_leader", "1 while a leader is known.")
+        isDiskStalled = r.gauge("etcd_disk_wal_stalled", "1 while a write of the WAL does not return.")
+        sendsClientsOn = r.gauges(
+            "etcd_server_sends_clients_on", "1 while this member sends its clients to the others.", "reason")
         certificateDays = r.gauges(
             "etcd_server_certificate_expiry_days", "Days until the certificates in a file expire.", "file")
         certificateSeconds = r.gauges(

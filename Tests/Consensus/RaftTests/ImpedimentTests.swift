@@ -134,7 +134,7 @@ import Testing
 }
 
 extension Cluster {
-    fileprivate mutating func impede(_ id: UInt64, _ impediment: Impediment?) {
+    mutating func impede(_ id: UInt64, _ impediment: Impediment?) {
         call(id) { $0.impede(impediment, into: &$1) }
     }
 }

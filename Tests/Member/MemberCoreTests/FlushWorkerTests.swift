@@ -21,16 +21,17 @@ import Testing
         worker = FlushWorker(
             Flusher(keyspace, compactionBatch: 10), backlogs: backlogs,
             demand: FlushDemand(keyspace: keyspace, policy: FlushPolicy()), slicePause: .seconds(3600))
+        status.publishDurable(LogIndex(1))
     }
 
-    private func write(_ count: Int, size: Int) {
+    private func write(_ count: Int, size: Int, position: UInt64 = 1) {
         let (key, value) = ([UInt8(1)], [UInt8](repeating: 7, count: size))
         for _ in 0..<count {
             var write = keyspace.beginWrite()
             _ = write.put(key: key, value: value, lease: 0)
             write.commit()
         }
-        keyspace.enqueueFlush([], position: 1)
+        keyspace.enqueueFlush([], position: position)
         backlogs.reportUnflushed()
     }
 
@@ -62,6 +63,38 @@ import Testing
     ) throws {
         try beginCompaction(of: 3 * count, size: size, beside: count)
         #expect(try flush(count, size: size) == deleted)
+    }
+
+    @Test func `a member that is always ahead of its WAL flushes what that has, and no more`() throws {
+        write(3, size: 10, position: 2)
+        for position: UInt64 in 2...5 {
+            worker.wantFlush()
+            #expect(try worker.step() == nil)
+            #expect(worker.mayDefragment == false)
+            write(3, size: 10, position: position + 1)
+            status.publishDurable(LogIndex(position))
+            _ = try worker.step()
+            #expect(try keyspace.environment.read().count(.key) == 3 * Int(position - 1))
+        }
+    }
+
+    @Test func `a flush that is asked for while another waits for the WAL follows that one`() throws {
+        write(1, size: 10, position: 2)
+        _ = try worker.step()
+        write(1, size: 10, position: 3)
+        worker.wantFlush()
+        for (durable, isOwed): (UInt64, Bool) in [(2, true), (3, false)] {
+            status.publishDurable(LogIndex(durable))
+            _ = try worker.step()
+            #expect(worker.owesFlush == isOwed)
+        }
+        #expect(keyspace.unflushedRecordCount == 0)
+    }
+
+    @Test func `a defragmentation writes nothing that the WAL lacks`() throws {
+        write(3, size: 10, position: 2)
+        try worker.defragment()
+        #expect(keyspace.unflushedRecordCount == 3)
     }
 
     @Test func `it makes up for the time in which a snapshot has held it back`() throws {

@@ -90,7 +90,7 @@ package final class Archiver {
             try write(pending.drop { $0.end.index <= position.index }, to: current)
             follow(from: last.end.index)
         }
-        return followed < newest
+        return followed < newest && !timeline.awaitsWAL
     }
 
     /// Fills `pending`, or ends the run if the WAL does not continue it.

@@ -16,6 +16,7 @@ package final class Timeline: Sendable {
         var size: Int
         /// The size of the entries that were applied since the last `save`.
         var unsavedSize = 0
+        var durable: @Sendable () -> LogIndex = { LogIndex(.max) }
     }
 
     private let state: Mutex<State>
@@ -46,6 +47,17 @@ package final class Timeline: Sendable {
         self.pacer = pacer
     }
 
+    /// Has the archive wait for entries that are applied before they are in the WAL. `durable` returns the last
+    /// one that is there.
+    package func followWAL(_ durable: @escaping @Sendable () -> LogIndex) {
+        state.withLock { $0.durable = { [start] in max(start.index, durable()) } }
+    }
+
+    /// Whether the WAL lacks the next batch for the archive.
+    var awaitsWAL: Bool {
+        state.withLock { state in state.marks.first.map { $0.end.index > state.durable() } ?? false }
+    }
+
     /// About the bytes of the entries that the archive lacks.
     package var size: Int { state.withLock { $0.size } }
     /// The indexes from which the archive needs the WAL.
@@ -53,7 +65,7 @@ package final class Timeline: Sendable {
     /// When the oldest batch was applied that is not in the archive yet.
     package var waitingSince: Timestamp? { state.withLock { $0.marks.first?.end.time } }
     /// Whether so much is waiting that the archive should not wait for its time.
-    package var fillsFile: Bool { size >= pacer.limits.archiveFileSize }
+    package var fillsFile: Bool { size >= pacer.limits.archiveFileSize && !awaitsWAL }
 
     var newest: Moment { state.withLock { $0.newest } }
     /// The threads that may compress the entries.
@@ -91,11 +103,12 @@ package final class Timeline: Sendable {
     func next() -> [Mark] {
         state.withLock { state in
             var size = 0
+            let durable = state.durable()
             let marks = state.marks.prefix { mark in
                 defer { size += mark.size }
-                return mark.knowsEntries && size < pacer.limits.archiveFileSize
+                return mark.knowsEntries && mark.end.index <= durable && size < pacer.limits.archiveFileSize
             }
-            return Array(marks.isEmpty ? state.marks.prefix(1) : marks)
+            return marks.isEmpty ? state.marks.prefix(1).filter { $0.end.index <= durable } : Array(marks)
         }
     }
 

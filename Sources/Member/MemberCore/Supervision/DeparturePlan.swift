@@ -55,7 +55,8 @@ package struct DeparturePlan {
     private func state(of peer: NamedPeer, _ reports: PeerReports) -> String {
         guard let report = reports[peer.urls].running else { return reports.state(of: peer) }
         if report.departure != .staying { return peer.described("is stopping") }
-        return report.reached == [] ? peer.described("heals, or reaches nobody") : reports.state(of: peer)
+        return report.reached == []
+            ? peer.described("heals, or reaches nobody, or its disk stalls") : reports.state(of: peer)
     }
 
     private func working(_ reports: PeerReports) -> [(member: ClusterMember, report: PeerReport.Running)] {

@@ -66,7 +66,8 @@ package enum PeerReport: Equatable, Sendable {
         /// That of its --members-file.
         package var listChecksum: String?
         package var departure = Departure.staying
-        /// The members that it has called with success; none while it heals. Nil if it does not tell.
+        /// The members that it has called with success; none while it heals or its disk stalls. Nil if it
+        /// does not tell.
         package var reached: Set<MemberID>?
         /// Its --leader-priority while it leads or could, and otherwise 0.
         package var leaderPriority: UInt = 0

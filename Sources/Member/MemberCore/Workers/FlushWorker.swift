@@ -1,17 +1,18 @@
 import Backend
 import MVCC
 import Pacing
+import Raft
 
 /// Decides when applied state moves from memory into the database, and how fast compactions go on.
 ///
 /// A flush is one synced transaction, made when the `FlushPolicy` or another worker asks for it. No request
-/// waits for it, because the WAL already has what it writes. A compaction looks for a slice of records per
+/// waits for it, and it waits until the WAL has what it writes. A compaction looks for a slice of records per
 /// --compaction-sleep-interval, and the flushes delete them. While writes wait for it, it makes no pause.
 ///
 /// The driver sleeps until `due` or until it is woken, and then calls `step`. Times are those of the pacer.
 package struct FlushWorker: ~Copyable {
     package enum Step {
-        /// Everything that was applied before the step is in the database.
+        /// Unless `owesFlush`, everything that was applied before the last `wantFlush` is in the database.
         case flushed(FlushReport)
         /// A compaction has looked for records.
         case searched(FlushReport)
@@ -19,6 +20,9 @@ package struct FlushWorker: ~Copyable {
 
     /// How often a compaction that writes wait for looks whether it is still held back.
     private static let pollInterval = Duration.milliseconds(10)
+
+    /// How often a flush looks whether the WAL has caught up: the less often, the longer it has waited.
+    private static let walPollIntervals = Duration.milliseconds(1)...Duration.milliseconds(50)
 
     private var flusher: Flusher
     private var compaction: PacedCompaction
@@ -28,6 +32,10 @@ package struct FlushWorker: ~Copyable {
     /// When the worker has first seen a change that is not flushed.
     private var waitingSince: Duration?
     private var isFlushWanted = true
+    /// Set while a sealed batch waits for the WAL.
+    private var walWait: (since: Duration, nextLook: Duration)?
+    /// Whether a flush was asked for after that batch was sealed, so that another one has to follow.
+    package private(set) var owesFlush = false
     /// When the next slice may begin; nil while there is nothing to compact.
     private var sliceDue: Duration?
     /// The end of the last flush, if the compaction was held back in it.
@@ -43,6 +51,7 @@ package struct FlushWorker: ~Copyable {
         self.demand = demand
         self.slicePause = slicePause
         compaction = PacedCompaction(backlogs.pacer)
+        self.flusher.durablePosition = { [status = backlogs.status] in status.durableIndex.rawValue }
     }
 
     private var keyspace: Keyspace { backlogs.keyspace }
@@ -52,11 +61,11 @@ package struct FlushWorker: ~Copyable {
     }
 
     /// Makes the next step a flush.
-    package mutating func wantFlush() { isFlushWanted = true }
+    package mutating func wantFlush() { (isFlushWanted, owesFlush) = (true, walWait != nil) }
 
     /// When there is something to do; nil if only after the worker is woken.
     package mutating func due() -> Duration? {
-        [flushDue(), sliceDue, readersDeadline].compactMap(\.self).min()
+        walWait?.nextLook ?? [flushDue(), sliceDue, readersDeadline].compactMap(\.self).min()
     }
 
     /// Does what is due, if anything is. After an error nothing is lost, and the step is still due.
@@ -64,9 +73,18 @@ package struct FlushWorker: ~Copyable {
         let written = (keyspace.unflushedRecordCount, keyspace.unflushedBytes)
         flusher.share =
             isHurried ? .whole(backlogs.pacer.limits) : compaction.share(beside: written, standing)
-        if let due = flushDue(), due <= now { return .flushed(try flush()) }
+        if let due = flushDue(), due <= now { return awaitsWAL() ? nil : .flushed(try flush()) }
         if let due = sliceDue, due <= now { return .searched(try search()) }
         return nil
+    }
+
+    /// Seals the batch of the flush that is due. Returns whether the WAL still lacks some of its entries.
+    private mutating func awaitsWAL() -> Bool {
+        if walWait == nil { owesFlush = false }
+        let (since, limits) = (walWait?.since ?? now, Self.walPollIntervals)
+        let pause = min(max((now - since) / 4, limits.lowerBound), limits.upperBound)
+        (walWait, isFlushWanted) = (flusher.seal() ? nil : (since, now + pause), true)
+        return walWait != nil
     }
 
     private mutating func flushDue() -> Duration? {
@@ -87,7 +105,7 @@ package struct FlushWorker: ~Copyable {
 
     private mutating func flush() throws(MVCCError) -> FlushReport {
         let report = try flusher.flush()
-        (isFlushWanted, waitingSince, heldBackAt) = (false, nil, report.wasHeldBack ? now : nil)
+        (isFlushWanted, waitingSince, heldBackAt) = (owesFlush, nil, report.wasHeldBack ? now : nil)
         let pause = compaction.flushed(
             (report.records, report.bytes), deleting: (report.deleted, report.deletedBytes),
             onPages: report.compactedPages, standing)
@@ -117,8 +135,9 @@ package struct FlushWorker: ~Copyable {
         readersDeadline = now + keyspace.needed.patience.stalledIfUrgent + .milliseconds(500)
     }
 
-    /// False while those readers still have time.
+    /// False while those readers still have time, or a flush waits for the WAL.
     package var mayDefragment: Bool {
+        if walWait != nil || owesFlush { return false }
         guard let readersDeadline, now < readersDeadline else { return true }
         return !keyspace.needed.isOperatorWaiting && !keyspace.environment.holds.isWaitedFor
     }

@@ -33,6 +33,7 @@ package struct ReplicaWorker: ~Copyable {
     /// Whether a tick has passed since the journal thread was told the claims.
     private var areClaimsDue = false
     private var stalls: StallWatch
+    private var availability: AvailabilityWatch
     private var leadership: LeadershipLog
     /// The last entry sent to the apply thread.
     private var handedOn = LogIndex(0)
@@ -64,6 +65,7 @@ package struct ReplicaWorker: ~Copyable {
         stalls = StallWatch(
             electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
             logger: logger)
+        availability = AvailabilityWatch(settings.replica.node, status: status, logger: logger)
         claims = SegmentClaims(settings.replica)
         etcdPeers = EtcdPeers(logger: logger)
         let pace = LeadershipLog.Pace(
@@ -104,7 +106,9 @@ package struct ReplicaWorker: ~Copyable {
             expiryPasses: status.expiryPasses, isLeading: isLeading, isApplyPaused: status.isApplyPaused)
         if let impediment = stalls.look(state, at: now) {
             replica.handle(.impeded(impediment), into: &effects)
+            status.isDiskStalled = impediment == .disk
         }
+        availability.look(at: replica)
         (replica.remarks.claim, replica.remarks.stallTicks) = (claims.announced, stalls.recentTicks)
         replica.remarks.isUnfit = stalls.told != nil || status.hasDiverged
         countReach()
@@ -342,7 +346,8 @@ package struct ReplicaWorker: ~Copyable {
     }
 
     private mutating func startWrite(at now: Instant, into outbox: inout Outbox) {
-        guard writing == nil, hasWrite else { return }
+        // The last write waits for no other, because its entries may be applied already.
+        guard writing == nil || isStopping, hasWrite else { return }
         if effects.node.write.mustSync {
             let count = effects.node.write.entries.count
             guard groupCommit.mayBegin(entryCount: count, at: now) || isStopping else { return }

@@ -62,6 +62,7 @@ final class ArchiveLink: Sendable {
             start: start, term: state.consistentTerm, logged: logged,
             savedAt: directory.member + "/archive-times", settings, pacer: links.backlogs.pacer)
         let link = try ArchiveLink(store.keyspace, timeline, settings, telemetry: telemetry)
+        timeline.followWAL { [status = links.status] in status.durableIndex }
         let view = OwnershipTransfer(try ArchiveBase(of: store.keyspace.environment, at: start.time))
         try threads.start("archive-base") {
             var thread = ArchiveBaseThread(link, links: links, folder: directory.snapshots)

@@ -20,7 +20,7 @@ import Telemetry
 /// Starting order: the event loops, which take no client yet; the threads for peers, journal, apply, flush,
 /// snapshot, maintenance and passwords; the replica, which takes part in elections. Stopping order: first the
 /// leadership is given away. Then the event loops end, so that no more requests arrive; then replica,
-/// snapshot and peers; then apply and flush, so that everything applied is in the database; last the journal.
+/// snapshot and peers; then the journal; last apply and flush, so that everything applied is in the database.
 final class Member: Sendable {
     let store: MemberStore
     let links: MemberLinks
@@ -101,7 +101,9 @@ final class Member: Sendable {
             configuration: configuration, store: store, links: links, telemetry: telemetry,
             security: security, sockets: sockets, budget: budget,
             healing: progress.isUnderWay ? progress : nil,
-            spool: SpoolFiles(in: directory.snapshots, on: links.cachedDisk, logger: telemetry.logger))
+            spool: SpoolFiles(
+                in: directory.snapshots, on: links.cachedDisk, status: links.status, logger: telemetry.logger)
+        )
         try threads.start("paging") { [store, links, locksPages = configuration.storage.memoryLock] in
             links.paging.run(store.keyspace.environment, pacer: links.backlogs.pacer, locksPages: locksPages)
         }
@@ -360,13 +362,14 @@ final class Member: Sendable {
         for (name, queue) in links.switchboard.pools {
             for index in queue.bells.indices { threads.join("\(name)-\(index)") }
         }
+        links.switchboard.deliver(.stop, to: links.switchboard.journal)
+        threads.join("journal")
+        links.status.walClosed()
         links.backlogs.lift()
         links.switchboard.deliver(.stop, to: links.switchboard.apply)
         threads.join("apply")
         links.switchboard.deliver(.stop, to: links.switchboard.flush)
         threads.join("flush")
-        links.switchboard.deliver(.stop, to: links.switchboard.journal)
-        threads.join("journal")
         archive?.stop()
         threads.join("archive-base")
         telemetry.audit?.flush()

@@ -25,6 +25,7 @@ extension MemberStatus {
         let now = standing
         return EngineStatus(
             leader: now.leader, term: now.term, committed: now.committed, applied: appliedIndex,
-            leaderSince: now.leaderSince?.monotonic, hasOfferedLeadership: now.hasOfferedLeadership)
+            leaderSince: now.leaderSince?.monotonic, hasOfferedLeadership: now.hasOfferedLeadership,
+            durable: durableIndex, unavailability: now.unavailability)
     }
 }

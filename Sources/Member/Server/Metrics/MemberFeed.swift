@@ -7,6 +7,7 @@ import MVCC
 import MemberCore
 import Pacing
 import Raft
+import Replication
 import Services
 import Store
 import Synchronization
@@ -81,6 +82,10 @@ final class MemberFeed: Sendable {
         metrics.member.hasLeader.set(now.leader != nil)
         metrics.member.isLeader.set(now.leader == store.membership.localID)
         metrics.member.isLearner.set(store.membership.isLocalLearner)
+        metrics.member.isDiskStalled.set(links.status.isDiskStalled)
+        for reason in Unavailability.allCases {
+            metrics.member.sendsClientsOn.with(reason.rawValue).set(now.unavailability == reason)
+        }
         metrics.member.leaderChanges.raise(to: links.status.leaderChanges)
         metrics.proposals.committed.set(Double(now.committed.rawValue))
         metrics.proposals.applied.set(Double(now.applied.rawValue))

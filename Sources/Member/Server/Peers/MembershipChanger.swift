@@ -13,7 +13,7 @@ import Store
 /// The check needs to know which members are running. A closed connection shows at once that a member is
 /// down, but a process that hangs keeps its connections for seconds. So a request waits until every connected
 /// member has sent something since, which takes about a heartbeat. A member that is silent for an election
-/// timeout counts as down.
+/// timeout counts as down, and so does one whose disk stalls.
 final class MembershipChanger {
     typealias Reply = (LeaderAnswer) -> Void
 
@@ -84,7 +84,10 @@ final class MembershipChanger {
         let patience = electionTimeout
         let silent = lastHeard.filter { $0.value <= time }
         if silent.contains(where: { loop.now - $0.value < patience }) { return nil }
-        return links.engine.activePeers.filter { lastHeard[$0.key] != nil && silent[$0.key] == nil }
+        let stalled = links.status.stalledPeers
+        return links.engine.activePeers.filter { id, _ in
+            lastHeard[id] != nil && silent[id] == nil && !stalled.contains(id)
+        }
     }
 
     private func judge(

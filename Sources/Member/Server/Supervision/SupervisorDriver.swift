@@ -1,3 +1,4 @@
+import Backend
 import DaemonConfiguration
 import EtcdAPI
 import HTTP
@@ -41,6 +42,7 @@ final class SupervisorDriver {
     private let electionTimeout: Duration
     private let caller: [WebHeader]
     private var waits: WaitReporter
+    private var wasDiskStalled = false
     /// The id under which the flush thread responds to a defragmentation.
     private var defragmentation: UInt64?
     /// The reason for which each learner was not promoted, as it was logged.
@@ -82,12 +84,23 @@ final class SupervisorDriver {
         waits.report(absent: supervisor.absentPeers)
         store.keyspace.needed.setSpaceShort(!start.disk.space.hasRoom)
         links.status.hasDiverged = supervisor.hasDiverged
+        watchDisks()
         if supervisor.toReplace != replaced {
             let metric = telemetry.metrics.member.toReplace
             metric.removeAll()
             for (id, reason) in supervisor.toReplace { metric.with(id.hex, reason.rawValue).set(1) }
         }
         port.loop.schedule(after: supervisor.pause(at: .now())) { [weak self] in self?.tick() }
+    }
+
+    /// An event loop reads a warm database without asking whether its pages are still in memory. On a disk that
+    /// stalls it would hang at the first one that is not, so they are checked again.
+    private func watchDisks() {
+        let (status, isStalled) = (links.status, links.status.isDiskStalled)
+        if isStalled, !wasDiskStalled { store.keyspace.environment.cache.markCold() }
+        wasDiskStalled = isStalled
+        status.isDatabaseStalled =
+            links.paging.step.duration(at: port.loop.now.nanoseconds) >= electionTimeout
     }
 
     func handle(_ input: Supervisor.Input) {

@@ -42,7 +42,7 @@ struct FlushThread: ~Copyable {
     /// Runs until `stop` arrives. When it returns, everything that was applied is in the database.
     consuming func run() {
         environment.removeSavedIndex()
-        while !isStopping {
+        while !isStopping || worker.owesFlush {
             let (due, now) = (worker.due(), links.backlogs.pacer.now)
             switchboard.flushBell.wait(timeout: due.map { $0 - now })
             while !step() {}
@@ -106,6 +106,7 @@ struct FlushThread: ~Copyable {
         isOutOfSpace = false
         publishSizes()
         measure(report)
+        if worker.owesFlush { return }
         for _ in 0..<waitingSnapshots { switchboard.deliver(.flushed, to: switchboard.snapshot) }
         waitingSnapshots = 0
         for answer in waitingMaintenance { switchboard.deliver(answer, to: switchboard.maintenance) }

@@ -56,7 +56,7 @@ final class ScrubThread: Sendable {
             metrics.readBytes.add(unpaid)
             return rest(work.pause(toLast: .seconds(unpaid) / pacer.limits.scrubRate, cost: unpaid))
         }
-        scrubber.durable = { [links] in links.status.appliedIndex }
+        scrubber.durable = { [links] in min(links.status.appliedIndex, links.status.durableIndex) }
         while interval > .zero, rest(interval) {
             for subject in Scrubber.Subject.allCases where !isStopping.load(ordering: .acquiring) {
                 if let damages = scrubber.read(subject) { report(damages, in: subject) }

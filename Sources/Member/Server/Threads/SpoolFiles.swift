@@ -1,6 +1,7 @@
 import CPlatform
 import Journal
 import Logging
+import MemberCore
 import Net
 import Pacing
 import Services
@@ -58,14 +59,17 @@ final class SpoolFiles: SpoolSpace {
     private let directory: String
     private let logger: Logger
     private let disk: SystemDisk
+    private let status: MemberStatus
     private let state = Mutex(State())
 
-    init(in directory: String, on disk: SystemDisk, logger: Logger) {
-        (self.directory, self.disk, self.logger) = (directory, disk, logger)
+    init(in directory: String, on disk: SystemDisk, status: MemberStatus = MemberStatus(), logger: Logger) {
+        (self.directory, self.disk, self.status, self.logger) = (directory, disk, status, logger)
     }
 
     var hasRoom: Bool {
-        state.withLock { state in
+        // The event loop opens a new file itself.
+        if status.isDiskStalled { return false }
+        return state.withLock { state in
             (state.current != nil || state.cachedBytes.count < Self.filesMax)
                 && state.unwrittenBytes.values.reduce(0, +) < Self.unwrittenBytesMax
                 && state.cachedBytes.values.reduce(0, +) < Self.cachedBytesMax && .now() >= state.nextAttempt

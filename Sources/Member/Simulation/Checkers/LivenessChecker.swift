@@ -1,17 +1,21 @@
 import MemberCore
 import Raft
 
-/// Writes and reads at one member of a sound majority without a pause, and checks how soon both succeed.
+/// Writes and reads at one member without a pause, and checks how soon both succeed. A sick member may send
+/// them on to the majority instead.
 final class LivenessChecker {
     /// The election timeouts within which they must, besides the time for what the majority lacks.
     static let timeoutsMax: UInt64 = 12
 
     let member: Member
+    private let isSick: Bool
     private var call: Call?
     private var hasWritten = false
     private var lastServed: Moment
 
-    init(_ member: Member) { (self.member, lastServed) = (member, member.cluster.now) }
+    init(_ member: Member, isSick: Bool = false) {
+        (self.member, self.isSick, lastServed) = (member, isSick, member.cluster.now)
+    }
 
     /// The microseconds within which these members have to serve. The one that lags most may need a snapshot,
     /// and a round trip for each entry.
@@ -28,6 +32,7 @@ final class LivenessChecker {
     func verdict(limit: UInt64) -> String? {
         guard member.cluster.now - lastServed > limit else { return nil }
         let what = hasWritten ? "linearizable read" : "write"
+        if isSick { return "member \(member.place) neither serves a \(what) nor sends it on" }
         return "member \(member.place) of a sound majority serves no \(what) within \(limit / 1000) ms"
     }
 
@@ -42,6 +47,7 @@ final class LivenessChecker {
         let operation: Operation =
             hasWritten ? .range(.init(span: .init(first: 0))) : .put(.init(key: 0, value: value))
         let connection = ClientConnection(to: member, from: "10.6.0.1")
+        connection?.movesOn = isSick
         call = Call(operation, by: "the check of liveness", in: cluster)
         call?.send(over: connection) { [weak self] answer in
             connection?.close()
@@ -52,7 +58,7 @@ final class LivenessChecker {
     func end() { call.take()?.timeOut() }
 
     private func hear(_ answer: Answer) {
-        call = nil
+        if call.take()?.isSentOn == true { lastServed = member.cluster.now }
         switch answer {
         case .put: hasWritten = true
         case .range: (hasWritten, lastServed) = (false, member.cluster.now)

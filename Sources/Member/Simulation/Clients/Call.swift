@@ -5,6 +5,9 @@ import Wire
 
 /// One attempt of a client: it sends the request, reads the answer, and shows that to the checkers.
 final class Call: GRPCResponseHandler {
+    /// What a member says of a call that its client is to repeat at another one.
+    static let sentOnText = "there is no connection available"
+
     let operation: Operation
     let began: Moment
     /// False if it may have to wait behind other calls of its client.
@@ -34,6 +37,7 @@ final class Call: GRPCResponseHandler {
     }
 
     var isOver: Bool { whenAnswered == nil }
+    var isSentOn: Bool { status?.message == Self.sentOnText }
 
     /// Whether the member has given up the answer after it had begun to read for it.
     var isCutOff: Bool {
@@ -124,6 +128,7 @@ final class Call: GRPCResponseHandler {
         guard let status else { return .unsent }
         if messages.count > 1 { cluster.count(.rangeComesInChunks) }
         if status.message == "etcdserver: too many requests" { cluster.count(.callIsRefused) }
+        if isSentOn { cluster.count(.callIsSentOn) }
         guard isCutOff else { return Answer(to: operation, messages, status) }
         cluster.count(.answerIsCutOff)
         return .unknown

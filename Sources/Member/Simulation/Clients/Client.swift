@@ -33,6 +33,7 @@ struct Client {
         if connection?.isOpen != true || connection?.member.place != member {
             connection?.close()
             connection = ClientConnection(to: cluster.members[member], from: "10.1.0.\(number)")
+            connection?.movesOn = number % 3 != 2
         }
         cluster.trace.event(cluster.now, 20, number, UInt64(calls))
         attempt = Call(operation, by: "client \(number)", in: cluster)

@@ -141,7 +141,7 @@ extension Answer {
         ]
         switch status.message {
         case "raft proposal dropped", "etcdserver: too many requests": self = .dropped
-        case "etcdserver: rpc not supported for learner": self = .unsent
+        case "etcdserver: rpc not supported for learner", Call.sentOnText: self = .unsent
         case _ where status.code == .unavailable || status == .deadlineExceeded:
             self = .unknown
         default:

@@ -61,6 +61,7 @@ final class Watching: GRPCResponseHandler {
         connection = ClientConnection(
             to: chance.pick(usable), from: "10.3.0.\(number)",
             window: leaks ? 256 : chance.pick([256, 1 << 20, 1 << 20]))
+        connection?.movesOn = number.isMultiple(of: 2)
         leaked = (0..<(leaks ? 3 : 0)).compactMap { _ in leakStream(in: cluster) }
         connection?.uncontrolledBytes =
             (1 + leaked.count) * (cluster.serving.limits.serving.sharedEventBytesMin * 2 + Self.answerBytes)

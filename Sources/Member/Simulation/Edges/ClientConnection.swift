@@ -79,6 +79,8 @@ final class ClientConnection {
     unowned let member: Member
     /// The bytes that the client reads and writes at a time while there are faults; nil: all.
     var trickle: Int?
+    /// Whether its calls name themselves as those of etcd's Go client do.
+    var movesOn = false
     /// The client reads nothing before this time.
     private var stalledUntil = Moment.start
     /// The last time at which the client stalls, or is so far behind that the member cannot tell.
@@ -130,6 +132,7 @@ final class ClientConnection {
     ) -> GRPCClientCall {
         var metadata: [(name: String, value: String)] = []
         if case .token(let token, _, _) = credentials { metadata.append(("token", token)) }
+        if movesOn { metadata.append(("client-api-version", "3.7")) }
         if let timeout { metadata.append(("grpc-timeout", "\(timeout)u")) }
         var headers = cluster.headers[method.rawValue]
         if !metadata.isEmpty {

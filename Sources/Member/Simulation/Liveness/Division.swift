@@ -28,7 +28,9 @@ final class Division: ScriptedClient {
 
     init(_ scenario: LivenessScenario, in cluster: Cluster) {
         (self.scenario, self.cluster, chance) = (scenario, cluster, cluster.chance.fork())
-        (began, lastUnrest, checkers) = (cluster.now, cluster.now, cluster.members.map(LivenessChecker.init))
+        (began, lastUnrest, checkers) = (
+            cluster.now, cluster.now, cluster.members.map { LivenessChecker($0) }
+        )
         // A restart ends a stop that waits, and the time for which the leadership is pinned.
         for member in cluster.members
         where scenario.opening == .preferredVoter || member.running?.status.stop != .running {
@@ -128,12 +130,22 @@ final class Division: ScriptedClient {
         let majority = Array(members.prefix(members.count / 2 + 1))
         outsiders = Array(members.dropFirst(majority.count))
         for checker in checkers { checker.end() }
-        checkers = majority.map(LivenessChecker.init)
+        checkers = majority.map { LivenessChecker($0) }
         let limit = LivenessChecker.limit(for: majority, in: cluster)
         trial = (cluster.now, limit)
         cluster.planCalm(at: cluster.now + limit + 4 * cluster.scenario.electionTimeout)
         cluster.note("members \(outsiders.map(\.place)) stay \(scenario.fate) after \(scenario.opening)")
         for member in outsiders { afflict(member, beside: majority) }
+        checkers += outsiders.filter(answersClients).map { LivenessChecker($0, isSick: true) }
+    }
+
+    /// Whether an outsider has clients, and an event loop that runs. The few messages of one that trickles may
+    /// keep it up to date, while its proposals are lost.
+    private func answersClients(_ member: Member) -> Bool {
+        switch scenario.fate {
+        case .frozen, .crashLoop, .trickling: false
+        case .stalled, .halfConnected, .cutOff: member.isServing && member.endOfHang(.expiry) == nil
+        }
     }
 
     private func afflict(_ member: Member, beside majority: [Member]) {
@@ -141,6 +153,7 @@ final class Division: ScriptedClient {
         case .frozen: cluster.pause(member, for: cluster.calmBegins - cluster.now)
         case .trickling: cluster.network.trickling.append(member.place)
         case .crashLoop: break
+        case .cutOff: cluster.network.isolate(member.place)
         case .stalled: member.hangs[chance.pick(Impediment.allCases)] = cluster.calmBegins
         case .halfConnected:
             let spared = scenario.opening == .preferredVoter ? leader : nil

@@ -27,6 +27,8 @@ struct LivenessScenario {
         case crashLoop
         /// Their disk, their apply worker or their event loop hangs.
         case stalled
+        /// They hear no other member, but their clients reach them.
+        case cutOff
     }
 
     let opening: Opening

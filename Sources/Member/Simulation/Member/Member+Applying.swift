@@ -9,6 +9,7 @@ extension Member {
     /// Wakes the apply worker, unless it pauses for a backlog.
     func wakeApply(_ running: Running) {
         if !running.isApplyPaused { apply(running) }
+        if running.isAheadOfWAL { cluster.tormentor.isAheadOfWAL(running, in: cluster) }
         let (wasPaused, pause) = (running.isApplyPaused, running.backlogs.pauseOfApply())
         running.isApplyPaused = pause != nil
         guard wasPaused || pause != nil else { return }

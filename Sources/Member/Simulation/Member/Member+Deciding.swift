@@ -159,6 +159,9 @@ extension Member {
     /// Lets the worker that owns the log do its next piece of work on it.
     func write(_ running: Running) throws(MemberFailure) {
         if running.replicaWorker.isWriteDue { return try running.replicaWorker.write() }
-        try running.journalWorker.take(running.journaling.removeFirst(), into: &running.outbox)
+        let input = running.journaling.removeFirst()
+        try running.journalWorker.take(input, into: &running.outbox)
+        guard case .write(let write) = input else { return }
+        running.synced = write.entries.last?.index ?? write.snapshot?.id.index ?? running.synced
     }
 }

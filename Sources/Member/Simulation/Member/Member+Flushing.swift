@@ -1,6 +1,7 @@
 import MVCC
 import MemberCore
 import Pacing
+import Raft
 
 /// Drives the flush worker. A transaction is made at once, and the worker then rests for the time it takes.
 extension Member {
@@ -13,7 +14,7 @@ extension Member {
         cluster.queue.add(.flush(running.boot), at: moment)
     }
 
-    /// Puts everything that was applied into the database now.
+    /// Puts everything that was applied into the database now, if the WAL has it.
     func flush(_ running: Running) {
         running.flushWorker.wantFlush()
         stepFlush(running)
@@ -31,7 +32,12 @@ extension Member {
                 let time = UInt64(isSlow ? 40 * report.bytes : report.bytes / 2)
                 running.flushEnds = max(running.flushEnds, cluster.now) + time + cluster.scenario.syncTime
                 checkCompaction(after: report, running)
-                for _ in 0..<exchange(&running.waitingSnapshots, with: 0) { tell(.flushed, running) }
+                cluster.referee.expect(
+                    report.position ?? 0 <= running.synced?.rawValue ?? .max,
+                    "the database of member \(place) is ahead of its WAL")
+                if !running.flushWorker.owesFlush {
+                    for _ in 0..<exchange(&running.waitingSnapshots, with: 0) { tell(.flushed, running) }
+                }
             }
             planFlush(running)
         } catch {

@@ -58,13 +58,22 @@ extension Member {
 
     /// Finishes the work of each thread, from the first one to the last, as the daemon does.
     private func settle(_ running: Running) {
+        // If the log cannot be written or closed, it is left as by a crash.
+        try? closeWAL(running)
         apply(running)
         flush(running)
-        // If the log cannot be written or closed, it is left as by a crash.
-        if running.replicaWorker.isWriteDue { try? write(running) }
-        while !running.journaling.isEmpty { try? write(running) }
-        try? running.replicaWorker.end()
-        try? running.journalWorker.end()
         try? running.archive?.timeline.save()
+    }
+
+    private func closeWAL(_ running: Running) throws(MemberFailure) {
+        if running.replicaWorker.hasJournal {
+            try running.replicaWorker.turn([.stop], at: now, into: &running.outbox)
+            deliver(running)
+        }
+        if running.replicaWorker.isWriteDue { try write(running) }
+        while !running.journaling.isEmpty { try write(running) }
+        try running.replicaWorker.end()
+        try running.journalWorker.end()
+        running.status.walClosed()
     }
 }

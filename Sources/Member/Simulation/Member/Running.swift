@@ -43,6 +43,8 @@ final class Running {
     var journalWorker = JournalWorker()
     /// The disk is working on the first of them.
     var journaling: [JournalInput] = []
+    /// The last entry that the journal worker has synced; nil before its first.
+    var synced: LogIndex?
     var catchUpWorker: CatchUpWorker
 
     var applyWorker: ApplyWorker
@@ -126,7 +128,10 @@ final class Running {
             logger: Member.logger)
         archive = try member.makeArchive(machine, logged: booted.lastLogged, pacer: pacer)
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
-        if let timeline = archive?.timeline { journaler.archiveClaims = { timeline.claims } }
+        if let timeline = archive?.timeline {
+            journaler.archiveClaims = { timeline.claims }
+            timeline.followWAL { [status] in status.durableIndex }
+        }
         journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
             try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
         }
@@ -148,4 +153,5 @@ final class Running {
     var lessor: Lessor { store.lessor }
     var membership: Membership { store.membership }
     var published: LogIndex { status.appliedIndex }
+    var isAheadOfWAL: Bool { status.appliedIndex > status.durableIndex }
 }

@@ -65,7 +65,8 @@ final class SimulatedEngine: Engine {
         let standing = member.standing
         return EngineStatus(
             leader: standing.leader, term: standing.term, committed: standing.committed,
-            applied: member.appliedIndex, hasOfferedLeadership: standing.hasOfferedLeadership)
+            applied: member.appliedIndex, hasOfferedLeadership: standing.hasOfferedLeadership,
+            durable: member.durableIndex, unavailability: standing.unavailability)
     }
 
     var decidesAlone: Bool { member.allowsLocalReads }

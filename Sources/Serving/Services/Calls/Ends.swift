@@ -45,7 +45,7 @@ extension EndReason {
             ),
             (.noLeader, [.noLeader, .unhealthyCluster]), (.leaderChanged, [.leaderChanged]),
             (.stopping, [.serverStopped]), (.overloaded, [.tooManyRequests, .proposalDropped]),
-            (.noSpace, [GRPCStatus(.noSpace)]),
+            (.noSpace, [GRPCStatus(.noSpace)]), (.sentOn, [.sentOn]),
             (.databaseFailed, [.readFailed, GRPCStatus(.corruptCluster)]),
             (.compacted, [GRPCStatus(.compacted)]),
             (.malformed, [.malformedRequest, .malformedStreamMessage, .missingRequest]),

@@ -4,6 +4,11 @@ import Store
 
 /// Reads for the health pages. They read at most one key.
 package struct HealthProbe {
+    /// Unlike in etcd, a read does not wait for the WAL. So a disk that hangs for this long is reported by
+    /// itself.
+    package static let diskTimeMax: Duration = .seconds(3)
+    package static let hangingWAL = "the disk of the WAL hangs"
+
     let requests: EngineRequests
     let reader: KeyspaceReader
     let loops: LoopWatchdog
@@ -29,7 +34,7 @@ package struct HealthProbe {
         }
     }
 
-    /// The same after a read round. `completion` is called once, at the latest after the request timeout.
+    /// The same after a read round, once the WAL has caught up. `completion` is called once.
     package func readLinearizable(_ completion: @escaping (String?) -> Void) {
         requests.reads.gather(.step(Step(self, completion)))
     }
@@ -45,7 +50,11 @@ package struct HealthProbe {
 
         var asker: GRPCCall? { nil }
 
-        func readable() { completion(probe.readSerializable()) }
+        func readable() {
+            probe.requests.awaitWAL { [self] in
+                completion($0 ? probe.readSerializable() : HealthProbe.hangingWAL)
+            }
+        }
         func failed(_ status: GRPCStatus) { completion(status.message) }
         func replied(_ outcome: Outcome) { fatalError("a probe proposes nothing") }
     }

@@ -25,7 +25,7 @@ final class KeepAliveStream: GRPCHandler {
 
     /// The service holds this stream only until it ends. An unowned reference would be counted at each use.
     private let service: LeaseService
-    private let call: GRPCCall
+    let call: GRPCCall
     private var watchdog: LeaderWatchdog?
     private var waiting: [Request] = []
     /// When the front request times out. Its wait for those before it does not count.
@@ -228,7 +228,7 @@ final class KeepAliveStream: GRPCHandler {
 /// Watches the leader for a stream that came with `hasleader`: three election timeouts in a row without
 /// one end the stream.
 struct LeaderWatchdog {
-    private static let periodsMax = 3
+    static let periodsMax = 3
     private var leaderSeen: MonotonicTime
 
     init(now: MonotonicTime) { leaderSeen = now }

@@ -118,7 +118,11 @@ final class MaintenanceService {
                 )
             }
         }
-        responder.respond(call, .alarm, revision: revision, answer)
+        // `etcdctl endpoint health` lists the alarms, and is what a rolling restart goes by.
+        requests.awaitWAL { [responder, answer] isDurable in
+            guard isDurable else { return responder.finish(call, .alarm, .requestTimedOut) }
+            responder.respond(call, .alarm, revision: revision, answer)
+        }
     }
 
     func respondStatus(_ call: GRPCCall) {

@@ -21,6 +21,7 @@ final class EngineRequests {
     let jobs: BackgroundJobs
     var runningJob: RunningJob?
     var reads: ReadRounds
+    var walWaits = WALWaits()
     var leaderWaiters: [UInt64: LeaderWaiter] = [:]
     /// The bytes of small entries that `pace` has not been told of.
     var unpacedBytes = 0
@@ -48,7 +49,7 @@ final class EngineRequests {
     /// Calls that wait for their clients to read are left out. Jobs among those hold no `requestBytes`.
     var isEmpty: Bool {
         waiters.count == 0 && reads.count == 0 && leaderWaiters.isEmpty && runningJob == nil
-            && scheduler.waiting[.time] == 0
+            && walWaits.isEmpty && scheduler.waiting[.time] == 0
             && (scheduler.waiting[.worker] == 0 || scheduler.held.requestBytes == 0)
     }
 
@@ -109,6 +110,7 @@ final class EngineRequests {
             }
         }
         leaderWaiters.removeAll()
+        reviewWALWaits(at: MonotonicTime(nanoseconds: .max))
         runningJob.take()?.refused(status)
         jobs.forgetAll()
         scheduler.dropAll()

@@ -137,6 +137,14 @@ struct ReadRounds {
         rounds.isEmpty ? [] : rounds.compactMap { isWanted($1) ? $0 : nil }.sorted()
     }
 
+    /// Takes out some of the reads whose rounds were asked for.
+    mutating func remove(where isMeant: (PendingRead) -> Bool) -> [PendingRead] {
+        rounds.keys.sorted().flatMap { token in
+            defer { rounds[token]?.reads.removeAll(where: isMeant) }
+            return rounds[token]?.reads.filter(isMeant) ?? []
+        }
+    }
+
     /// Takes out everything.
     mutating func removeAll() -> [PendingRead] {
         let all = rounds.keys.sorted().flatMap { rounds[$0]?.reads ?? [] } + gathered

@@ -22,6 +22,11 @@ struct Checker {
     mutating func check(_ effects: Node.Effects, of site: Site) {
         guard let node = site.node else { return }
         checkLeader(node)
+        if node.applying.restore == nil, let term = node.log.term(at: node.status.durable), term > Term(0) {
+            expect(
+                site.disk.contains(EntryID(term: term, index: node.status.durable)),
+                "an entry is called durable too early")
+        }
         for message in effects.messages { checkMessage(message, of: site) }
         if let restore = effects.restore {
             expect(site.disk.snapshot.id.index >= restore.id.index, "a restore before its write is durable")
@@ -56,7 +61,7 @@ struct Checker {
         let disk = site.disk
         guard message.from == site.id else { return }
         switch message.payload {
-        case .preVote, .preVoteResponse(isGranted: true):
+        case .preVote, .preVoteResponse(isGranted: true), .heartbeatResponse, .appendRejected, .proposal:
             break
         default:
             expect(
@@ -82,7 +87,9 @@ struct Checker {
         let index = entry.index.rawValue
         expect(nextCommitted[site.id] == index, "member \(site.id.rawValue) hands out \(index) out of order")
         nextCommitted[site.id] = index + 1
-        expect(site.disk.contains(entry.id), "entry \(index) handed out before it is durable")
+        expect(
+            entry.kind == .normal || site.disk.contains(entry.id),
+            "change \(index) handed out before it is durable")
         if let known = committed[index] {
             expect(known == entry, "two entries committed at \(index)")
         } else {

@@ -1,0 +1,70 @@
+import Raft
+
+/// Why the clients of a member are better off at another one.
+package enum Unavailability: String, CaseIterable, Sendable {
+    /// It hears no leader, or leads no quorum.
+    case cutOff = "cut_off"
+    /// It applies entries long after their commit, or waits for a snapshot.
+    case behind
+    /// It is so far ahead of its WAL that it will soon apply no more, or it cannot read its database.
+    case disk
+}
+
+/// Decides at each tick whether a member can serve its clients.
+///
+/// It does not flap, because a member serves again only when it is well below the limits that have stopped
+/// it: when it hears a leader, lags by at most a quarter of an election timeout, and is half as far ahead of
+/// its WAL.
+package struct Availability: Sendable {
+    /// A member at one tick.
+    package struct Observation {
+        var ticksWithoutCluster: UInt64 = 0
+        /// The highest commit index that it has heard of.
+        var clusterCommit = LogIndex(0)
+        package var applied = LogIndex(0)
+        var bytesAheadOfDisk = 0
+        var isSoleVoter = false
+        /// Whether a read of the database has not returned for an election timeout.
+        package var isDatabaseStalled = false
+    }
+
+    /// Nil while the member can serve.
+    package private(set) var verdict: Unavailability?
+    private let electionTicks: UInt64
+    /// Half of what a member can hold, which leaves room for the writes that it has proposed already.
+    private let aheadBytesMax: Int
+    /// A commit index of the cluster, and the ticks for which it has not been applied.
+    private var awaited: (index: LogIndex, ticks: UInt64)?
+
+    package init(_ settings: Node.Settings) {
+        electionTicks = settings.electionTicks
+        aheadBytesMax = settings.limits.unappliedBytesMax / 2
+    }
+
+    package mutating func tick(_ member: Observation) {
+        // Most elections are over by then.
+        if 2 * member.ticksWithoutCluster >= 3 * electionTicks, !member.isSoleVoter {
+            (verdict, awaited) = (.cutOff, nil)
+            return
+        }
+        let lag = measureLag(of: member)
+        let bytesMax = verdict == nil ? aheadBytesMax : aheadBytesMax / 2
+        if member.isSoleVoter {
+            verdict = nil
+        } else if member.bytesAheadOfDisk > bytesMax || member.isDatabaseStalled {
+            verdict = .disk
+        } else if lag.ticks >= electionTicks {
+            verdict = .behind
+        } else if lag.isOver, lag.ticks <= max(1, electionTicks / 4) {
+            verdict = nil
+        }
+    }
+
+    /// Follows one commit index at a time until it is applied.
+    private mutating func measureLag(of member: Observation) -> (ticks: UInt64, isOver: Bool) {
+        let (index, ticks) = awaited ?? (member.clusterCommit, 0)
+        let isOver = member.applied >= index
+        awaited = isOver ? (member.clusterCommit, 1) : (index, ticks + 1)
+        return (ticks, isOver)
+    }
+}

@@ -1,0 +1,32 @@
+import Logging
+import Raft
+import Replication
+
+/// Tells the event loops and the operator what `Availability` decides.
+struct AvailabilityWatch {
+    private var availability: Availability
+    private let status: MemberStatus
+    private let logger: Logger
+    /// A member that waits for its first leader has no clients yet.
+    private var hasHadLeader = false
+
+    init(_ settings: Node.Settings, status: MemberStatus, logger: Logger) {
+        (availability, self.status, self.logger) = (Availability(settings), status, logger)
+    }
+
+    /// Has to be called at each tick.
+    mutating func look(at replica: borrowing Replica) {
+        hasHadLeader = hasHadLeader || replica.status.leader != nil
+        guard hasHadLeader else { return }
+        var member = replica.observation
+        (member.applied, member.isDatabaseStalled) = (
+            max(member.applied, status.appliedIndex), status.isDatabaseStalled
+        )
+        let before = availability.verdict
+        availability.tick(member)
+        guard availability.verdict != before else { return }
+        status.publish(unavailability: availability.verdict)
+        guard let reason = availability.verdict else { return logger.info("serving all clients again") }
+        logger.warning("sending clients on to other members", metadata: ["reason": "\(reason.rawValue)"])
+    }
+}

@@ -1,0 +1,70 @@
+import EtcdAPI
+import HTTP
+import Replication
+import Scheduling
+import Store
+
+/// Sends clients on to other members while this one cannot serve them (`Availability`).
+///
+/// Invariant: a call that was proposed is never sent on, because its client would make it a second time.
+extension LoopServices {
+    /// Has to be called at each tick.
+    func followAvailability() {
+        guard let reason = context.engine.status.unavailability else { return detour = nil }
+        if detour == nil {
+            detour = Detour(reason, context.limits, at: requests.now)
+            sendWaitingReadsOn()
+        }
+        guard let ending = detour?.tick(reason, at: requests.now) else { return }
+        if ending.watches {
+            for (_, stream) in watches.streams.sorted(by: { $0.key < $1.key }) where stream.call.movesOn {
+                stream.sendOn()
+            }
+        }
+        if ending.renewals {
+            for (_, stream) in leases.keepAlives.sorted(by: { $0.key < $1.key }) where stream.call.movesOn {
+                stream.end(.sentOn)
+            }
+        }
+    }
+
+    private func sendWaitingReadsOn() {
+        let reads = requests.reads.remove { $0.call.map { $0.movesOn && $1.mayBeSentOn } ?? false }
+        for read in reads { requests.fail(read, .sentOn) }
+    }
+
+    /// The status for a call that has just been opened during a detour, or nil if it goes on.
+    func detourRefusal(ofOpened call: GRPCCall, _ method: Method, lacksLeader: Bool) -> GRPCStatus? {
+        // It is judged with its request.
+        if method.mayBeSentOn, call.movesOn { return nil }
+        if method.kind == .bidirectionalStream,
+            detour?.sendsOn(stream: call, method, lacksLeader: lacksLeader, at: context.clock()) == true
+        {
+            return .sentOn
+        }
+        return lacksLeader ? .noLeader : nil
+    }
+
+    /// The same for a call whose request has just arrived.
+    func detourRefusal(of call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> GRPCStatus? {
+        guard method.mayBeSentOn, call.movesOn else { return nil }
+        if !isSerializable(method, request),
+            detour?.sendsOn(call, method, request, at: context.clock()) == true
+        {
+            return .sentOn
+        }
+        return Self.requiresLeader(call) && context.engine.status.leader == nil ? .noLeader : nil
+    }
+
+    /// A long Txn is not decoded on this thread, and counts as one that needs the cluster.
+    private func isSerializable(_ method: Method, _ request: borrowing RawSpan) -> Bool {
+        if method == .range { return (try? RangeQuery(decoding: request))?.serializable == true }
+        guard method == .txn,
+            !RequestSchema.transaction.hasManyFields(
+                request, beyond: context.limits.serving.requestFieldsMax),
+            let checked = CheckedTransaction(request, operationsMax: context.limits.txnOperationsMax),
+            case .reads(let transaction) = checked.verdict
+        else { return false }
+        return transaction.isSerializable
+    }
+}
