@@ -4,7 +4,9 @@ import concurrent.futures
 import contextlib
 import itertools
 import json
+import math
 import threading
+import time
 import urllib.error
 import urllib.request
 
@@ -12,12 +14,15 @@ import pytest
 
 from framework.commands.tools import run
 from framework.deployment.control_plane import ControlPlane
+from framework.faults.relays import lead
+from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.members.servers import OURS, REAL, REPOSITORY, eventually
 from framework.migration.moving import MovingCluster
 
 pytestmark = pytest.mark.release
 
 MAPS = "/api/v1/namespaces/default/configmaps"
+LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 FLAGS = ["--experimental-watch-progress-notify-interval=5s", "--snapshot-count=10000"]
 
 
@@ -94,6 +99,29 @@ def test_a_new_cluster_serves_through_a_killed_leader_and_takes_the_stateful_set
         eventually(lambda: [each["spec"]["hostname"] for each in plane.items("/api/v1/namespaces/store/pods")] == [
             "etcd-0", "etcd-1", "etcd-2"], 120)
         plane.kubectl("delete namespace store --timeout 5m")
+
+
+@pytest.mark.parametrize("knows_all", [True, False], ids=["all-members", "as-kubeadm"])
+def test_no_write_of_a_lease_fails_while_the_volume_of_a_follower_hangs(tmp_path, knows_all):
+    with cloud_volume(gibibytes=2) as volume:
+        cluster = MovingCluster(tmp_path, OURS, *FLAGS)
+        sick, sound, _ = cluster.members
+        sick.data = volume / sick.name
+        with cluster, ControlPlane(cluster, tmp_path, None if knows_all else sick.client_url).apiserver() as plane:
+            lead(cluster, sound)
+            lease = json.loads(eventually(lambda: plane.attempt("POST", LEASES, {"metadata": {"name": "held"}})))
+            with delayed(volume, math.inf):
+                # This outlasts a compaction by the apiserver.
+                for number in range(150):
+                    lease["spec"] = {"holderIdentity": str(number)}
+                    with plane.open("PUT", f"{LEASES}/held?timeout=5s", lease) as response:
+                        lease = json.load(response)
+                    time.sleep(0.1)
+                # The apiserver answers this from what its watch has brought.
+                eventually(lambda: plane.items(f"{LEASES}?resourceVersion=0")[0]["spec"] == lease["spec"])
+                assert sick.get("/health")[0] == 503
+            sick.wait_until_healthy()
+            wait_for_a_compaction(cluster)
 
 
 def test_a_deleted_namespace_is_brought_back_from_behind_a_compaction(tmp_path):

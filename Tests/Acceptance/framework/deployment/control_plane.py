@@ -15,7 +15,8 @@ from framework.security.certificates import LOCAL, make
 class ControlPlane:
     """The two programs, and their administrator."""
 
-    def __init__(self, cluster, folder):
+    def __init__(self, cluster, folder, endpoints=None):
+        self.endpoints = endpoints or cluster.endpoints
         self.cluster, self.folder = cluster, folder
         (self.port,) = free_ports(1)
         self.server = make(folder, "apiserver", cluster.authority, LOCAL)
@@ -35,7 +36,7 @@ class ControlPlane:
         self.kubectl("config set-context test --cluster test --user admin")
         self.kubectl("config use-context test")
         apiserver = [
-            KUBERNETES / "kube-apiserver", f"--etcd-servers={cluster.endpoints}", f"--etcd-cafile={cluster.trusted}",
+            KUBERNETES / "kube-apiserver", f"--etcd-servers={self.endpoints}", f"--etcd-cafile={cluster.trusted}",
             f"--etcd-certfile={cluster.pair[0]}", f"--etcd-keyfile={cluster.pair[1]}", "--etcd-compaction-interval=10s",
             "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
             f"--secure-port={self.port}", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
