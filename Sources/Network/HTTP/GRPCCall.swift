@@ -233,6 +233,12 @@ package final class GRPCCall: HTTP2Stream {
         tellInner()
     }
 
+    /// Ends a call that has just been opened with REFUSED_STREAM, by which its client knows that it has not run.
+    package func refuse() {
+        (handler, isOpen) = (nil, false)
+        session?.reset(self, .refusedStream)
+    }
+
     /// Stops the events for the reader of a call from within the process.
     func forgetReader() { inner?.reader = nil }
 

@@ -134,13 +134,11 @@ package final class LoopServices: GRPCApplication {
         }
         let requiresLeader = Self.requiresLeader(call)
         let lacksLeader = requiresLeader && context.engine.status.leader == nil
-        if detour != nil {
-            if let status = detourRefusal(ofOpened: call, method, lacksLeader: lacksLeader) {
-                return responder.finish(call, method, status)
-            }
-        } else if lacksLeader {
-            return responder.finish(call, method, .noLeader)
+        if detour?.sendsOn(stream: call, method, lacksLeader: lacksLeader, at: context.clock()) == true {
+            return responder.sendOn(opened: call, method)
         }
+        let isJudgedWithRequest = detour != nil && method.mayBeSentOn && call.movesOn
+        if lacksLeader, !isJudgedWithRequest { return responder.finish(call, method, .noLeader) }
         switch method {
         case .watch: call.handler = WatchStream(watches, call, requiresLeader: requiresLeader)
         case .leaseKeepAlive: call.handler = KeepAliveStream(leases, call, requiresLeader: requiresLeader)

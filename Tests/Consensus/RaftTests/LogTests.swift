@@ -97,6 +97,9 @@ import Testing
         log.append(
             Entry(id: EntryID(term: Term(1), index: LogIndex(5)), kind: .configurationChange, data: []))
         log.append(Entry(id: EntryID(term: Term(1), index: LogIndex(6)), data: []))
+        #expect(log.emittable(through: LogIndex(6), bytesMax: 10_000, atLeastOne: true).last == LogIndex(4))
+        log.markWritten()
+        log.markPersisted(through: LogIndex(5))
         let all = log.emittable(through: LogIndex(6), bytesMax: 10_000, atLeastOne: true)
         #expect(all == (LogIndex(5), 160, true))
         let two = log.emittable(through: LogIndex(6), bytesMax: 70, atLeastOne: true)

@@ -33,10 +33,12 @@ import Testing
         member.status(stream) == TestMember.Failure(code: 14, text: "there is no connection available")
     }
 
+    private func isReset(_ stream: UInt32) -> Bool { member.status(stream)?.code == -1 }
+
     /// Repeats a call as Go's client does with one endpoint. Returns how often it was refused.
     private func insist(_ attempt: () throws -> UInt32) rethrows -> Int {
         var count = 0
-        while count < 100, isSentOn(try attempt()) {
+        while count < 100, case let stream = try attempt(), isSentOn(stream) || isReset(stream) {
             count += 1
             member.advance(.milliseconds(25))
         }

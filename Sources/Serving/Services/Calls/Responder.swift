@@ -80,6 +80,18 @@ final class Responder {
         call.finish(status)
     }
 
+    /// Sends a stream on that has just been opened.
+    ///
+    /// 1. After a status, Go's client waits before it opens the stream again, for renewals 500 ms.
+    /// 2. Its other calls take the endpoints in turn meanwhile, and a steady load leaves the turn at this one.
+    ///
+    /// After REFUSED_STREAM gRPC itself takes the next endpoint at once.
+    func sendOn(opened call: GRPCCall, _ method: Method) {
+        count(call, method, .unavailable)
+        note(call, method, .sentOn, .sentOn)
+        call.refuse()
+    }
+
     /// Counts a call that the client or its deadline has ended.
     func cancelled(_ call: GRPCCall, _ method: Method) {
         let isLate = call.deadline.map { $0 <= context.clock() } ?? false

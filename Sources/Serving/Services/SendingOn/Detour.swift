@@ -45,12 +45,13 @@ struct Detour {
         -> Bool
     {
         let hasLeft = method == .watch ? haveWatchesLeft : haveRenewalsLeft
-        guard call.movesOn, hasLeft || lacksLeader else { return false }
+        guard method.kind == .bidirectionalStream, call.movesOn, hasLeft || lacksLeader else { return false }
         // A stream that had stayed open would not have been told yet.
         let isTooEarly = hasLeft && lacksLeader && now - began < electionTimeout * LeaderWatchdog.periodsMax
         let attempt = Returns.Call(connection: call.connectionNumber, content: method.rawValue, deadline: nil)
-        // Go's client opens a stream of renewals again after 500 ms, and may have to log in first.
-        return !returns.insists(attempt, pauseMax: .seconds(2), at: now) || isTooEarly
+        // Go's client opens a watch again within 100 ms, and renewals after 500. It may have to log in first.
+        let pauseMax = Duration.milliseconds(method == .watch ? 500 : 1000)
+        return !returns.insists(attempt, pauseMax: pauseMax, at: now) || isTooEarly
     }
 
     /// Whether a call is sent on whose request has just arrived, and needs the cluster.

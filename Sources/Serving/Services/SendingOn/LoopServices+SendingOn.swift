@@ -33,19 +33,7 @@ extension LoopServices {
         for read in reads { requests.fail(read, .sentOn) }
     }
 
-    /// The status for a call that has just been opened during a detour, or nil if it goes on.
-    func detourRefusal(ofOpened call: GRPCCall, _ method: Method, lacksLeader: Bool) -> GRPCStatus? {
-        // It is judged with its request.
-        if method.mayBeSentOn, call.movesOn { return nil }
-        if method.kind == .bidirectionalStream,
-            detour?.sendsOn(stream: call, method, lacksLeader: lacksLeader, at: context.clock()) == true
-        {
-            return .sentOn
-        }
-        return lacksLeader ? .noLeader : nil
-    }
-
-    /// The same for a call whose request has just arrived.
+    /// The status for a call whose request has just arrived during a detour, or nil if it goes on.
     func detourRefusal(of call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> GRPCStatus? {
         guard method.mayBeSentOn, call.movesOn else { return nil }
         if !isSerializable(method, request),
