@@ -115,8 +115,8 @@ struct Tormentor {
         }
     }
 
-    /// Has to be called when a member has applied entries that its WAL lacks. Now and then its power fails once
-    /// it has answered them, or that of all members does.
+    /// Has to be called when a member has applied entries that its WAL lacks. Now and then its power fails
+    /// once it has answered them, or that of all members does.
     mutating func isAheadOfWAL(_ running: Running, in cluster: Cluster) {
         cluster.count(.entriesAreAppliedAheadOfTheWAL)
         guard cluster.phase == .wild, scenario.torments.contains(.powerCut), chance.happens(5) else { return }

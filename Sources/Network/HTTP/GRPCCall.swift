@@ -233,7 +233,8 @@ package final class GRPCCall: HTTP2Stream {
         tellInner()
     }
 
-    /// Ends a call that has just been opened with REFUSED_STREAM, by which its client knows that it has not run.
+    /// Ends a call that has just been opened with REFUSED_STREAM, by which its client knows that it has not
+    /// run.
     package func refuse() {
         (handler, isOpen) = (nil, false)
         session?.reset(self, .refusedStream)

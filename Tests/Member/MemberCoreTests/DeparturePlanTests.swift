@@ -42,7 +42,8 @@ import Testing
         #expect(verdict([3], [1]) == .spare)
         #expect(
             verdict([2, 3], [])
-                == .needed(awaited: "3, which heals, or reaches nobody, or its disk stalls (3)", isHopeful: true))
+                == .needed(
+                    awaited: "3, which heals, or reaches nobody, or its disk stalls (3)", isHopeful: true))
         #expect(verdict([2], [1, 2]) == .needed(awaited: "the others to reach each other", isHopeful: true))
     }
 

@@ -47,8 +47,8 @@ package final class Timeline: Sendable {
         self.pacer = pacer
     }
 
-    /// Has the archive wait for entries that are applied before they are in the WAL. `durable` returns the last
-    /// one that is there.
+    /// Has the archive wait for entries that are applied before they are in the WAL. `durable` returns the
+    /// last one that is there.
     package func followWAL(_ durable: @escaping @Sendable () -> LogIndex) {
         state.withLock { $0.durable = { [start] in max(start.index, durable()) } }
     }

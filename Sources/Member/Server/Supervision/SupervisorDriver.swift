@@ -93,8 +93,8 @@ final class SupervisorDriver {
         port.loop.schedule(after: supervisor.pause(at: .now())) { [weak self] in self?.tick() }
     }
 
-    /// An event loop reads a warm database without asking whether its pages are still in memory. On a disk that
-    /// stalls it would hang at the first one that is not, so they are checked again.
+    /// An event loop reads a warm database without asking whether its pages are still in memory. On a disk
+    /// that stalls it would hang at the first one that is not, so they are checked again.
     private func watchDisks() {
         let (status, isStalled) = (links.status, links.status.isDiskStalled)
         if isStalled, !wasDiskStalled { store.keyspace.environment.cache.markCold() }

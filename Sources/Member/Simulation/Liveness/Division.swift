@@ -139,8 +139,8 @@ final class Division: ScriptedClient {
         checkers += outsiders.filter(answersClients).map { LivenessChecker($0, isSick: true) }
     }
 
-    /// Whether an outsider has clients, and an event loop that runs. The few messages of one that trickles may
-    /// keep it up to date, while its proposals are lost.
+    /// Whether an outsider has clients, and an event loop that runs. The few messages of one that trickles
+    /// may keep it up to date, while its proposals are lost.
     private func answersClients(_ member: Member) -> Bool {
         switch scenario.fate {
         case .frozen, .crashLoop, .trickling: false

@@ -83,7 +83,7 @@ final class Responder {
     /// Sends a stream on that has just been opened.
     ///
     /// 1. After a status, Go's client waits before it opens the stream again, for renewals 500 ms.
-    /// 2. Its other calls take the endpoints in turn meanwhile, and a steady load leaves the turn at this one.
+    /// 2. Its other calls take the endpoints in turn meanwhile, and a steady load leaves the turn here.
     ///
     /// After REFUSED_STREAM gRPC itself takes the next endpoint at once.
     func sendOn(opened call: GRPCCall, _ method: Method) {

@@ -38,7 +38,8 @@ struct WALWaits {
 }
 
 extension EngineRequests {
-    /// Calls `then` once the WAL has all that is applied by now, or with false after `HealthProbe.diskTimeMax`.
+    /// Calls `then` once the WAL has all that is applied by now, or with false after
+    /// `HealthProbe.diskTimeMax`.
     func awaitWAL(then: @escaping (_ isDurable: Bool) -> Void) {
         let status = context.engine.status
         if status.applied <= status.durable { return then(true) }

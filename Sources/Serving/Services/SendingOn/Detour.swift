@@ -39,8 +39,8 @@ struct Detour {
         return ending
     }
 
-    /// Whether a new Watch or LeaseKeepAlive is sent on. `lacksLeader` says that it would otherwise be refused
-    /// with `no leader`, after which no client resumes.
+    /// Whether a new Watch or LeaseKeepAlive is sent on. `lacksLeader` says that it would otherwise be
+    /// refused with `no leader`, after which no client resumes.
     mutating func sendsOn(stream call: GRPCCall, _ method: Method, lacksLeader: Bool, at now: MonotonicTime)
         -> Bool
     {
@@ -80,13 +80,15 @@ struct Detour {
 }
 
 extension GRPCCall {
-    /// Whether its client repeats it at another member after `GRPCStatus.sentOn`. etcd's Go client names itself
-    /// by this metadata. jetcd would fail a write, and Patroni before 4.1 moves on only after a timeout.
+    /// Whether its client repeats it at another member after `GRPCStatus.sentOn`. etcd's Go client names
+    /// itself by this metadata. jetcd would fail a write, and Patroni before 4.1 moves on only after a
+    /// timeout.
     var movesOn: Bool { !isInner && metadata("client-api-version") != nil }
 }
 
 extension Method {
-    /// Whether it is a unary call that any member can answer. The calls of an operator are meant for one member.
+    /// Whether it is a unary call that any member can answer. The calls of an operator are meant for one
+    /// member.
     var mayBeSentOn: Bool {
         switch service {
         case .kv, .lease, .auth, .lock, .election: kind == .unary
