@@ -4,8 +4,8 @@ package struct Remarks: Equatable, Sendable {
     /// From a leader: a member that gets a snapshot needs the entries behind this index. The followers keep
     /// them too, in case one of them leads next.
     package var claim: LogIndex?
-    /// From a leader: its commit index. That of the heartbeat itself ends at what the follower has.
-    package var commit: LogIndex?
+    /// From a leader: the last entry that it has applied, by which a follower knows that it lags.
+    package var applied: LogIndex?
     /// From a follower: it has the leader's entries up to this index, but not yet on its disk.
     package var received: LogIndex?
     /// Whether a write of the member's WAL does not return. It is then no part of any quorum.
@@ -40,9 +40,9 @@ extension Node {
     /// The remarks that a message of this kind carries.
     func remarks(on payload: Message.Payload) -> Remarks {
         switch payload {
-        case .heartbeat(let commit, _):
+        case .heartbeat:
             var told = Remarks(claim: remarks.claim)
-            if commit < log.committed { told.commit = log.committed }
+            told.applied = log.applied
             return told
         case .heartbeatResponse, .appendAccepted, .appendRejected:
             var told = remarks

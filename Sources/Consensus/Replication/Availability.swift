@@ -4,7 +4,7 @@ import Raft
 package enum Unavailability: String, CaseIterable, Sendable {
     /// It hears no leader, or leads no quorum.
     case cutOff = "cut_off"
-    /// It applies entries long after their commit, or waits for a snapshot.
+    /// It applies entries long after the leader, or waits for a snapshot.
     case behind
     /// It is so far ahead of its WAL that it will soon apply no more, or it cannot read its database.
     case disk
@@ -19,8 +19,8 @@ package struct Availability: Sendable {
     /// A member at one tick.
     package struct Observation {
         var ticksWithoutCluster: UInt64 = 0
-        /// The highest commit index that it has heard of.
-        var clusterCommit = LogIndex(0)
+        /// An entry that is slow to apply on all members is no reason to send clients anywhere.
+        var leaderApplied = LogIndex(0)
         package var applied = LogIndex(0)
         var bytesAheadOfDisk = 0
         var isSoleVoter = false
@@ -33,7 +33,7 @@ package struct Availability: Sendable {
     private let electionTicks: UInt64
     /// Half of what a member can hold, which leaves room for the writes that it has proposed already.
     private let aheadBytesMax: Int
-    /// A commit index of the cluster, and the ticks for which it has not been applied.
+    /// An entry that the leader has applied, and the ticks for which this member has not.
     private var awaited: (index: LogIndex, ticks: UInt64)?
 
     package init(_ settings: Node.Settings) {
@@ -60,11 +60,11 @@ package struct Availability: Sendable {
         }
     }
 
-    /// Follows one commit index at a time until it is applied.
+    /// Follows one entry at a time until it is applied.
     private mutating func measureLag(of member: Observation) -> (ticks: UInt64, isOver: Bool) {
-        let (index, ticks) = awaited ?? (member.clusterCommit, 0)
+        let (index, ticks) = awaited ?? (member.leaderApplied, 0)
         let isOver = member.applied >= index
-        awaited = isOver ? (member.clusterCommit, 1) : (index, ticks + 1)
+        awaited = isOver ? (member.leaderApplied, 1) : (index, ticks + 1)
         return (ticks, isOver)
     }
 }

@@ -26,7 +26,8 @@ package struct Replica: Sendable {
     private var snapshots: SnapshotPolicy
     private var lastStatus: Node.Status?
     private var ticks: UInt64 = 0
-    /// The highest commit index that a leader has told.
+    /// What the last heartbeat has told. etcd and releases up to 1.4.0 tell only their commit index.
+    private var leaderApplied: LogIndex?
     private var leaderCommit = LogIndex(0)
 
     package init(_ settings: Settings, start: Node.Start) throws(Node.StartError) {
@@ -96,9 +97,10 @@ package struct Replica: Sendable {
     /// What `Availability` judges by.
     package var observation: Availability.Observation {
         let status = node.status
+        let told = max(leaderApplied ?? leaderCommit, remarks.incomingSnapshot ?? LogIndex(0))
         return Availability.Observation(
             ticksWithoutCluster: node.ticksWithoutCluster,
-            clusterCommit: max(status.committed, leaderCommit, remarks.incomingSnapshot ?? leaderCommit),
+            leaderApplied: status.role == .leader ? status.applied : told,
             applied: status.applied, bytesAheadOfDisk: node.bytesAheadOfDisk, isSoleVoter: status.isSoleVoter)
     }
 
@@ -146,7 +148,7 @@ package struct Replica: Sendable {
             return backlog.add(forwarded: data, term: bound, at: ticks)
         }
         if case .append(let append) = message.payload { leaderCommit = max(leaderCommit, append.commit) }
-        if let commit = message.remarks.commit { leaderCommit = max(leaderCommit, commit) }
+        if case .heartbeat = message.payload { leaderApplied = message.remarks.applied }
         node.step(message, into: &effects.node)
     }
 

@@ -3,17 +3,17 @@ import Testing
 
 @testable import Replication
 
-/// An election timeout has ten ticks, and the cluster commits an entry in each.
+/// An election timeout has ten ticks, and the leader applies an entry in each.
 @Suite struct AvailabilityTests {
     private var availability = Availability(Node.Settings(id: MemberID(1), seed: 1))
-    private var member = Availability.Observation(clusterCommit: LogIndex(100))
+    private var member = Availability.Observation(leaderApplied: LogIndex(100))
 
     /// Returns the verdicts, without repetitions.
     private mutating func pass(_ ticks: Int, lag: UInt64 = 0) -> [Unavailability?] {
         var verdicts: [Unavailability?] = []
         for _ in 0..<ticks {
-            member.clusterCommit = member.clusterCommit + 1
-            member.applied = max(member.applied, LogIndex(member.clusterCommit.rawValue - lag))
+            member.leaderApplied = member.leaderApplied + 1
+            member.applied = max(member.applied, LogIndex(member.leaderApplied.rawValue - lag))
             availability.tick(member)
             if verdicts.last != .some(availability.verdict) { verdicts.append(availability.verdict) }
         }

@@ -109,7 +109,7 @@ extension [UInt8] {
         appendField(106, message.remarks.reach ?? 0)
         appendField(107, UInt64(message.remarks.isUnfit ? 1 : 0))
         appendField(108, message.remarks.healer?.rawValue ?? 0)
-        appendField(109, message.remarks.commit?.rawValue ?? 0)
+        appendField(109, message.remarks.applied?.rawValue ?? 0)
         appendField(110, message.remarks.received?.rawValue ?? 0)
         appendField(111, UInt64(message.remarks.isDiskStalled ? 1 : 0))
         appendField(112, UInt64(message.remarks.isSendingSnapshot ? 1 : 0))
@@ -151,7 +151,7 @@ extension WireMessage {
             case 106: message.remarks.reach = try field.number(106)
             case 107: message.remarks.isUnfit = try field.number(107) != 0
             case 108: message.remarks.healer = MemberID(try field.number(108))
-            case 109: message.remarks.commit = LogIndex(try field.number(109))
+            case 109: message.remarks.applied = LogIndex(try field.number(109))
             case 110: message.remarks.received = LogIndex(try field.number(110))
             case 111: message.remarks.isDiskStalled = try field.number(111) != 0
             case 112: message.remarks.isSendingSnapshot = try field.number(112) != 0
