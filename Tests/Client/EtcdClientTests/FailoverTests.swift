@@ -9,7 +9,7 @@ import Testing
 
 /// Two members. The one that gets the first Put falls sick after it.
 private final class Pair: Sendable {
-    enum Sickness: CaseIterable { case frozen, leaderless, sendsOn }
+    enum Sickness: CaseIterable { case frozen, leaderless, sendsOn, resets }
 
     let configuration: Configuration
     /// The members that have taken a Put, in order.
@@ -27,6 +27,9 @@ private final class Pair: Sendable {
                 }
                 if isSick, sickness == .sendsOn, question.namesVersion {
                     return .end(.unavailable, "there is no connection available")
+                }
+                if isSick, sickness == .resets {
+                    return question.namesVersion ? .init(end: .refusedStream) : try Self.respond(to: question)
                 }
                 if question.method == Method.put.path { puts.append(number) }
                 return isSick ? .silence : try Self.respond(to: question)
@@ -57,7 +60,7 @@ private final class Pair: Sendable {
 }
 
 @Suite struct `A client with a sick member` {
-    @Test(arguments: [Pair.Sickness.leaderless, .sendsOn])
+    @Test(arguments: [Pair.Sickness.leaderless, .sendsOn, .resets])
     fileprivate func `repeats refused writes elsewhere, each once`(sickness: Pair.Sickness) async throws {
         let pair = try await Pair(sickness)
         let client = try await pair.clientOfSickMember()

@@ -102,6 +102,7 @@ final class FakeServer: Sendable {
                 requiresLeader: call.metadata("hasleader") != nil)
             do {
                 let reply = try answer(question)
+                if reply.end == .refusedStream { return call.refuse() }
                 let respond = {
                     for message in reply.messages { call.send(message) }
                     if let end = reply.end { call.finish(end) }
