@@ -73,7 +73,9 @@ import Testing
     }
 
     @Test(arguments: [(0, 3), (14, 3), (15, 1)] as [(UInt64, UInt64)])
-    func `a leader hands over only to a member whose stalls are less than half as long`(ticks: UInt64, leader: UInt64) {
+    func `a leader hands over only to a member whose stalls are less than half as long`(
+        ticks: UInt64, leader: UInt64
+    ) {
         var cluster = Cluster.led(voters: 3)
         for (id, ticks) in [(1, 30), (2, 30), (3, ticks)] as [(UInt64, UInt64)] {
             cluster.call(id) { node, _ in node.remarks.stallTicks = ticks }
