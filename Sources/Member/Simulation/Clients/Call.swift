@@ -37,11 +37,11 @@ final class Call: GRPCResponseHandler {
     }
 
     var isOver: Bool { whenAnswered == nil }
-    var isSentOn: Bool { status?.message == Self.sentOnText }
+    var isSentOn: Bool { status?.message == Self.sentOnText || status == .refusedStream }
 
     /// Whether the member has given up the answer after it had begun to read for it.
     var isCutOff: Bool {
-        guard let status, status != .ok else { return false }
+        guard let status, status != .ok, !isSentOn else { return false }
         switch operation {
         case .range(let query) where query.revision > 0: return status.isReset
         case .range,
