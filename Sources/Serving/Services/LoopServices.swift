@@ -72,6 +72,7 @@ package final class LoopServices: GRPCApplication {
     private var refusal: GRPCStatus?
     /// Nil while this member can serve.
     var detour: Detour?
+    var heldRefusals = HeldRefusals()
 
     /// `index` is the number of the event loop. `reader` must belong to its thread.
     package init(context: ServicesContext, index: Int, reader: KeyspaceReader) {
@@ -135,6 +136,7 @@ package final class LoopServices: GRPCApplication {
         let requiresLeader = Self.requiresLeader(call)
         let lacksLeader = requiresLeader && context.engine.status.leader == nil
         if detour?.sendsOn(stream: call, method, lacksLeader: lacksLeader, at: context.clock()) == true {
+            if method == .leaseKeepAlive { heldRefusals.noteRefusal(ofRenewals: call, at: context.clock()) }
             return responder.sendOn(opened: call, method)
         }
         let isJudgedWithRequest = detour != nil && method.mayBeSentOn && call.movesOn
@@ -201,9 +203,8 @@ package final class LoopServices: GRPCApplication {
 
     /// Takes a request whose bytes every member reads alike.
     private func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
-        if detour != nil, let status = detourRefusal(of: call, method, bytes) {
-            responder.finish(call, method, status)
-        } else if context.membership.expectsEtcd, requests.wouldScreenOut(call, method, bytes) {
+        if detour != nil, refusesInDetour(call, method, bytes) { return }
+        if context.membership.expectsEtcd, requests.wouldScreenOut(call, method, bytes) {
             requests.reads.gather(.admission(call, method, bytes.copied()))
         } else if !context.auth.isEnabled {
             dispatch(call, method, bytes)
@@ -359,6 +360,7 @@ package final class LoopServices: GRPCApplication {
     /// Ends every open call. The engine sends no answers after this.
     package func shutdown() {
         isStopping = true
+        sendHeldRefusals(dueAt: MonotonicTime(nanoseconds: .max))
         requests.endAll(.serverStopped)
         auth.endAll(.serverStopped)
         maintenance.endAll(.serverStopped)

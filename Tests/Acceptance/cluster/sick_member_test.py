@@ -18,6 +18,7 @@ from framework.faults.hanging_disks import HangingCluster, shim
 from framework.faults.relays import run
 from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
+from framework.members.metrics import Metrics
 from framework.members.servers import eventually
 from framework.security.certificates import SecureCluster, SecureNamespaceCluster
 
@@ -176,6 +177,7 @@ def test_a_follower_that_is_cut_off_sends_calls_watches_and_renewals_on(program,
             time.sleep(NOTICE_SECONDS)
             assert_served(clients.of_all, clients.of_sound, since=time.time())
             assert sick.status().leader == 0
+            assert Metrics(sick).values['etcd_server_sends_clients_on{reason="cut_off"}'] == 1
             assert run(sick, "get", "steady/sick/1", "--consistency=s")
             cluster.heal()
             assert_one_history(cluster, clients)
@@ -225,10 +227,11 @@ def test_a_member_that_serves_with_a_hung_disk_does_not_pass_for_healthy(shim):
             eventually(lambda path=path: sick.get(path)[0] == 503)
             assert sound.get(path)[0] == 200
         assert sick.get("/livez")[0] == 200
+        assert [Metrics(each).values["etcd_disk_wal_stalled"] for each in (sick, sound)] == [1, 0]
         assert sick.etcdctl("endpoint", "health", "--command-timeout=2s")[0] != 0
         run(sound, "endpoint", "health")
         found = [json.dumps(each) for each in findings(cluster.endpoints)]
-        assert any(sick.name in each and "disk" in each for each in found), found
+        assert any(sick.name in each and "cannot lose another member" in each for each in found), found
         for asked in cluster.members:
             assert "unhealthy cluster" in asked.etcdctl("member", "remove", ids[sound.name])[2]
         run(sick, "put", "still", "served")

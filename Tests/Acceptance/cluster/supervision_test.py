@@ -281,5 +281,11 @@ def test_a_member_whose_first_peer_url_is_dead_is_checked_at_its_second():
         dead = f"http://127.0.0.1:{next(port for _ in range(10_000) if (port := free_ports(1)[0]) < member.peer_port)}"
         urls = f"--peer-urls={dead},{member.peer_url}"
         eventually(lambda: leader.etcdctl("member", "update", cluster.ids()[member.name], urls)[0] == 0)
-        eventually(lambda: any(dead in line for line in cluster.leader().logged("failed hash kv request")))
-        assert not any(member.peer_url in line for line in cluster.leader().logged("failed hash kv request"))
+
+        def count(text):
+            return sum(each.log_text().count(text) for each in cluster.members)
+
+        before = count("comparing the hashes")
+        eventually(lambda: count("comparing the hashes") >= before + 6)
+        # Only the first comparison may try the dead URL, and then goes on to the other.
+        assert count("failed hash kv request") <= 1

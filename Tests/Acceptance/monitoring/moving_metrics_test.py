@@ -28,6 +28,7 @@ REASONS = {
     "etcd_disk_(.*_backlog_bytes|writes_slowed_ratio)": "the load is light: see lasting_load_test.py",
     "etcd_disk_backend_(reads_total|read_bytes_total|cold)": "the database is in memory: see cold_test.py",
     "etcd_disk_backend_compressible_ratio": "the values are small: see compression_test.py",
+    "etcd_disk_wal_stalled|etcd_server_sends_clients_on": "no member is sick: see sick_member_test.py",
     "etcd_disk_broken_snapshots": "no snapshot is damaged: see own_files_test.py",
     "etcd_server_certificate_expiry_(days|seconds)": "the members have no certificates",
     "etcd_network_peer_url_unreachable": "each member has one URL: see two_networks_test.py",

@@ -112,6 +112,18 @@ import Testing
         #expect(member.watcherCount == 2)
     }
 
+    @Test func `after refused renewals one call that has time is held until they are tried again`() throws {
+        become(.cutOff)
+        member.advance(.seconds(1))
+        #expect(isReset(try call(.leaseKeepAlive, LeaseKeepAliveRequest())))
+        #expect(isSentOn(try call(.put, put, Self.goClient + [("grpc-timeout", "1S")])))
+        let (held, next) = (try call(.put, put), try call(.put, put))
+        member.advance(.milliseconds(500))
+        #expect(member.status(held) == nil && isSentOn(next))
+        member.advance(.milliseconds(100))
+        #expect(isSentOn(held))
+    }
+
     @Test func `a watcher that could not resume behind its last event is told the revision first`() throws {
         let (idle, busy) = (try watch("idle"), try watch("busy"))
         for _ in 0..<4 { try member.put("busy", "v") }

@@ -80,12 +80,8 @@ final class Responder {
         call.finish(status)
     }
 
-    /// Sends a stream on that has just been opened.
-    ///
-    /// 1. After a status, Go's client waits before it opens the stream again, for renewals 500 ms.
-    /// 2. Its other calls take the endpoints in turn meanwhile, and a steady load leaves the turn here.
-    ///
-    /// After REFUSED_STREAM gRPC itself takes the next endpoint at once.
+    /// Sends a stream on that has just been opened. After REFUSED_STREAM, gRPC itself opens a watch at the
+    /// next endpoint at once. After a status Go's client would pause, and might come back here.
     func sendOn(opened call: GRPCCall, _ method: Method) {
         count(call, method, .unavailable)
         note(call, method, .sentOn, .sentOn)

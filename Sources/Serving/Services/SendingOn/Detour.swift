@@ -49,8 +49,9 @@ struct Detour {
         // A stream that had stayed open would not have been told yet.
         let isTooEarly = hasLeft && lacksLeader && now - began < electionTimeout * LeaderWatchdog.periodsMax
         let attempt = Returns.Call(connection: call.connectionNumber, content: method.rawValue, deadline: nil)
-        // Go's client opens a watch again within 100 ms, and renewals after 500. It may have to log in first.
-        let pauseMax = Duration.milliseconds(method == .watch ? 500 : 1000)
+        // Go's client opens a watch again within 100 ms, after a login, and repeats a single renewal at once.
+        // Its stream of renewals comes after 500 ms, and would gain nothing here but to be told of no leader.
+        let pauseMax = Duration.milliseconds(lacksLeader ? 1000 : 400)
         return !returns.insists(attempt, pauseMax: pauseMax, at: now) || isTooEarly
     }
 

@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import Net
 import Replication
 import Scheduling
 import Store
@@ -10,6 +11,7 @@ import Store
 extension LoopServices {
     /// Has to be called at each tick.
     func followAvailability() {
+        sendHeldRefusals(dueAt: requests.now)
         guard let reason = context.engine.status.unavailability else { return detour = nil }
         if detour == nil {
             detour = Detour(reason, context.limits, at: requests.now)
@@ -33,15 +35,21 @@ extension LoopServices {
         for read in reads { requests.fail(read, .sentOn) }
     }
 
-    /// The status for a call whose request has just arrived during a detour, or nil if it goes on.
-    func detourRefusal(of call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> GRPCStatus? {
-        guard method.mayBeSentOn, call.movesOn else { return nil }
-        if !isSerializable(method, request),
-            detour?.sendsOn(call, method, request, at: context.clock()) == true
-        {
-            return .sentOn
+    func sendHeldRefusals(dueAt now: MonotonicTime) {
+        for (call, method) in heldRefusals.takeDue(at: now) { responder.finish(call, method, .sentOn) }
+    }
+
+    /// Returns whether a call is refused whose request has just arrived during a detour.
+    func refusesInDetour(_ call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> Bool {
+        guard method.mayBeSentOn, call.movesOn else { return false }
+        let now = context.clock()
+        if !isSerializable(method, request), detour?.sendsOn(call, method, request, at: now) == true {
+            if !heldRefusals.keeps(call, method, at: now) { responder.finish(call, method, .sentOn) }
+            return true
         }
-        return Self.requiresLeader(call) && context.engine.status.leader == nil ? .noLeader : nil
+        guard Self.requiresLeader(call), context.engine.status.leader == nil else { return false }
+        responder.finish(call, method, .noLeader)
+        return true
     }
 
     /// A long Txn is not decoded on this thread, and counts as one that needs the cluster.
