@@ -177,7 +177,7 @@ def test_a_follower_that_is_cut_off_sends_calls_watches_and_renewals_on(program,
             time.sleep(NOTICE_SECONDS)
             assert_served(clients.of_all, clients.of_sound, since=time.time())
             assert sick.status().leader == 0
-            assert Metrics(sick).values['etcd_server_sends_clients_on{reason="cut_off"}'] == 1
+            assert 'etcd_server_sends_clients_on{reason="cut_off"} 1' in sick.get("/metrics")[1]
             assert run(sick, "get", "steady/sick/1", "--consistency=s")
             cluster.heal()
             assert_one_history(cluster, clients)
