@@ -119,7 +119,9 @@ struct Tormentor {
     /// once it has answered them, or that of all members does.
     mutating func isAheadOfWAL(_ running: Running, in cluster: Cluster) {
         cluster.count(.entriesAreAppliedAheadOfTheWAL)
-        guard cluster.phase == .wild, scenario.torments.contains(.powerCut), chance.happens(5) else { return }
+        guard cluster.phase == .wild, scenario.torments.contains(.powerCut), chance.happens(40) else {
+            return
+        }
         cluster.count(.powerFailsAheadOfTheWAL)
         let moment = min(cluster.now + chance.skewed(1, 5_000), cluster.calmBegins)
         for victim in chance.happens(300) ? cluster.members.compactMap(\.running) : [running] {
