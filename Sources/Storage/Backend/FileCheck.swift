@@ -192,13 +192,18 @@ import Glibc
         for slot in 0..<(lower - 16) / 2 {
             let offset = Int(load(start + 16 + 2 * slot, as: UInt16.self))
             guard offset >= upper, offset + 8 <= pageSize else { throw .corrupted(path: path, offset: start) }
-            if isBranch {
-                let end = start + pageSize
-                try walkBranchNode(start + offset, isFirst: slot == 0, pageEnd: end, depth: depth)
+            let (place, end) = (start + offset, start + pageSize)
+            guard let node = unsafe TreeNode(at: place, in: bytes, pageEnd: end, isBranch: isBranch),
+                // The key of a branch's first node means nothing.
+                isBranch && slot == 0 || precedes(previousKey, node.key)
+            else { throw .corrupted(path: path, offset: place) }
+            if isBranch, let child = node.page {
+                if slot > 0 { leastKey = node.key }
+                try walk(page: child, depth: depth + 1)
             } else {
                 // The next leaf is most often the next page, with its nodes at the same places.
                 unsafe platform_prefetch(bytes.baseAddress?.advanced(by: start + pageSize + offset))
-                try walkLeafNode(start + offset, pageEnd: start + pageSize)
+                try walk(leaf: node, at: place)
             }
         }
     }
@@ -216,38 +221,17 @@ import Glibc
         }
     }
 
-    /// The key of a page's first node means nothing.
-    private mutating func walkBranchNode(
-        _ node: Int, isFirst: Bool, pageEnd: Int, depth: Int
-    ) throws(BackendError) {
-        let keySize = Int(load(node + 6, as: UInt16.self))
-        guard node + 8 + keySize <= pageEnd else { throw .corrupted(path: path, offset: node) }
-        if !isFirst {
-            let key = node + 8..<node + 8 + keySize
-            guard precedes(previousKey, key) else { throw .corrupted(path: path, offset: node) }
-            leastKey = key
-        }
-        let child =
-            UInt64(load(node, as: UInt32.self)) | UInt64(load(node + 4, as: UInt16.self)) << 32
-        try walk(page: child, depth: depth + 1)
-    }
-
-    private mutating func walkLeafNode(_ node: Int, pageEnd: Int) throws(BackendError) {
-        let size = Int(load(node, as: UInt32.self))
+    private mutating func walk(leaf: TreeNode, at node: Int) throws(BackendError) {
+        let (key, data, size) = (leaf.key, leaf.key.upperBound, leaf.valueSize)
         let flags = load(node + 4, as: UInt16.self)
-        let data = node + 8 + Int(load(node + 6, as: UInt16.self))
-        let stored = flags & 1 != 0 ? 8 : size
-        guard data + stored <= pageEnd, flags & ~3 == 0 else { throw .corrupted(path: path, offset: node) }
-        let key = node + 8..<data
-        guard precedes(previousKey, key), leastKey.map({ !precedes(key, $0) }) ?? true,
-            !isInFreeList || key.count == 8
+        guard flags & ~3 == 0, leastKey.map({ !precedes(key, $0) }) ?? true, !isInFreeList || key.count == 8
         else { throw .corrupted(path: path, offset: node) }
         (previousKey, leastKey) = (key, nil)
         var content = data
-        if flags & 1 != 0, isInBlocks, !readsBlocks {
-            try claimBlock(at: load(data, as: UInt64.self), size: size, node: node)
-        } else if flags & 1 != 0 {
-            let start = try locate(load(data, as: UInt64.self))
+        if let first = leaf.page, isInBlocks, !readsBlocks {
+            try claimBlock(at: first, size: size, node: node)
+        } else if let first = leaf.page {
+            let start = try locate(first)
             let count = Int(load(start + 12, as: UInt32.self))
             guard load(start + 10, as: UInt16.self) == FileCheck.overflow, count >= 1,
                 16 + size <= count * pageSize

@@ -130,14 +130,14 @@ package struct PageScan: ~Copyable {
     }
 
     /// Key and value of a node; nil where they reach out of their page, or its overflow page out of the file.
-    private func record(at node: Int, in page: [UInt8]) -> (key: [UInt8], value: [UInt8])? {
-        guard node >= 16, node + 8 <= page.count else { return nil }
-        let (size, flags) = (page.number(node, 4), page.number(node + 4, 2))
-        let data = node + 8 + page.number(node + 6, 2)
-        guard data + (flags & 1 != 0 ? 8 : size) <= page.count else { return nil }
-        let key = Array(page[(node + 8)..<data])
-        guard flags & 1 != 0 else { return (key, Array(page[data..<(data + size)])) }
-        let number = page.number(data, 8)
+    private func record(at start: Int, in page: [UInt8]) -> (key: [UInt8], value: [UInt8])? {
+        let node = unsafe page.withUnsafeBytes {
+            unsafe TreeNode(at: start, in: $0, pageEnd: $0.count, isBranch: false)
+        }
+        guard start >= 16, let node else { return nil }
+        let (key, size) = (Array(page[node.key]), node.valueSize)
+        guard let first = node.page else { return (key, Array(page[node.key.upperBound...].prefix(size))) }
+        let number = Int(clamping: first)
         guard number >= 2, number < self.size / pageSize, number * pageSize + 16 + size <= self.size else {
             return nil
         }

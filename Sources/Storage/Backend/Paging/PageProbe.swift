@@ -18,7 +18,7 @@ import CLMDB
 
     /// How far a walk looks ahead: so many blocks, or so many bytes in at least `countMin` blocks.
     private static let window = (count: 32, size: 512 << 10, countMin: 4)
-    private static let (headerSize, nodeSize, depthMax) = (16, 8, 32)
+    private static let (headerSize, depthMax) = (16, 32)
 
     private let file: Generation
     private let root: UInt64
@@ -146,19 +146,11 @@ import CLMDB
             unsafe (self.bytes, isBranch, count) = (bytes, flags == 1, (end - headerSize) / 2)
         }
 
-        /// `page` is the child of a branch, or the first page of a large value.
         subscript(slot: Int) -> (key: UnsafeRawBufferPointer, size: Int, page: UInt64?)? {
             let start = unsafe Int(bytes.number(at: headerSize + 2 * slot, UInt16.self))
-            guard unsafe start + nodeSize <= bytes.count else { return nil }
-            let head = unsafe bytes.number(at: start, UInt64.self)
-            let keyEnd = start + nodeSize + Int(head >> 48)
-            let isLarge = unsafe !isBranch && head >> 32 & 1 == 1
-            guard unsafe keyEnd + (isLarge ? 8 : 0) <= bytes.count else { return nil }
-            let key = unsafe UnsafeRawBufferPointer(rebasing: bytes[(start + nodeSize)..<keyEnd])
-            if unsafe isBranch { return unsafe (key, 0, head & 0xffff_ffff_ffff) }
-            return unsafe (
-                key, Int(head & 0xffff_ffff), isLarge ? bytes.number(at: keyEnd, UInt64.self) : nil
-            )
+            guard let node = unsafe TreeNode(at: start, in: bytes, pageEnd: bytes.count, isBranch: isBranch)
+            else { return nil }
+            return unsafe (UnsafeRawBufferPointer(rebasing: bytes[node.key]), node.valueSize, node.page)
         }
 
         /// In a leaf the first slot whose key is not below `key`. In a branch the last one whose key is not
