@@ -1,24 +1,10 @@
 import Backend
 import Invariants
 
-/// What `KeyspaceWrite.delete` returns besides the number.
-package struct DeletionRequest: Sendable {
-    /// The stored KeyValue of each key before its deletion.
-    package var wantsRecords = false
-    /// The keys deleted.
-    package var wantsKeys = false
-    package init(wantsRecords: Bool = false, wantsKeys: Bool = false) {
-        self.wantsRecords = wantsRecords
-        self.wantsKeys = wantsKeys
-    }
-}
-
 /// What a deletion did, in key order.
 package struct Deletion: Sendable {
     package var count = 0
-    package var keys: [[UInt8]] = []
-    package var records: [[UInt8]] = []
-    /// The deleted keys that had a lease; always filled, for the lessor to detach.
+    /// The deleted keys that had a lease, for the lessor to detach.
     package var leasedKeys: [[UInt8]] = []
     package init() {}
 }
@@ -90,12 +76,10 @@ package struct KeyspaceWrite: ~Copyable {
     }
 
     /// Deletes the keys of a range that live, this write's own included.
-    package mutating func delete(
-        _ range: KeyRange, _ request: DeletionRequest = DeletionRequest()
-    ) throws(MVCCError) -> Deletion {
+    package mutating func delete(_ range: KeyRange) throws(MVCCError) -> Deletion {
         var options = SelectionOptions()
         options.wantsKeys = true
-        options.wantsRecords = request.wantsRecords
+        options.wantsRecords = false
         (options.keysMax, options.bytesMax) = Limits.deletionPortion
         var deletion = Deletion()
         var rest: KeyRange? = range
@@ -104,10 +88,8 @@ package struct KeyspaceWrite: ~Copyable {
             defer { selection.release() }
             rest = selection.rest
             deletion.count += selection.count
-            for (index, match) in selection.matches.enumerated() {
-                if request.wantsRecords { deletion.records.append(try selection.record(index)) }
-                if match.hasLease { deletion.leasedKeys.append(selection.key(index)) }
-                if request.wantsKeys { deletion.keys.append(selection.key(index)) }
+            for (index, match) in selection.matches.enumerated() where match.hasLease {
+                deletion.leasedKeys.append(selection.key(index))
             }
             delete(count: selection.matches.count) { selection.withKey($0, $1) }
         }

@@ -130,10 +130,12 @@ extension Model.Pair {
             if world.random.one(in: 4) {
                 let range = range(&world.random)
                 let expected = world.model.range(range, at: main)
-                let deletion = try write.delete(range, DeletionRequest(wantsRecords: true, wantsKeys: true))
+                let selection = try write.select(range)
+                let found = try selection.matches.indices.map { try Model.Pair(selection.record($0)) }
+                selection.release()
+                #expect(found.compactMap(\.self) == expected)
+                let deletion = try write.delete(range)
                 #expect(deletion.count == expected.count)
-                #expect(deletion.keys == expected.map(\.key))
-                #expect(deletion.records.compactMap { Model.Pair($0) } == expected)
                 #expect(deletion.leasedKeys == expected.filter { $0.lease != 0 }.map(\.key))
                 for pair in expected {
                     world.model.delete(pair.key, at: Revision(main: main, sub: sub))

@@ -21,7 +21,7 @@ extension Keyspace {
 
     func delete(_ range: KeyRange) throws -> Deletion {
         var write = beginWrite()
-        let deletion = try write.delete(range, DeletionRequest(wantsRecords: true, wantsKeys: true))
+        let deletion = try write.delete(range)
         write.commit()
         return deletion
     }
