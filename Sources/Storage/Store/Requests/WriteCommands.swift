@@ -2,6 +2,9 @@ import Wire
 
 /// A PutRequest. `key` and `value` are positions in the bytes from which it was decoded, so that nothing is
 /// copied between the socket and the store.
+///
+/// Older members skip a field that is added here, so the cluster's version has to decide whether it takes
+/// effect (docs/contributing.md, "A field of a write").
 package struct PutCommand: Sendable, Equatable {
     package var key: Range<Int> = 0..<0
     package var value: Range<Int> = 0..<0
