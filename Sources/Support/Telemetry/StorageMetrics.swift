@@ -162,7 +162,7 @@ package struct WatchMetrics: Sendable {
             let name = part == "watch_stream_duration_per_event" ? part : part + "_duration"
             _ = r.histogram(
                 "etcd_debugging_server_watch_send_loop_\(name)_seconds",
-                "Time of a part of the loop that sends watch answers.", .exponential(0.001, 2, 14))
+                "Always empty: only etcd has this loop.", .exponential(0.001, 2, 14))
         }
     }
 }
