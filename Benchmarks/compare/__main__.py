@@ -3,8 +3,8 @@
     tools/compare-with-etcd [--only GROUP,…] [--list] [--ours PATH] [--etcd PATH] [--rounds 3] [--scale 1]
                             [--data FOLDER] [--render] [--baseline PATH [--passes 6] [--together]]
 
-Each group keeps its rows in .build/compare/GROUP.json; a whole run, or --render, makes the page of those that are of
-one build. A group that fails, and a target that is missed, end nothing; the exit status is 1 if a group failed.
+Each group records its rows in Benchmarks/recorded/GROUP.json as soon as it ends, and the page is made of all that are
+there. A group that fails, and a target that is missed, end nothing; the exit status is 1 if a group failed.
 """
 
 import argparse
@@ -50,8 +50,6 @@ def main():
         return 130
     finally:
         shutil.rmtree(tempfile.tempdir, ignore_errors=True)
-    if options.scale == 1 and arguments.only == ROUTINE:
-        render()
     if failed:
         print(f"failed: {', '.join(failed)}", file=sys.stderr)
     return 1 if failed else 0
@@ -122,7 +120,8 @@ def run_group(name, options):
     if options.scale == 1 and is_kept(name, here):
         print(f"{name}: the first run of this build stays in the results")
     elif options.scale == 1:
-        save(name, group.title, sheet.rows, here)
+        save(name, group.description, sheet.rows, here)
+        render()
     print(f"{name}: {time.monotonic() - began:.0f} s, in which other programs used {here['others']} % of a processor "
           f"and the host {here['stolen']} %; {here['read']:,} MiB were read from the disks\n", flush=True)
     return True

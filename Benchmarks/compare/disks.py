@@ -2,9 +2,8 @@
 
 import functools
 import time
-import types
 
-from loads import benchmark, benchmark_text
+from loads import AllMembers, benchmark, benchmark_text
 from rows import Sheet, at_least, at_most
 from run import Options, warm_flags
 
@@ -44,7 +43,7 @@ def wear(options: Options, sheet: Sheet) -> None:
 def count(fill: list[object], load: list[object], sector: int, binary: str) -> Counts:
     cluster = Cluster(*warm_flags(binary), SNAPSHOT_COUNT, binary=binary)
     with on_own_device(cluster, sector) as folder:
-        every_member = types.SimpleNamespace(endpoint=cluster.endpoints, process=cluster.members[0].process)
+        every_member = AllMembers(cluster)
         benchmark(every_member, *fill)
         time.sleep(SETTLING_SECONDS)
         before = device_counts(folder)

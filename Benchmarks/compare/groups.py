@@ -7,6 +7,7 @@ import clusters_of_three
 import cold
 import disks
 import far
+import floods
 import large_store
 import lasting
 import leases
@@ -31,23 +32,35 @@ class Group:
     is_warm: bool = True
     # False for a group that runs only when --only names it.
     is_routine: bool = True
+    # The members of a cluster that get the load.
+    through: str = ""
+
+    @property
+    def description(self) -> str:
+        return f"{self.title} The load goes through {self.through}." if self.through else self.title
 
 
-def cold_extra(title: str, run: Callable[[Options, Sheet], None]) -> Group:
-    return Group(title, run, is_warm=False, is_routine=False)
+def cold_extra(title: str, run: Callable[[Options, Sheet], None], through: str = "") -> Group:
+    return Group(title, run, is_warm=False, is_routine=False, through=through)
 
 
+ALL, LEADER = "all members", "the leader"
 GROUPS = {
-    "cloud": Group("Three members with TLS, each on a cloud volume.", lasting.in_a_cloud),
-    "compression": Group("Saturated Puts on cloud volumes, with and without compression.", storage_compression.writes),
+    "cloud": Group("Three members with TLS, each on a cloud volume.", lasting.in_a_cloud, through=ALL),
+    "compression": Group("Saturated Puts on cloud volumes, with and without compression.", storage_compression.writes,
+                         through=ALL),
+    "flood": Group("More writes than three members can take.", floods.through_all, is_warm=False, through=ALL),
+    "new-member": Group("A follower is replaced, on cloud volumes without load.", returning.new_member, is_warm=False),
     "compressed-reads": Group("What compression costs the reads of one member.", storage_compression.reads),
     "lasting-full": Group("Puts of a Pod's size as fast as they go, for ten minutes, on one member.", lasting.pods),
-    "ordinary": Group("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare),
-    "wear": Group("What the disk of three quiet members sees.", disks.wear),
-    "slow-disk": Group("Three members on disks of 500 write requests a second.", disks.slow),
-    "one-sick": Group("Three members on cloud volumes, one of them sick.", sick.one_member, is_warm=False),
-    "away": cold_extra("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away),
-    "large-store": cold_extra("Three members with 30 GB each, without etcd.", large_store.rebooted_and_replaced),
+    "ordinary": Group("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare, through=ALL),
+    "wear": Group("What the disk of three quiet members sees.", disks.wear, through=ALL),
+    "slow-disk": Group("Three members on disks of 500 write requests a second.", disks.slow, through=LEADER),
+    "one-sick": Group("Three members on cloud volumes, one of them sick.", sick.one_member, is_warm=False,
+                      through=ALL),
+    "away": cold_extra("A follower that is stopped for 8 s, under 1,000 Puts/s of 10 KB.", returning.away, LEADER),
+    "large-store": cold_extra("Three members with 30 GB each, without etcd.", large_store.rebooted_and_replaced,
+                              LEADER),
     "rebooted": Group("One member on a cloud volume, after a reboot.", cold.rebooted, is_warm=False),
     "rebooted-large": cold_extra("The same with ten times the keys.", cold.rebooted_large),
     "rebooted-small": cold_extra("The same with values of 500 bytes.", cold.rebooted_small),
@@ -59,7 +72,8 @@ GROUPS = {
     "tls": Group("One member with TLS, beside etcd and beside itself without.", secure.price),
     "transactions": Group("Txn, and Range of 1000 keys, on one member.", one_member.transactions_and_ranges),
     "ranges": Group("Ranges of 100,000 keys.", ranges.whole),
-    "cluster": Group("Three members of each, all of a kind on one core.", clusters_of_three.throughput),
+    "cluster": Group("Three members of each, all of a kind on one core.", clusters_of_three.throughput,
+                     through="the member that each row names"),
     "far": Group("One connection with a round trip of 30 ms and 1 Gbit/s.", far.one_connection),
     "fan-out": Group("Many watchers.", watches.fan_out),
     "leases": Group("Leases granted and kept alive.", leases.rates),

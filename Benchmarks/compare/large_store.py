@@ -4,13 +4,12 @@ etcd takes no part, because that is more than its makers advise. It needs about 
 """
 
 import dataclasses
-import shutil
 import time
 from collections.abc import Callable
 
 from lasting import disk_use
 from loads import benchmark_text, started
-from returning import RETURN_SECONDS_MAX, revision, seconds_until_back
+from returning import RETURN_SECONDS_MAX, replace, revision, seconds_until_back
 from rows import Sheet, at_most, ours_at_most
 from run import FLAGS, Options, metric
 from storage_compression import LZ4
@@ -53,16 +52,6 @@ def reboot(member: Member, leader: Member) -> None:
     seconds_until_back(member, leader, WRITES_PER_SECOND)
 
 
-def replace(member: Member, leader: Member) -> None:
-    member.stop(seconds=120)
-    # Each change is refused until the members that stay have been connected for 5 s.
-    eventually(lambda: leader.etcdctl("member", "remove", member.cluster.ids()[member.name])[0] == 0)
-    shutil.rmtree(member.data)
-    eventually(lambda: leader.etcdctl("member", "add", member.name, f"--peer-urls={member.peer_url}")[0] == 0)
-    member.state = "existing"
-    seconds_until_back(member, leader, WRITES_PER_SECOND)
-
-
 def wait_for_revision(member: Member, wanted: int) -> None:
     """Fails when the writes have stood still for a minute."""
     while (reached := revision(member)) < wanted:
@@ -76,7 +65,7 @@ def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
             "--duration", "2h"]
     flags = [*FLAGS, f"--quota-backend-bytes={64 << 30}", "--snapshot-count=10000", "--log-level=info", LZ4]
     with Cluster(*flags, binary=options.ours) as cluster:
-        # A member slows only its own clients. Under a fill through all, the slowest would refuse its clients.
+        # The load goes through the one member that stays.
         entrance = cluster.leader()
         with started(entrance, *load) as reports:
             wait_for_revision(entrance, pods + 2 * NODES)
@@ -87,7 +76,7 @@ def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
             sizes = {"database": metric(leader, "etcd_mvcc_db_file_size_in_bytes"), "directory": disk_use(leader.data)}
             before = observe(lambda: time.sleep(period / 8), leader, first)
             phases = {"rebooted": observe(lambda: reboot(first, leader), leader, second),
-                      "replaced": observe(lambda: replace(second, leader), leader, first)}
+                      "replaced": observe(lambda: replace(second, leader, WRITES_PER_SECOND), leader, first)}
     command = f"{benchmark_text(*load)}; beside it {benchmark_text(*PROBE)}; {LZ4}"
     for name, size in sizes.items():
         sheet.add_values(name, "GB", {"ours": size / 1e9, "plain database": plain / 1e9}, command,
@@ -98,6 +87,6 @@ def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
                                           ("CPU of the other two", "cores", "cores", None)):
             sheet.add(f"a member is {name}: {what}", unit, samples, field, command, target, beside="before")
     failed = reports[0].json["failed"] + sum(each.failed for each in (before, *phases.values()))
-    sheet.add_values("failed requests", "", {"ours": failed, "succeeded": reports[0].json["succeeded"]}, command,
-                     ours_at_most(0), beside="succeeded")
+    sheet.add_values("the whole run: failed requests", "", {"ours": failed, "succeeded": reports[0].json["succeeded"]},
+                     command, ours_at_most(0), beside="succeeded")
     print(reports[0].text)

@@ -3,15 +3,16 @@
 import contextlib
 import dataclasses
 import operator
-import os
 import pathlib
 import tempfile
 import threading
+import time
+import typing
 from collections.abc import Callable, Iterator
 
 import grpc
 
-from loads import Report, benchmark, benchmark_text
+from loads import AllMembers, Report, benchmark, benchmark_text, started
 from rows import Sheet, Target, at_least, at_most, ours_at_most
 from run import Options, warm_flags
 from secure import with_own_http_port
@@ -25,8 +26,13 @@ from framework.members.clusters import Cluster, Member
 from framework.members.servers import Server
 from framework.security.certificates import SecureCluster
 
-# The second is as kubeadm sets it.
-LASTING_FLAGS = [f"--quota-backend-bytes={32 << 30}", "--snapshot-count=10000"]
+QUOTA = f"--quota-backend-bytes={32 << 30}"
+# Of all volumes of a cluster together, which lie in memory.
+GIBIBYTES = 15
+# A count of entries that no run reaches.
+NO_SNAPSHOTS = 10**9
+CYCLE_SECONDS_MAX = 600
+LEVEL = ours_at_most(1.15)
 # The file of our snapshots grows and is then begun anew, which takes a long run to see. etcd has no such file.
 PERIODS_OF_ETCD_MAX = 9
 
@@ -41,16 +47,19 @@ class Load:
     period: int
     members: int = 1
     content: str = "kubernetes"
-    # The periods that are measured, and those before them in which the WAL gets all its segments.
+    # The periods that are measured at least, and those before them in which the database gets its size.
     periods: int = 6
-    warm_up: int = 2
+    warm_up: int = 3
     # What the cloud volume of each member carries in a second; 0 for the local disk.
     mebibytes: int = 0
     has_tls: bool = False
+    # As kubeadm sets it.
+    snapshot_count: int = 10_000
 
     def scaled(self, options: Options) -> "Load":
         rate = self.rate and options.count(self.rate, least=10)
-        return dataclasses.replace(self, rate=rate, keys=options.count(self.keys), period=options.seconds(self.period))
+        return dataclasses.replace(self, rate=rate, keys=options.count(self.keys), period=options.seconds(self.period),
+                                   snapshot_count=options.count(self.snapshot_count))
 
     @property
     def title(self) -> str:
@@ -75,22 +84,35 @@ class Load:
     def command(self) -> str:
         shorter = f"; etcd for {PERIODS_OF_ETCD_MAX * self.period} s" if self.periods > PERIODS_OF_ETCD_MAX else ""
         text = benchmark_text(*self.lasting(self.periods * self.period))
-        return f"{text}; after {self.warm_up * self.period} s of the same; a compaction every {self.period} s{shorter}"
+        return (f"{text}; after {self.warm_up * self.period} s of the same, and prolonged to whole cycles of "
+                f"snapshots; a compaction every {self.period} s{shorter}")
+
+
+class Use(typing.NamedTuple):
+    """What all members have done and used together."""
+
+    seconds: float
+    puts: int
+    # Seconds of processor time, in all and of the event loops.
+    cpu: float
+    loops: float
+    # The bytes that the devices have written.
+    written: float
 
 
 @dataclasses.dataclass
 class Round:
     report: Report
-    # MiB over time, by what was measured.
+    # The leader's MiB over time, by what was measured.
     sizes: dict[str, list[float]]
-    # Of all members together: the seconds of processor time, and the bytes that the device has written.
-    cpu: float
-    written: float
-    # The seconds of the busiest thread but the event loops. etcd's work moves between threads, so this is all of it.
-    busiest: float
+    use: Use
+
+    @property
+    def rate(self) -> float:
+        return self.use.puts / self.use.seconds
 
     def for_a_put(self, amount: float) -> float:
-        return amount / int(self.report.count("put"))
+        return amount / self.use.puts
 
     def largest(self, name: str) -> float:
         return max(self.sizes[name])
@@ -146,19 +168,28 @@ def disk_use(folder: pathlib.Path) -> int:
     return sum(blocks.values()) * 512
 
 
-def thread_seconds(server: Server) -> dict[pathlib.Path, float]:
-    """The processor time of each thread but the event loops, of which a larger machine has more."""
-    seconds = {}
-    for thread in set(server.threads("")) - set(server.threads("loop")):
-        with contextlib.suppress(OSError):
-            fields = (thread / "stat").read_text().rpartition(")")[2].split()
-            seconds[thread] = (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-    return seconds
+def used(cluster: Cluster, leader: Member, load: Load) -> Use:
+    revision = leader.status(timeout=60).header.revision
+    disks = [each.data for each in cluster.members] if load.mebibytes else [cluster.folder]
+    loops = [thread / "schedstat" for each in cluster.members for thread in each.threads("loop")]
+    return Use(
+        time.monotonic(), revision, sum(each.cpu_seconds() for each in cluster.members),
+        sum(int(each.read_text().split()[0]) for each in loops) / 1e9,
+        sum(device_counts(each).kibibytes for each in disks) * 1024)
+
+
+def wait_for_snapshot(folder: pathlib.Path) -> None:
+    """Returns when the next one is complete."""
+    earlier, deadline = set(folder.glob("*.snap")), time.monotonic() + CYCLE_SECONDS_MAX
+    while set(folder.glob("*.snap")) <= earlier:
+        if time.monotonic() > deadline:
+            raise RuntimeError(f"no snapshot in {CYCLE_SECONDS_MAX} s, so the rate would leave out their cost")
+        time.sleep(0.1)
 
 
 @contextlib.contextmanager
 def running(binary: str, load: Load, *more: str) -> Iterator[Cluster]:
-    flags = [*warm_flags(binary), *LASTING_FLAGS, *more]
+    flags = [*warm_flags(binary), QUOTA, f"--snapshot-count={load.snapshot_count}", *more]
     with contextlib.ExitStack() as stack:
         if load.has_tls:
             folder = stack.enter_context(tempfile.TemporaryDirectory())
@@ -169,11 +200,12 @@ def running(binary: str, load: Load, *more: str) -> Iterator[Cluster]:
             if load.has_tls:
                 with_own_http_port(member)
             if load.mebibytes:
-                member.data = stack.enter_context(cloud_volume(mebibytes=load.mebibytes)) / member.name
+                member.data = stack.enter_context(cloud_volume(GIBIBYTES // load.members, load.mebibytes)) / member.name
         yield stack.enter_context(cluster)
 
 
 def measure(binary: str, load: Load, *flags: str) -> Round:
+    """Ours puts snapshots off under load, so it is measured from the end of one to the end of a later one."""
     sizes: dict[str, list[float]] = {}
     with running(binary, load, *flags) as cluster:
         server = cluster.leader()
@@ -188,20 +220,18 @@ def measure(binary: str, load: Load, *flags: str) -> Round:
                 }.items():
                     sizes.setdefault(name, []).append(size / 2**20)
 
-        def used() -> list[float]:
-            disks = [each.data for each in cluster.members] if load.mebibytes else [cluster.folder]
-            written = sum(device_counts(each).kibibytes for each in disks) * 1024
-            return [sum(each.cpu_seconds() for each in cluster.members), written, server.cpu_seconds()]
+        def end_of_cycle(periods: int) -> Use:
+            time.sleep(periods * load.period)
+            if is_ours and load.snapshot_count != NO_SNAPSHOTS:
+                wait_for_snapshot(home / "snap")
+            return used(cluster, server, load)
 
-        periods = load.periods if is_ours else min(load.periods, PERIODS_OF_ETCD_MAX)
-        with compacted(server, load.period):
-            benchmark(server, *load.lasting(load.warm_up * load.period))
-            before, threads = used(), thread_seconds(server)
+        endless = [*load.lasting(3600), "--warm-up", f"{load.warm_up * load.period}s"]
+        with compacted(server, load.period), started(AllMembers(cluster), *endless) as reports:
+            before = end_of_cycle(load.warm_up)
             with every(0.5, sample):
-                report = benchmark(server, *load.lasting(periods * load.period))
-        cpu, written, whole = map(operator.sub, used(), before)
-        busiest = max(now - threads.get(thread, 0) for thread, now in thread_seconds(server).items())
-        return Round(report, sizes, cpu, written, busiest if is_ours else whole)
+                after = end_of_cycle(load.periods if is_ours else min(load.periods, PERIODS_OF_ETCD_MAX))
+        return Round(reports[0], sizes, Use(*map(operator.sub, after, before)))
 
 
 def compare(options: Options, sheet: Sheet, whole: Load, rounds_max: int | None = None) -> None:
@@ -211,16 +241,17 @@ def compare(options: Options, sheet: Sheet, whole: Load, rounds_max: int | None 
     def add(what: str, unit: str, value: Callable[[Round], float], target: Target | None = None) -> None:
         sheet.add(f"{load.title}{what}", unit, rounds, value, load.command, target)
 
-    add("", "requests/s", lambda each: each.report.json["requestsPerSecond"], None if load.rate else at_least(2))
+    add("", "requests/s", lambda each: each.rate, None if load.rate else at_least(2))
     add(": p99", "us", lambda each: each.report.microseconds("99"))
-    add(": CPU of all members", "us/request", lambda each: each.for_a_put(each.cpu) * 1e6, at_most(0.6))
-    add(": us of the busiest thread, and of all of etcd's leader", "", lambda each: each.for_a_put(each.busiest) * 1e6,
-        at_most(0.15))
+    add(": CPU of all members", "us/request", lambda each: each.for_a_put(each.use.cpu) * 1e6, at_most(0.6))
     add(": written to the disk by a member", "bytes/byte",
-        lambda each: each.for_a_put(each.written) / load.value_size / load.members, at_most(1.1))
+        lambda each: each.for_a_put(each.use.written) / load.value_size / load.members, at_most(1.1))
     for name in ("memory", "database", "WAL", "directory"):
         add(f": {name}, largest", "MiB", operator.methodcaller("largest", name))
-        add(f": {name}, last ÷ middle third", "", operator.methodcaller("growth", name), ours_at_most(1.15))
+        # The WAL rises and falls with the snapshots, so only a long run shows whether it stays level.
+        if name in ("memory", "database") or load.periods > PERIODS_OF_ETCD_MAX:
+            add(f": growth of the {name}", "", operator.methodcaller("growth", name), LEVEL)
+    add(": failed Puts", "", lambda each: each.report.json["failed"], ours_at_most(0))
 
 
 def pods(options: Options, sheet: Sheet) -> None:
@@ -228,6 +259,6 @@ def pods(options: Options, sheet: Sheet) -> None:
 
 
 def in_a_cloud(options: Options, sheet: Sheet) -> None:
-    for rate, size, periods in ((0, 10_000, 6), (0, 485, 3), (300, 4_100, 3)):
-        load = Load(rate, size, 20_000, 10, members=3, periods=periods, mebibytes=MEBIBYTES, has_tls=True)
+    for rate, size, keys in ((0, 10_000, 10_000), (0, 485, 20_000), (300, 4_100, 20_000)):
+        load = Load(rate, size, keys, 5, members=3, periods=5, mebibytes=MEBIBYTES, has_tls=True)
         compare(options, sheet, load)

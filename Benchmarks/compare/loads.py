@@ -142,9 +142,18 @@ class Report(typing.NamedTuple):
         return rate, {percent: float(value) * 1e6 for percent, value in found}
 
 
+class AllMembers:
+    """Stands for a server. The connections of `benchmark` go to the members of the cluster by turns."""
+
+    def __init__(self, cluster: typing.Any) -> None:
+        self.endpoint = ",".join(each.endpoint for each in cluster.members)
+        self.process = cluster.members[0].process
+        self.credentials = getattr(cluster, "credentials", ())
+
+
 def benchmark_command(server: typing.Any, arguments: typing.Sequence[object], result: str) -> list[str]:
     credentials = getattr(server, "credentials", ())
-    endpoints = ("https://" if credentials else "") + server.endpoint
+    endpoints = ",".join(("https://" if credentials else "") + each for each in server.endpoint.split(","))
     return [*ON_LOAD_CORE, BENCHMARK, *words(arguments), "--endpoints", endpoints, *credentials, "--quiet",
             "--precise", "--json", result, "--pid", str(server.process.pid)]
 
@@ -164,7 +173,7 @@ def started(server, *arguments):
         reports.append(Report(json.loads(result.read()), text))
 
 
-def benchmark(server, *arguments):
+def benchmark(server: typing.Any, *arguments: object) -> Report:
     """Runs `benchmark` to its end."""
     with tempfile.NamedTemporaryFile("r") as result:
         done = subprocess.run(

@@ -72,7 +72,7 @@ def transactions_and_ranges(options, sheet):
         # Before the store is filled: after a burst of writes each Txn of etcd 3.4 copies a buffer as large as it.
         run_loads(options, sheet, servers, [
             Load("Txn of one put", put_transaction(), rate=at_least(4), cpu=QUARTER, p99=at_most(0.5)),
-            Load("Txn: if the revision is as known put, else get", known, rate=at_least(4), cpu=QUARTER,
+            Load("Txn that compares a revision and puts", known, rate=at_least(4), cpu=QUARTER,
                  p99=at_most(0.5)),
         ])
         count = options.count(20_000)

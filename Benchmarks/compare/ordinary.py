@@ -3,9 +3,8 @@
 import dataclasses
 import pathlib
 import re
-import types
 
-from loads import Report, benchmark, benchmark_text
+from loads import AllMembers, Report, benchmark, benchmark_text
 from rows import Sheet, at_most, ours_at_most
 from run import Options, check_calls, wait_until_idle, warm_flags
 
@@ -74,8 +73,7 @@ def compare(options: Options, sheet: Sheet) -> None:
 
 
 def measure(cluster: Cluster, fill: list[object], load: list[object]) -> Round:
-    first = cluster.members[0]
-    every_member = types.SimpleNamespace(endpoint=cluster.endpoints, process=first.process)
+    every_member = AllMembers(cluster)
     benchmark(every_member, *fill)
     wait_until_idle(cluster.members)
     before = used(cluster)

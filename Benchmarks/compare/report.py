@@ -4,25 +4,31 @@ import dataclasses
 import json
 from typing import Any
 
-from chart import headlines, svg
+from chart import HEADLINES, svg
 from groups import GROUPS, ROUTINE
-from rows import Row, number, row_from
+from rows import Row, amount, number, row_from
 from run import RESULTS, ROWS
 
 HEAD = """# Beside {etcd}
 
-Made by `tools/compare-with-etcd` from the sources of {commit}; [README.md](README.md) has the method. The machine:
-{machine}. `100 x 10` means 100 connections with 10 calls at a time on each."""
+The ratio is ours ÷ etcd's: more is better for a rate, and less for everything else. A figure with a range is the median
+of several runs. Each link leads to the commands and the commit that was measured.
+"""
+
+METHOD = """
+`tools/compare-with-etcd` makes this page, and [README.md](README.md) has the method. The machine:
+{machine}.
+`100 x 10` means 100 connections with 10 calls at a time on each."""
 
 BEHIND = """
 ## Where etcd is ahead
 
-Every row in which etcd is better by more than a tenth. Under saturated Puts the server that takes more writes also
-holds more history.
+Under saturated Puts the server that takes more writes also holds more history. A growth is the largest size in the last
+third of a run, divided by that in the middle third.
 """
 
 # What has to be equal for rows to stand on one page.
-SETTING = ("commit", "etcd", "machine")
+SETTING = ("etcd", "machine")
 # A run is disturbed if the host has taken more than so many percent of a processor.
 STOLEN_MAX = 20
 
@@ -33,17 +39,18 @@ def is_kept(name: str, machine: dict[str, Any]) -> bool:
         return False
     earlier = json.loads(path.read_text())["machine"]
     is_sound = earlier["stolen"] <= STOLEN_MAX and earlier["rounds"] >= machine["rounds"]
-    return is_sound and all(earlier[key] == machine[key] for key in SETTING)
+    return is_sound and all(earlier[key] == machine[key] for key in (*SETTING, "commit"))
 
 
 def save(name, title, rows, machine):
     ROWS.mkdir(parents=True, exist_ok=True)
-    group = {"title": title, "machine": machine, "rows": [dataclasses.asdict(row) for row in rows]}
-    (ROWS / f"{name}.json").write_text(json.dumps(group, indent=1, ensure_ascii=False))
+    lines = ",\n".join(json.dumps(dataclasses.asdict(row)) for row in rows)
+    (ROWS / f"{name}.json").write_text(
+        f'{{"title": {json.dumps(title)},\n"machine": {json.dumps(machine)},\n"rows": [\n{lines}]}}\n')
 
 
 def saved():
-    """The groups measured so far, in their order, with the same two programs and machine as the newest."""
+    """The groups measured so far, in their order, with the same etcd and machine as the newest."""
     groups = {}
     for name in GROUPS:
         path = ROWS / f"{name}.json"
@@ -55,40 +62,66 @@ def saved():
             if all(group["machine"][key] == newest["machine"][key] for key in SETTING)}
 
 
-def render():
-    """Makes the page and the chart."""
+def render() -> None:
     if not (groups := saved()):
         raise SystemExit(f"no rows are kept in {ROWS}")
+    for name, text in pages(groups).items():
+        RESULTS.with_name(name).write_text(text)
+
+
+def pages(groups: dict[str, Any]) -> dict[str, str]:
+    """The page and the chart, by the names of their files."""
     machine = next(iter(groups.values()))["machine"]
-    rows = [row for group in groups.values() for row in group["rows"]]
-    RESULTS.with_name("chart.svg").write_text(svg(headlines(rows), machine["etcd"]))
-    parts = [HEAD.format(**machine), BEHIND, *(
-        f"- [{name}](#{name}): {row.what}"
-        for name, group in groups.items() for row in group["rows"] if row.advantage < 1 / 1.1)]
+    rows = [(name, row) for name, group in groups.items() for row in group["rows"]]
+    headlines = [(each, name, row) for each in HEADLINES for name, row in rows if row.what == each.what]
+    parts = [HEAD.format(**machine), "| what | ours | etcd | ratio |", "|---|---|---|---|"]
+    parts += [f"| [{each.title}](#{name}) | {cells(row)} |" for each, name, row in headlines]
+    parts.append(METHOD.format(**machine))
     if missing := [name for name in ROUTINE if name not in groups]:
-        parts.append(f"\nNot measured with this build: {', '.join(missing)}.")
+        parts.append(f"Not measured: {', '.join(missing)}.")
+    parts += [BEHIND, *table([(f"[{load_of(row)}](#{name})", row) for name, row in rows if row.is_behind])]
     for name, group in groups.items():
         parts += section(name, group)
-    RESULTS.write_text("\n".join(parts) + "\n")
+    drawn = {each.title: row for each, _, row in headlines if each.is_drawn}
+    return {RESULTS.name: "\n".join(parts) + "\n", "chart.svg": svg(drawn, machine["etcd"])}
 
 
-def with_range(values: list[float]) -> str:
-    """The median, and the range if there were several rounds."""
-    bounds = f" ({number(min(values))} to {number(max(values))})" if len(values) > 1 else ""
-    return f"{number(Row.median(values))}{bounds}"
+def load_of(row: Row) -> str:
+    return row.what.partition(": ")[0]
 
 
-def section(name, group):
-    machine, rows = group["machine"], group["rows"]
-    commands = list(dict.fromkeys(row.command for row in rows))
-    warmth = "warm" if GROUPS[name].is_warm else "cold"
-    lines = [f"\n## {name}\n", f"{group['title']} It is {warmth}. Measured {machine['date']}; a sync "
-             f"of the disk took {machine['sync']} us, other programs used {machine['others']} % of a processor and "
-             f"the host {machine['stolen']} %. {machine['read']:,} MiB were read from the disks.\n",
-             "| what | unit | ours | beside | which has | ratio | by |", "|---|---|---|---|---|---|---|"]
-    for row in rows:
-        lines.append(f"| {row.what} | {row.unit} | {with_range(row.ours)} | {row.beside} | {with_range(row.other)} "
-                     f"| {row.ratio:.2f} | {commands.index(row.command) + 1} |")
-    lines.append("")
-    lines += [f"{index}. `{command}`" for index, command in enumerate(commands, 1)]
+def figure_of(row: Row) -> str:
+    return row.what.partition(": ")[2] or ("rate" if row.is_rate else "size" if row.unit.endswith("B") else "time")
+
+
+def cells(row: Row) -> str:
+    whose = "" if row.beside == "etcd" else f"*{row.beside}:* "
+    ratio = "< 0.01" if 0 < row.ratio < 0.01 else number(row.ratio) if row.median(row.other) else ""
+    return f"{amount(row.ours, row.unit)} | {whose}{amount(row.other, row.unit)} | {ratio}"
+
+
+def table(rows: list[tuple[str, Row]]) -> list[str]:
+    """The rows of a load stand together, and only the first one names it."""
+    lines = ["| load | what | ours | etcd | ratio |", "|---|---|---|---|---|"]
+    for load in dict(rows):
+        own = (row for each, row in rows if each == load)
+        lines += [f"| {'' if place else load} | {figure_of(row)} | {cells(row)} |" for place, row in enumerate(own)]
     return lines
+
+
+def verdict(checks: list[Row]) -> list[str]:
+    bounds = ", ".join(dict.fromkeys(f"{figure_of(row)} {row.target.text(row).strip()}" for row in checks))
+    if missed := [f"- {row.what} is {amount(row.ours, '')}" for row in checks if row.verdict == "misses"]:
+        return [f"**Checks missed: {len(missed)} of {len(checks)}** ({bounds}).\n", *missed, ""]
+    return [f"**All checks hold** ({bounds}).\n"] if checks else []
+
+
+def section(name: str, group: dict[str, Any]) -> list[str]:
+    machine, rows = group["machine"], [row for row in group["rows"] if not row.is_check]
+    numbers = {command: index for index, command in enumerate(dict.fromkeys(row.command for row in rows), 1)}
+    loads = [(load_of(row) + (f" ({numbers[row.command]})" if len(numbers) > 1 else ""), row) for row in rows]
+    return [
+        f"\n## {name}\n", f"{group['title']}\n", *verdict([row for row in group["rows"] if row.is_check]),
+        *table(loads), "", *(f"{index}. `{command}`" for command, index in numbers.items()),
+        f"\nCommit {machine['commit']}, {machine['date']}. A sync of the disk took {machine['sync']} us. Other "
+        f"programs used {machine['others']} % of a processor, and the host {machine['stolen']} %."]

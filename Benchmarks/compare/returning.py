@@ -1,20 +1,23 @@
-"""Members that are restarted while the load goes on."""
+"""Members that are restarted while the load goes on, or replaced."""
 
 import dataclasses
 import re
+import shutil
 import time
 
 import grpc
 
 from lasting import Load, compacted, running
 from loads import benchmark_text, started
-from rows import Sheet, ours_at_most
+from rows import Sheet, at_most, ours_at_most
 from run import Options
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
 from framework.clients.rpc import message
+from framework.host.cloud_volumes import MEBIBYTES
 from framework.members.clusters import Member
+from framework.members.servers import eventually
 
 AWAY_SECONDS = 8
 # A member that is not back by then counts with this time.
@@ -59,6 +62,17 @@ def seconds_until_back(member: Member, other: Member, rate: float) -> float:
     return time.monotonic() - began
 
 
+def replace(member: Member, leader: Member, rate: float) -> float:
+    """Returns the seconds from the start of the new member until it has caught up."""
+    member.stop(seconds=120)
+    # Each change is refused until the members that stay have been connected for 5 s.
+    eventually(lambda: leader.etcdctl("member", "remove", member.cluster.ids()[member.name])[0] == 0)
+    shutil.rmtree(member.data)
+    eventually(lambda: leader.etcdctl("member", "add", member.name, f"--peer-urls={member.peer_url}")[0] == 0)
+    member.state = "existing"
+    return seconds_until_back(member, leader, rate)
+
+
 def measure(options: Options, binary: str, load: Load) -> Return:
     with running(binary, load) as cluster:
         load.fill(cluster.leader())
@@ -76,3 +90,15 @@ def away(options: Options, sheet: Sheet) -> None:
     title, command = f"a follower that was away for {AWAY_SECONDS} s, 3 GB", benchmark_text(*load.lasting(LOAD_SECONDS))
     sheet.add(f"{title}: back after", "s", rounds, "seconds", command, ours_at_most(8))
     sheet.add(f"{title}: snapshots", "", rounds, "snapshots", command, ours_at_most(0))
+
+
+def new_member(options: Options, sheet: Sheet) -> None:
+    load = Load(0, 10_000, 30_000, 0, members=3, mebibytes=MEBIBYTES).scaled(options)
+
+    def seconds(binary: str) -> float:
+        with running(binary, load) as cluster:
+            load.fill(cluster.leader())
+            return replace(cluster.followers()[0], cluster.leader(), rate=1)
+
+    sheet.add("a new member with 300 MB: serves after", "s", options.samples(options.binaries(), seconds), float,
+              "member remove, member add; from its start until it serves the newest revision", at_most(1))

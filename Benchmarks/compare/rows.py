@@ -3,6 +3,9 @@
 import dataclasses
 import statistics
 
+# The units of one kind from the largest down, each with its size.
+SCALES = [{"s": 1e6, "ms": 1e3, "us": 1}, {"GiB": 2**20, "MiB": 2**10, "KiB": 1}]
+
 
 @dataclasses.dataclass
 class Target:
@@ -60,11 +63,20 @@ class Row:
         return quotient(self.median(self.ours), other)
 
     @property
-    def advantage(self):
-        """How many times ours is better than etcd's. It is 1 for a row that has no unit or no etcd."""
-        if self.beside != "etcd" or not self.unit:
-            return 1
-        return self.ratio if self.unit.endswith("/s") else quotient(1, self.ratio)
+    def is_check(self) -> bool:
+        """A row without a unit only goes into the verdict of its group."""
+        return not self.unit
+
+    @property
+    def is_rate(self) -> bool:
+        return self.unit.endswith("/s")
+
+    @property
+    def is_behind(self) -> bool:
+        """Whether etcd is better: by anything that the page shows, or in a check by more than a tenth."""
+        if self.beside != "etcd" or number(self.median(self.ours)) == number(self.median(self.other)):
+            return False
+        return bool(self.ratio < 1 if self.is_rate else self.ratio > (1.1 if self.is_check else 1))
 
     @property
     def verdict(self):
@@ -111,7 +123,18 @@ def number(value):
         return f"{value:,.0f}"
     if value >= 10:
         return f"{value:.1f}"
-    return f"{value:.2f}" if value >= 0.1 or value == 0 else f"{value:.2g}"
+    return f"{value:.2f}" if value >= 0.1 else f"{value:.2g}"
+
+
+def amount(values: list[float], unit: str) -> str:
+    """The median in a unit that suits its size, and the range if the rounds differ."""
+    median, factor = statistics.median(values), 1.0
+    name, slash, rest = unit.partition("/")
+    if median and (scale := next((each for each in SCALES if name in each), None)):
+        suited = next((each for each, size in scale.items() if median * scale[name] >= size), list(scale)[-1])
+        name, factor = suited, scale[name] / scale[suited]
+    least, middle, most = (number(each * factor) for each in (min(values), median, max(values)))
+    return f"{middle} {name}{slash}{rest}".rstrip() + (f" ({least} to {most})" if least != most else "")
 
 
 def row_from(fields):

@@ -27,7 +27,7 @@ FLAGS = ["--quota-backend-bytes=8589934592", "--log-level=error"]
 ETCDCTL = {"ours": str(REPOSITORY / ".build/release/etcdctl"), "etcd": "/usr/bin/etcdctl"}
 BENCHMARK = str(REPOSITORY / ".build/release/benchmark")
 RESULTS = REPOSITORY / "Benchmarks/RESULTS.md"
-ROWS = REPOSITORY / ".build/compare"
+ROWS = REPOSITORY / "Benchmarks/recorded"
 
 
 @dataclasses.dataclass

@@ -96,11 +96,11 @@ FAULTS = {
 # The title and the unit of each figure.
 ROWS = {
     "failed": ("failed calls of a client of all three", "%"),
-    "failed_later": (f"of those begun after {NOTICE_SECONDS} s", "%"),
+    "failed_later": (f"failed calls begun after {NOTICE_SECONDS} s", "%"),
     "longest": ("longest call of a client of all three", "ms"),
     "failed_alone": ("failed calls of a client of only that member", "%"),
     "median": ("median call of a client of only that member", "ms"),
-    "slowdown": ("that median, divided by the one before the fault", "times"),
+    "slowdown": ("slowdown of the median call", ""),
     "stalest": ("longest delay of a watch that began there", "s"),
 }
 

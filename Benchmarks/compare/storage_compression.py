@@ -2,11 +2,12 @@
 
 import dataclasses
 import functools
+import operator
 import time
 
 from cold import SETTLING_SECONDS, Store
-from lasting import Load, Round, measure
-from rows import Sheet, at_most
+from lasting import LEVEL, NO_SNAPSHOTS, Load, Round, measure
+from rows import Sheet, Target, at_least, at_most
 from run import Options, wait_until_idle, warm_flags
 
 # The imports above have put the folder of the acceptance tests on the path.
@@ -14,12 +15,20 @@ from run import Options, wait_until_idle, warm_flags
 from framework.members.servers import Server
 
 LZ4 = "--storage-compression=lz4"
+PODS = Load(0, 10_000, 10_000, 4, periods=5, mebibytes=125)
 # Two cores cannot fill a volume of 125 MiB/s with compressed values. A slower one shows what more cores would see.
-PODS = Load(0, 10_000, 20_000, 10, periods=3, mebibytes=40)
-LOADS = [
-    PODS, dataclasses.replace(PODS, mebibytes=125), dataclasses.replace(PODS, value_size=4_100),
-    dataclasses.replace(PODS, value_size=485), dataclasses.replace(PODS, content="encrypted"),
-    dataclasses.replace(PODS, members=3, keys=5_000, mebibytes=20)]
+THIN = dataclasses.replace(PODS, mebibytes=40)
+ENCRYPTED = dataclasses.replace(THIN, content="encrypted")
+RATE, CPU, GROWTH = "rate", "CPU of all members", "growth of the database"
+
+# By the setting of ours, and then by the figure. Only the settings that are named are measured.
+Aims = dict[str, dict[str, Target]]
+LOADS: list[tuple[Load, Aims]] = [
+    (PODS, {"lz4": {RATE: at_least(3.3)}, "none": {RATE: at_least(1.5), CPU: at_most(0.35)}}),
+    (THIN, {"lz4": {}}),
+    (ENCRYPTED, {"none": {RATE: at_least(1.1)}}),
+    (dataclasses.replace(PODS, members=3, period=5), {"lz4": {}, "none": {RATE: at_least(2), CPU: at_most(0.4)}}),
+]
 
 Figures = dict[tuple[str, str], float]
 
@@ -28,27 +37,36 @@ def programs(options: Options) -> dict[str, list[str]]:
     return {"lz4": [options.ours, LZ4], "none": [options.ours], "etcd": [options.etcd]}
 
 
-def add(sheet: Sheet, title: str, rounds: dict[str, list[Figures]], command: str) -> None:
-    for what, unit in rounds["etcd"][0]:
-        values = {name: [each[what, unit] for each in found] for name, found in rounds.items()}
-        for name in ("lz4", "none"):
-            sheet.add(f"{title}, {name}: {what}", unit, {"ours": values[name], "etcd": values["etcd"]}, float, command,
-                      at_most(1) if "CPU" in what else None)
+def add(sheet: Sheet, title: str, rounds: dict[str, list[Figures]], command: str, aims: Aims) -> None:
+    for name, targets in aims.items():
+        samples = {"ours": rounds[name], "etcd": rounds["etcd"]}
+        for what, unit in rounds["etcd"][0]:
+            target = {GROWTH: LEVEL, **targets}.get(what, at_most(1) if "CPU" in what else None)
+            sheet.add(f"{title}, {name}: {what}", unit, samples, operator.itemgetter((what, unit)), command, target)
 
 
-def write_costs(load: Load, program: list[str]) -> Figures:
-    done: Round = measure(program[0], load, *program[1:])
+def write_costs(load: Load, done: Round) -> Figures:
     return {
-        ("rate", "requests/s"): done.report.json["requestsPerSecond"],
-        ("CPU of all members", "us/request"): done.for_a_put(done.cpu) * 1e6,
-        ("written by a member", "bytes/byte"): done.for_a_put(done.written) / load.value_size / load.members,
-        ("database, last ÷ middle third", ""): done.growth("database")}
+        (RATE, "requests/s"): done.rate,
+        (CPU, "us/request"): done.for_a_put(done.use.cpu) * 1e6,
+        ("written by a member", "bytes/byte"): done.for_a_put(done.use.written) / load.value_size / load.members,
+        ("database, largest", "MiB"): done.largest("database"),
+        (GROWTH, ""): done.growth("database")}
 
 
 def writes(options: Options, sheet: Sheet) -> None:
-    for load in (each.scaled(options) for each in LOADS):
-        rounds = options.samples(programs(options), functools.partial(write_costs, load), rounds_max=1)
-        add(sheet, load.title, rounds, load.command)
+    for whole, aims in LOADS:
+        load = whole.scaled(options)
+        rounds = {name: measure(binary, load, *flags)
+                  for name, (binary, *flags) in programs(options).items() if name in (*aims, "etcd")}
+        add(sheet, load.title, {name: [write_costs(load, each)] for name, each in rounds.items()}, load.command, aims)
+        if whole is ENCRYPTED:
+            # Snapshots throttle this load, which should cost the event loops nothing.
+            free = measure(options.ours, dataclasses.replace(load, snapshot_count=NO_SNAPSHOTS))
+            samples = {"ours": [rounds["none"]], "ours without snapshots": [free]}
+            sheet.add(f"{load.title}, none: CPU of the event loops", "us/request", samples,
+                      lambda each: each.for_a_put(each.use.loops) * 1e6, load.command, at_most(1.1),
+                      beside="ours without snapshots")
 
 
 def read_costs(keys: int, size: int, calls: int, program: list[str]) -> Figures:
@@ -68,4 +86,5 @@ def reads(options: Options, sheet: Sheet) -> None:
     keys, calls = options.count(30_000, least=200), options.count(1500)
     for size in (10_000, 4_100, 1_500):
         rounds = options.samples(programs(options), functools.partial(read_costs, keys, size, calls), rounds_max=1)
-        add(sheet, f"{keys:,} values of {size:,} bytes", rounds, "written in random order, and listed in pages")
+        add(sheet, f"{keys:,} values of {size:,} bytes", rounds, "written in random order, and listed in pages",
+            {"lz4": {}, "none": {}})
