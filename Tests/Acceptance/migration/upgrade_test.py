@@ -1,7 +1,7 @@
 """Clusters of earlier releases are upgraded member by member under load.
 
-EARLIER_ETCD names the server of the release with format 1, and PREVIOUS_ETCD that of the last release with the present
-format. `tools/test upgrade` builds them.
+EARLIER_ETCD names the server of the release with format 1, PLAIN_ETCD that of the last release without compression,
+and PREVIOUS_ETCD that of the previous release. `tools/test upgrade` builds them.
 """
 
 import os
@@ -56,29 +56,39 @@ def test_three_members_are_upgraded_with_snapshots_in_both_directions(tmp_path):
         assert [each.format() for each in cluster.members] == [3, 3, 3] and cluster.ids() == identities
 
 
-def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path):
-    with UpgradedCluster(tmp_path, os.environ["PREVIOUS_ETCD"]) as cluster, under_load(cluster):
+@pytest.mark.parametrize(("compression", "data_format"), [("none", 3), ("lz4", 4)])
+def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path, compression, data_format):
+    flag = f"--storage-compression={compression}"
+    with UpgradedCluster(tmp_path, os.environ["PREVIOUS_ETCD"], flag) as cluster, under_load(cluster):
         cluster.put_large_values()
         identities, (first, second, _) = cluster.ids(), cluster.members
-        for _ in ("there", "back"):
+        for way in (b"there", b"back"):
+            # Values that compress, for the other release to read.
+            pods = {b"%s/%02d" % (way, number): os.urandom(500) * 20 for number in range(50)}
+            for key, value in pods.items():
+                cluster.call("KV", "Put", key=key, value=value)
             first.swap()
             cluster.send_snapshot(second, first)
             cluster.send_snapshot(first, second)
             for each in cluster.members[1:]:
                 each.swap()
+            for each in cluster.members:
+                found = cluster.call("KV", "Range", through=each, key=way + b"/", range_end=way + b"0")
+                assert {pair.key: pair.value for pair in found.kvs} == pods
+                assert each.format() == data_format and "rebuilt" not in each.log_text()
         assert cluster.ids() == identities
         cluster.assert_equal_hashes()
 
 
-def test_the_previous_release_refuses_a_compressed_directory_until_it_has_taken_the_way_back():
+def test_an_earlier_release_refuses_a_compressed_directory_until_it_has_taken_the_way_back():
     with Server(OURS, "--storage-compression=lz4") as server:
         put_many(server.start(), 50, size=10_000)
         server.stop()
-        server.binary, server.flags = os.environ["PREVIOUS_ETCD"], []
+        server.binary, server.flags = os.environ["PLAIN_ETCD"], []
         refused(server, "later release")
         server.binary = OURS
         assert server.start().etcdctl("defrag")[0] == 0
         server.stop()
         server.start().stop()
-        server.binary = os.environ["PREVIOUS_ETCD"]
+        server.binary = os.environ["PLAIN_ETCD"]
         assert count_keys(server.start()) == 50 and "rebuilt" not in server.log_text()

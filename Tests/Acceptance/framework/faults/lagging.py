@@ -1,5 +1,7 @@
 """Makes a leader of this server lose the entries that a member lacks, so that only a snapshot helps that member."""
 
+import os
+
 from framework.clients.rpc import message
 from framework.faults.damage import segments
 from framework.members.servers import eventually
@@ -10,7 +12,7 @@ ONE_SEGMENT = "--max-wals=1"
 def fill_segment(member, client):
     """Writes until the WAL begins another segment, and returns the full one. The keys stay as they are."""
     full = segments(member)[-1]
-    put = message("RequestOp")(request_put=message("PutRequest")(key=b"never", value=bytes(1_400_000)))
+    put = message("RequestOp")(request_put=message("PutRequest")(key=b"never", value=os.urandom(1_400_000)))
     while segments(member)[-1] == full:
         client.kv("Txn", message("TxnRequest")(failure=[put]))
     return full
