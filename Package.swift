@@ -299,7 +299,7 @@ subject(
             "MemberCoreTests",
             [
                 "MemberCore", "Simulation", "Replication", "Raft", "Journal", "Store", "MVCC", "Backend",
-                "Telemetry", "Transfer",
+                "Telemetry", "Transfer", "Pacing",
             ]),
         tests(
             "ServerTests",

@@ -1,13 +1,14 @@
 import Archive
 import Backend
 import MVCC
+import Pacing
 import Raft
 
 /// Makes the database of one moment from an archive: loads a base, and applies the entries behind it with the
 /// state machine of a member. An entry is applied whole or not at all, and so is a Txn.
 package final class ArchiveReplay {
     /// What is applied goes to the database in transactions of about this size.
-    private static let flushSize = 16 << 20
+    private static let flushSize = MemoryBudget.own[.unflushed] / 4
 
     private var machine: CatchUpMachine
     private let keyspace: Keyspace
@@ -23,14 +24,16 @@ package final class ArchiveReplay {
     /// That spares it the next one, which may be a deletion of millions of keys.
     package static func run(
         _ route: Route, to target: Target, path: String, isForKeysOnly: Bool = false,
-        progress: (UInt64) -> Void
+        compression: ValueCompression? = nil, progress: (UInt64) -> Void
     ) throws(TransferError) -> (Environment, Timestamp) {
         var done: UInt64 = 0
-        try load(route, to: path) { size in
+        try load(route, to: path, compression: compression) { size in
             done += UInt64(size)
             progress(done)
         }
-        let environment = try backend { () throws(BackendError) in try Environment(path: path) }
+        let environment = try backend { () throws(BackendError) in
+            try Environment(path: path, options: .init(compression: compression))
+        }
         let replay = try ArchiveReplay(environment, base: route.base.header.to, target)
         replay.isForKeysOnly = isForKeysOnly
         var (goesOn, failure) = (true, nil as TransferError?)
@@ -47,8 +50,12 @@ package final class ArchiveReplay {
         return (environment, replay.time)
     }
 
-    static func load(_ route: Route, to path: String, progress: (Int) -> Void) throws(TransferError) {
-        var load = try backend { () throws(BackendError) in try BulkLoad(replacing: path) }
+    static func load(
+        _ route: Route, to path: String, compression: ValueCompression? = nil, progress: (Int) -> Void
+    ) throws(TransferError) {
+        var load = try backend { () throws(BackendError) in
+            try BulkLoad(replacing: path, compression: compression)
+        }
         var failure: TransferError?
         do throws(ArchiveError) {
             try route.forEachRecord { name, key, value in

@@ -10,9 +10,12 @@ enum DatabaseLoad {
     ///
     /// Keys of bucket `key` take the stored form.
     static func run(
-        _ source: StateSource, to path: String, progress: (UInt64) -> Void
+        _ source: StateSource, to path: String, compression: ValueCompression? = nil,
+        progress: (UInt64) -> Void
     ) throws(TransferError) {
-        var load = try backend { () throws(BackendError) in try BulkLoad(replacing: path) }
+        var load = try backend { () throws(BackendError) in
+            try BulkLoad(replacing: path, compression: compression)
+        }
         try add(source, to: &load, except: { _, _ in false }, progress: progress)
         do throws(BackendError) { try load.finish() } catch { throw .backend(error) }
     }

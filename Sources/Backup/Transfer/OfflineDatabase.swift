@@ -1,6 +1,7 @@
 import Backend
 import Journal
 import MVCC
+import Pacing
 import Raft
 import Store
 import Wire
@@ -10,9 +11,9 @@ package enum OfflineDatabase {
     /// Rewrites the database without its free pages; answers its size before and after.
     package static func defragment(_ dataDirectory: String) throws(TransferError) -> (UInt64, UInt64) {
         let environment = try open(dataDirectory)
-        let before = UInt64(environment.sizeOnDisk)
+        let before = UInt64(environment.sizeOnDisk.bytes)
         try backend { () throws(BackendError) in try environment.defragment(keepsCompression: true) }
-        return (before, UInt64(environment.sizeOnDisk))
+        return (before, UInt64(environment.sizeOnDisk.bytes))
     }
 
     /// HashKV of a file or a data directory as it is, without what its log holds beyond the database.

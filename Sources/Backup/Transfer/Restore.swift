@@ -5,6 +5,7 @@ import Glibc
 import Invariants
 import Journal
 import MVCC
+import Pacing
 import Raft
 import Store
 
@@ -18,6 +19,8 @@ package struct RestorePlan: Sendable {
     /// Nil: `<data-dir>/member/wal`.
     package var walDirectory: String?
     package var logOptions = LogOptions()
+    /// With nil the database is compressed only if its volume has no room for plain values.
+    package var compression: ValueCompression?
     /// The members of the new cluster, with ids.
     package var members: [ClusterMember]
     /// Which of them this is.
@@ -63,6 +66,7 @@ package struct RestoreReport: Sendable {
     package var archived: (folder: String, time: Timestamp)?
     /// The faults of an archive that were met, and did not stand in the way.
     package var damage: [Damage] = []
+    package var isCompressed = false
 }
 
 /// Makes the data directory of a member of a new cluster from any state: keys with their
@@ -95,9 +99,12 @@ package struct Restore {
     /// The directory may have other files, but no log and no state.
     package func runInPreparedDirectory() throws(TransferError) -> RestoreReport {
         var report = RestoreReport()
-        let environment = try writeDatabase(&report)
-        if isDirectory(plan.source), isDirectory(plan.source + "/member/wal") {
-            report.caughtUp = try LogCatchUp.run(environment, wal: plan.source + "/member/wal")
+        let environment = try fittingVolume { (restore) throws(TransferError) in
+            let environment = try restore.writeDatabase(&report)
+            if isDirectory(plan.source), isDirectory(plan.source + "/member/wal") {
+                report.caughtUp = try LogCatchUp.run(environment, wal: plan.source + "/member/wal")
+            }
+            return environment
         }
         try finish(environment, &report)
         return report
@@ -106,8 +113,36 @@ package struct Restore {
     /// Restores a moment of an archive that is chosen already. The directory must have no log and no state.
     package func run(along route: Route) throws(TransferError) -> RestoreReport {
         var report = RestoreReport()
-        try finish(replay(route, &report), &report)
+        let environment = try fittingVolume { (restore) throws(TransferError) in
+            try restore.replay(route, &report)
+        }
+        try finish(environment, &report)
         return report
+    }
+
+    /// Has `write` make the database, and once more with compression if plain values do not fit. A backup
+    /// does not say whether its volume was sized for compressed ones, nor an archive how large it gets.
+    private func fittingVolume(
+        _ write: (Restore) throws(TransferError) -> Environment
+    ) throws(TransferError) -> Environment {
+        guard plan.compression == nil else { return try write(self) }
+        do throws(TransferError) {
+            let environment = try write(self)
+            if !crowdsVolume(environment.sizeOnDisk) { return environment }
+        } catch {
+            guard error.isDatabaseFull else { throw error }
+        }
+        unsafe unlink(plan.database)
+        var compressing = plan
+        compressing.compression = ValueCompression()
+        return try write(Restore(compressing, progress: progress))
+    }
+
+    /// Whether a database that is worth compressing has left no room for its snapshot and two segments.
+    private func crowdsVolume(_ size: PackedSize) -> Bool {
+        let segment = PackedSize(plan.logOptions.segmentSize)
+        let free = PackedSize(SystemDisk().freeBytes(at: plan.snapshots) ?? .max)
+        return size > segment / 4 && free < size / 2 + segment * 2
     }
 
     private func finish(_ environment: Environment, _ report: inout RestoreReport) throws(TransferError) {
@@ -115,6 +150,7 @@ package struct Restore {
         let position = try writeIdentity(environment)
         let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
         (report.revision, report.compactedRevision) = (keyspace.currentRevision, keyspace.compactedRevision)
+        report.isCompressed = environment.hasCompressedValues
         try writeSnapshot(environment, position)
         report.clusterID = clusterID(of: plan.members.map(\.id))
         try writeLog(position, in: term, clusterID: report.clusterID)
@@ -133,8 +169,10 @@ package struct Restore {
             guard plan.target == .newest else { throw .archive(.noArchive(plan.source)) }
             let source = try openSource()
             try makeDirectories()
-            try DatabaseLoad.run(source, to: plan.database, progress: progress)
-            return try backend { () throws(BackendError) in try Environment(path: plan.database) }
+            try DatabaseLoad.run(source, to: plan.database, compression: plan.compression, progress: progress)
+            return try backend { () throws(BackendError) in
+                try Environment(path: plan.database, options: .init(compression: plan.compression))
+            }
         }
         let route = try archive { () throws(ArchiveError) in try catalog.route(to: plan.target) }
         defer { report.damage = catalog.damage }
@@ -144,7 +182,7 @@ package struct Restore {
     private func replay(_ route: Route, _ report: inout RestoreReport) throws(TransferError) -> Environment {
         try makeDirectories()
         let (environment, time) = try ArchiveReplay.run(
-            route, to: plan.target, path: plan.database, progress: progress)
+            route, to: plan.target, path: plan.database, compression: plan.compression, progress: progress)
         report.archived = (route.folder, time)
         do throws(DiskError) {
             try route.writeTag(
@@ -162,7 +200,8 @@ package struct Restore {
             try makeDirectory(path)
         }
         do throws(DiskError) {
-            try FormatFile.write(FormatFile.plain, inMember: plan.dataDirectory + "/member", on: SystemDisk())
+            let format = plan.compression == nil ? FormatFile.plain : FormatFile.compressed
+            try FormatFile.write(format, inMember: plan.dataDirectory + "/member", on: SystemDisk())
         } catch {
             throw .journal(.disk(error))
         }
@@ -279,6 +318,15 @@ package struct Restore {
             try log.close()
         } catch {
             throw .journal(error)
+        }
+    }
+}
+
+extension TransferError {
+    fileprivate var isDatabaseFull: Bool {
+        switch self {
+        case .backend(.full), .keyspace(.backend(.full)): true
+        default: false
         }
     }
 }

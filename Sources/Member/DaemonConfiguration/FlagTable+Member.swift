@@ -58,7 +58,8 @@ extension FlagTable {
             "Longest wait while writing to a member (at least 5s).", file: []),
         Flag(
             "memory-mlock", .boolean(\.configuration.storage.memoryLock),
-            "Load the database into memory, and keep it and the process there.", experimental: true),
+            "Load the database into memory, as far as it fits, and keep it and the code there.",
+            experimental: true),
         Flag(
             "snapshot-catchup-entries", .unsigned(\.configuration.consensus.snapshotCatchUpEntries),
             "Entries kept in memory behind a snapshot for slow members.", experimental: true),

@@ -88,6 +88,7 @@ package enum Daemon {
         throws -> (Member, Healing)
     {
         let logger = log.logger
+        MemoryBudget.own = MemoryBudget(limit: ControlGroup.own.memoryBytes)
         if configuration.storage.memoryLock { try MemoryLock.take() }
         let security = try MemberSecurity(configuration, logger)
         let rootPassword = try RootPassword(configuration.security)

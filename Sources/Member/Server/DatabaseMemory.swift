@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Glibc
+import Pacing
 
 /// How much memory the machine and the control group leave to the pages of the database.
 enum DatabaseMemory {
@@ -11,10 +12,7 @@ enum DatabaseMemory {
         read: (String) -> String? = { try? StartInputs.systemFile($0) }
     ) -> Int {
         let lines = ["/proc/meminfo", "/proc/self/status"].flatMap { (read($0) ?? "").split(separator: "\n") }
-        func bytes(_ name: String) -> Int? {
-            let words = lines.first { $0.hasPrefix(name + ":") }?.split(whereSeparator: \.isWhitespace)
-            return words?.dropFirst().first.flatMap { Int($0) }.map { $0 << 10 }
-        }
+        func bytes(_ name: String) -> Int? { Self.bytes(name, in: lines) }
         // Linux has had MemAvailable since 3.14. It counts the page cache, but no locked page.
         let available = bytes("MemAvailable") ?? bytes("MemFree").map { $0 + (bytes("Cached") ?? 0) }
         let (own, locked) = (bytes("RssAnon") ?? 0, locksPages ? bytes("RssFile") ?? 0 : 0)
@@ -22,5 +20,21 @@ enum DatabaseMemory {
         let ofMachine = available.map { $0 + locked } ?? max(0, installed) - own
         let ofGroup = (limit ?? .max) - own
         return max(0, min(ofMachine, ofGroup)) / 4 * 3
+    }
+
+    /// The most that --memory-mlock may hold now. The kernel cannot take locked pages for a process that
+    /// grows, and kills it at the limit of its control group.
+    static func lockedSizeMax(
+        limit: Int? = ControlGroup.own.memoryBytes,
+        read: (String) -> String? = { try? StartInputs.systemFile($0) }
+    ) -> PackedSize {
+        guard let limit else { return PackedSize(Int.max) }
+        let own = bytes("RssAnon", in: (read("/proc/self/status") ?? "").split(separator: "\n")) ?? 0
+        return PackedSize(max(0, limit - own - MemoryBudget(limit: limit).burstSize))
+    }
+
+    private static func bytes(_ name: String, in lines: [Substring]) -> Int? {
+        let words = lines.first { $0.hasPrefix(name + ":") }?.split(whereSeparator: \.isWhitespace)
+        return words?.dropFirst().first.flatMap { Int($0) }.map { $0 << 10 }
     }
 }

@@ -3,6 +3,7 @@ import Journal
 import MVCC
 import MemberCore
 import Net
+import Pacing
 import Peers
 import Raft
 import Replication
@@ -203,6 +204,12 @@ final class BackendSizes: Sendable {
             capacity: capacity.load(ordering: .relaxed))
         size.isOutdated = isOutdated
         return size
+    }
+
+    /// The file as it is, and as a defragmentation would write it. Unflushed values may not shrink.
+    var packed: (file: PackedSize, copy: PackedSize) {
+        let (environment, unflushed) = (backlogs.keyspace.environment, backlogs.keyspace.unflushedBytes)
+        return (environment.sizeOnDisk, environment.defragmentedSize + PackedSize(unflushed))
     }
 
     func publish(_ size: BackendSize) {

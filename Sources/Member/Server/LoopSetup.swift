@@ -8,6 +8,7 @@ import Logging
 import MVCC
 import MemberCore
 import Net
+import Pacing
 import Profiling
 import Scheduling
 import Services
@@ -93,10 +94,12 @@ struct LoopSetup: Sendable {
         let budget = configuration.inflightBytes(in: .own)
         limits.reads.sortedPairsMax = budget / SortRoom.budgetBytesPerPair
         limits.serving.budgetBytes = budget / loopCount
-        if configuration.storage.isCompressing || store.keyspace.environment.savedSize > 0 {
+        if configuration.storage.isCompressing || store.keyspace.environment.hasCompressedValues {
             // A loop expands one value at a time, and no request keeps one while it waits.
             limits.serving.budgetBytes -= min(ValueCompression.bufferSizeMax, budget / loopCount / 2)
         }
+        limits.serving.waitingBytesMax = MemoryBudget.own[.clientExcess]
+        limits.serving.watchConnectionBytesMax = MemoryBudget.own[.clientExcess] / 8
         limits.serving.proposalsMax /= loopCount
         var context = ServicesContext(
             member: store.membership.localID, clusterID: store.membership.clusterID,
@@ -131,7 +134,8 @@ struct LoopSetup: Sendable {
         limits.keepaliveInterval = given.keepAliveInterval
         limits.keepaliveTimeout = given.keepAliveTimeout
         limits.slowAnswerTime = configuration.diagnostics.warningUnaryRequestDuration
-        limits.partialBytesMax = max(limits.partialBytesMax, limits.messageBytesMax)
+        limits.unsentBytesMax = MemoryBudget.own[.clientExcess]
+        limits.partialBytesMax = max(MemoryBudget.own[.clientExcess], limits.messageBytesMax)
         // A message is larger as JSON: base64 makes four bytes of three, and names and escapes are added.
         limits.webBodyBytesMax = max(limits.webBodyBytesMax, 2 * limits.messageBytesMax)
         return limits
@@ -219,10 +223,9 @@ struct LoopSetup: Sendable {
 }
 
 extension ServerConfiguration {
-    /// The memory for requests and answers in flight. An entry is copied several times on its way to the
-    /// disks, so the default is only a sixteenth of the memory that the process may use.
+    /// The memory for requests and answers in flight.
     func inflightBytes(in group: ControlGroup) -> Int {
-        let usual = min(ServingLimits().budgetBytes, (group.memoryBytes ?? .max) / 16)
+        let usual = MemoryBudget(limit: group.memoryBytes)[.calls]
         let wanted = limits.inflightBytes == 0 ? usual : Int(clamping: limits.inflightBytes)
         return min(max(wanted, 1 << 20), 1 << 40)
     }

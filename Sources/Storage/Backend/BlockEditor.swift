@@ -10,8 +10,13 @@ import CPlatform
     private typealias Edits = ArraySlice<RecordEdits.Edit>
 
     private let tree: Tree
-    private let compression: ValueCompression?
+    private let setting: ValueCompression?
+    /// That of the run. What was compressed stays so without the setting, or a compaction could make the file
+    /// several times as large.
+    private var compression: ValueCompression?
     private(set) var ledger: Ledger
+    /// The change of the sum of `Block.padding`.
+    private(set) var padding = 0
     private(set) var removed: [RemovedRecords.Record] = []
     /// The run. Its bytes are those of the edits, or copies in `arena`: LMDB may reuse what was taken out.
     private var records: [StoredRecord] = unsafe []
@@ -22,9 +27,11 @@ import CPlatform
 
     /// Records after which other threads may run: some 100 us.
     private static let yieldRecords = 128
+    /// A run takes no further block when it has copied so many bytes.
+    private static let runSizeMax = 512 << 10
 
     init(_ tree: consuming Tree, ledger: Ledger, compression: ValueCompression?) {
-        self.compression = compression
+        setting = compression
         self.tree = tree
         self.ledger = ledger
     }
@@ -44,11 +51,11 @@ import CPlatform
     /// Applies the first edits, as far as they concern blocks that follow each other.
     private mutating func rewriteRun(_ edits: inout Edits) throws(BackendError) {
         unsafe records.removeAll(keepingCapacity: true)
-        arena = Arena()
+        (arena, compression) = (Arena(), setting)
         if let first = try unsafe block(from: edits[edits.startIndex].key) {
             unsafe floor = arena.copy(first.floor)
             unsafe bound = floor
-            while unsafe !edits.isEmpty, let next = try unsafe blockAbove(),
+            while unsafe !edits.isEmpty, arena.size < Self.runSizeMax, let next = try unsafe blockAbove(),
                 unsafe next.covers(edits[edits.startIndex].key)
             {
                 try unsafe take(next, &edits)
@@ -165,6 +172,8 @@ import CPlatform
     private mutating func delete(_ block: Block, under key: UnsafeRawBufferPointer) throws(BackendError) {
         try unsafe tree.verifyPages(of: block)
         ledger.savedSize -= unsafe block.savedSize
+        padding -= unsafe block.padding
+        if unsafe block.isCompressed { compression = setting ?? ValueCompression() }
         try unsafe tree.delete(key)
     }
 
@@ -215,6 +224,9 @@ import CPlatform
             let stored = unsafe draft?.records[...] ?? records[start..<end]
             unsafe Block.write(stored, floor: floor, bound: bound, plainSizes: draft?.plainSizes, to: target)
             ledger.savedSize += draft?.savedSize ?? 0
+            if draft != nil {
+                padding += unsafe Block(UnsafeRawBufferPointer(target), bound: bound)?.padding ?? 0
+            }
             writtenSinceYield += end - start
             if writtenSinceYield >= Self.yieldRecords {
                 writtenSinceYield = 0

@@ -2,10 +2,11 @@ import CLMDB
 import CPlatform
 import Glibc
 import Invariants
+import Pacing
 
 /// Fills a fresh database file record by record (restore from a snapshot), then puts it in place.
 ///
-/// Written without syncs in transactions of 8 MB, because LMDB keeps the pages of a transaction in memory,
+/// Written without syncs in small transactions, because LMDB keeps the pages of a transaction in memory,
 /// and synced once at the end: until `finish` or `Environment.replace` the file has a
 /// temporary name and counts for nothing; left over by a crash, the next open removes it.
 package struct BulkLoad: ~Copyable {
@@ -19,8 +20,8 @@ package struct BulkLoad: ~Copyable {
     private var pendingBytes = 0
     private var isHandedOver = false
 
-    private static let transactionBytesMax = 8 << 20
-    private static let editBytesMax = 4 << 20
+    private static let transactionBytesMax = MemoryBudget.own[.filePart]
+    private static let editBytesMax = transactionBytesMax / 2
 
     /// Begins a file beside `path`, which is left alone until the end and may be open meanwhile.
     package init(replacing path: String, compression: ValueCompression? = nil) throws(BackendError) {

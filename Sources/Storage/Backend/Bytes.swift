@@ -49,6 +49,8 @@ extension MDB_val {
     private var chunks: [UnsafeMutableRawBufferPointer] = unsafe []
     /// How much of the last chunk is taken.
     private var used = 0
+    /// The bytes of all copies.
+    private(set) var size = 0
 
     private static let chunkSize = 32 << 10
 
@@ -65,6 +67,7 @@ extension MDB_val {
             rebasing: chunks[chunks.count - 1][used..<used + bytes.count])
         unsafe place.copyMemory(from: bytes)
         used += bytes.count
+        size += bytes.count
         return UnsafeRawBufferPointer(place)
     }
 }

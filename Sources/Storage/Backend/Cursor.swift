@@ -1,5 +1,6 @@
 import CLMDB
 import CPlatform
+import Pacing
 
 /// A place in one bucket. It must not outlive its transaction; the compiler does not see that, so
 /// cursors live in the scope that holds the transaction.
@@ -79,6 +80,12 @@ import CPlatform
     /// The plain size of the value of the record that was returned last.
     func valueSize(of record: StoredRecord) -> Int {
         unsafe block?.plainSize(ofValue: index) ?? record.value.count
+    }
+
+    /// What the record that was found last takes of its block, and the whole block. Both are 0 without one.
+    package var storedSizes: (block: PackedSize, record: PackedSize) {
+        guard let block = unsafe block else { return (0, 0) }
+        return unsafe (PackedSize(block.bytes.count), PackedSize(Block.share(of: block[index])))
     }
 
     /// The record before the present one, or the last when it stands nowhere.

@@ -1,5 +1,6 @@
 import CLMDB
 import Glibc
+import Pacing
 
 /// How a database file is filled, as of one commit.
 package struct DatabaseStatistics: Equatable, Sendable {
@@ -46,7 +47,7 @@ extension Environment {
         try check("mdb_env_info", unsafe mdb_env_info(generation.environment, &information))
         result.pages = unsafe information.me_last_pgno + 1
         result.transaction = unsafe information.me_last_txnid
-        result.fileSize = sizeOnDisk
+        result.fileSize = sizeOnDisk.bytes
         result.savedSize = savedSize
         result.format = generation.format
         for bucket in Bucket.allCases {

@@ -2,6 +2,7 @@ import CLMDB
 import CPlatform
 import Glibc
 import Invariants
+import Pacing
 import Synchronization
 
 /// The member's database file, an LMDB environment with etcd's ten buckets.
@@ -20,7 +21,7 @@ package final class Environment: Sendable {
         package var mapSize = 1 << 40
         /// For what is written from now on. Nil writes plain values.
         package var compression: ValueCompression?
-        package init() {}
+        package init(compression: ValueCompression? = nil) { self.compression = compression }
     }
 
     package let path: String
@@ -39,6 +40,8 @@ package final class Environment: Sendable {
     private let fileBytes = Atomic(0)
     private let usedBytes = Atomic(0)
     private let savedBytes = Atomic(0)
+    /// The sum of `Block.padding`.
+    private let paddingBytes = Atomic(0)
     /// When a long free list is counted again, in nanoseconds of the monotonic clock.
     private let recountDue = Atomic<Int64>(0)
     private let mappedBytes = Atomic(0)
@@ -167,22 +170,34 @@ package final class Environment: Sendable {
     package var openReads: Int { generation.openReaders }
 
     /// Bytes of the file. As of the last commit.
-    package var sizeOnDisk: Int { fileBytes.load(ordering: .relaxed) }
+    package var sizeOnDisk: PackedSize { PackedSize(fileBytes.load(ordering: .relaxed)) }
 
-    /// The bytes by which compression has made the file smaller; 0 only if no value is compressed.
-    package var savedSize: Int { savedBytes.load(ordering: .relaxed) }
+    /// Bytes of the pages that hold data: all pages but the free ones. As of the last commits (at most
+    /// a second before the last when the free list is long).
+    package var packedSizeInUse: PackedSize { PackedSize(usedBytes.load(ordering: .relaxed)) }
+
+    /// About the size of the file after `defragment`, which expands all values unless compression is on.
+    package var defragmentedSize: PackedSize {
+        compression == nil ? PackedSize(sizeInUse.bytes) : packedSizeInUse
+    }
+
+    package var hasCompressedValues: Bool { savedBytes.load(ordering: .relaxed) > 0 }
+
+    /// The bytes by which compression has made the file smaller.
+    var savedSize: Int {
+        let saved = savedBytes.load(ordering: .relaxed)
+        return saved == 0 ? 0 : saved + max(paddingBytes.load(ordering: .relaxed), 0)
+    }
 
     /// The size that the file would have with plain values. Clients are told this and `sizeInUse`.
-    package var totalSize: Int { sizeOnDisk + savedSize }
+    package var totalSize: PlainSize { PlainSize(sizeOnDisk.bytes + savedSize) }
+
+    /// What would be in use with plain values. So what fits the quota of one member fits that of all.
+    package var sizeInUse: PlainSize { PlainSize(packedSizeInUse.bytes + savedSize) }
 
     /// Bytes that may be in use before the map is full, which leaves a quarter of it to free pages. The map
     /// is small only where the process has little address space (`ulimit -v`).
-    package var capacity: Int { mappedBytes.load(ordering: .relaxed) / 4 * 3 }
-
-    /// Bytes of the pages that hold data: all pages but the free ones. As of the last commits (at most
-    /// a second before the last when the free list is long). Compressed values count as plain ones, so that
-    /// what fits the quota of one member fits that of all.
-    package var sizeInUse: Int { usedBytes.load(ordering: .relaxed) + savedSize }
+    package var capacity: PlainSize { PlainSize(mappedBytes.load(ordering: .relaxed) / 4 * 3 + savedSize) }
 
     func beginWriting() {
         let wasWriting = isWriting.exchange(true, ordering: .acquiring)
@@ -192,8 +207,9 @@ package final class Environment: Sendable {
     func endWriting() { isWriting.store(false, ordering: .releasing) }
 
     /// Refreshes the sizes after a commit. Counting the free list reads one page per record of it, so a
-    /// long list is counted once a second at most.
-    func measure(_ generation: Generation) {
+    /// long list is counted once a second at most. `addedPadding` is nil for a file that was just opened.
+    func measure(_ generation: Generation, addedPadding: Int? = nil) {
+        paddingBytes.add(addedPadding ?? 0, ordering: .relaxed)
         guard let reader = try? ReadTransaction(generation, .vital) else { return }
         var information = unsafe MDB_envinfo()
         var statistics = MDB_stat()
@@ -202,6 +218,10 @@ package final class Environment: Sendable {
         mappedBytes.store(unsafe Int(information.me_mapsize), ordering: .relaxed)
         let saved = unsafe Ledger.stored(in: transaction).flatMap(Ledger.savedSize)
         savedBytes.store(saved ?? 0, ordering: .relaxed)
+        if addedPadding == nil {
+            let padding = hasCompressedValues ? try? reader.estimatePadding() : nil
+            paddingBytes.store(padding ?? 0, ordering: .relaxed)
+        }
         guard unsafe mdb_stat(transaction, 0, &statistics) == 0 else { return }
         let pageSize = Int(statistics.ms_psize)
         let pages = unsafe information.me_last_pgno + 1
@@ -225,7 +245,7 @@ package final class Environment: Sendable {
     package func defragment(keepsCompression: Bool = false) throws(BackendError) {
         beginWriting()
         defer { endWriting() }
-        let compression = keepsCompression && savedSize > 0 ? ValueCompression() : compression
+        let compression = keepsCompression && hasCompressedValues ? ValueCompression() : compression
         try succeed(with: format == .plain ? compacted() : rewritten(compression), hasSameRecords: true) {
             $0()
         }

@@ -14,6 +14,8 @@ enum Packing {
     private static let (sizeMax, fewRecords, sizeOfFewMax) = (2 * pageSize - pageHeader, 4, 1 << 20)
     /// Unused bytes for each record that are not worth a larger block.
     private static let unusedPerRecord = 256
+    /// What a block takes of a leaf page.
+    static let nodeSize = 32
 
     /// How many of the first records make one block; at least one.
     static func firstCount(of shares: ArraySlice<Int>) -> Int {
@@ -43,6 +45,9 @@ enum Packing {
         return total
     }
 
+    /// The bytes that those blocks take at most, with their part of the leaves.
+    static func fileSize(of shares: [Int]) -> Int { pages(of: shares) * (pageSize + nodeSize) }
+
     static func pages(ofBlock size: Int) -> Int { (pageHeader + size + pageSize - 1) / pageSize }
 
     /// Whether a block of `size` bytes leaves so much unused that the rest of a neighbour will often join it.
@@ -59,8 +64,6 @@ enum Packing {
 /// The bytes that a new database with some records takes at most.
 package struct SizeEstimate {
     private static let pageSize = BlankFile.pageSize
-    /// What a block takes of a leaf page.
-    private static let nodeSize = 32
 
     private var size = 0
     private var shares: [Int] = []
@@ -71,7 +74,7 @@ package struct SizeEstimate {
     package mutating func add(_ bucket: Bucket, keySize: Int, valueSize: Int) {
         guard bucket == .key else {
             // A leaf may be half empty.
-            let node = Self.nodeSize + keySize + valueSize
+            let node = Packing.nodeSize + keySize + valueSize
             size += node <= Self.pageSize / 2 ? 2 * node : (Packing.pages(ofBlock: node) + 1) * Self.pageSize
             return
         }
@@ -79,7 +82,7 @@ package struct SizeEstimate {
         if shares.count == 1 << 16 { (size, shares) = (sizeOfRecords, []) }
     }
 
-    private var sizeOfRecords: Int { size + Packing.pages(of: shares) * (Self.pageSize + Self.nodeSize) }
+    private var sizeOfRecords: Int { size + Packing.fileSize(of: shares) }
 
     /// With branch pages, and pages that later transactions have replaced.
     package var bytes: Int { sizeOfRecords * 33 / 32 }

@@ -1,3 +1,4 @@
+import Pacing
 import Synchronization
 
 /// The records that commits have removed from bucket `key` since the last snapshot began.
@@ -13,8 +14,8 @@ package final class RemovedRecords: Sendable {
         package let checksum: UInt32
     }
 
-    /// So many take about 9 MiB.
-    package static let countMax = 1 << 17
+    /// Each takes about 72 bytes.
+    package static let countMax = MemoryBudget.own[.removedRecords] / 72
 
     private let records = Mutex<[Record]>([])
 

@@ -13,6 +13,7 @@ import Synchronization
     /// Nil in format 1.
     private var ledger: Ledger?
     private var removed: [RemovedRecords.Record] = []
+    private var padding = 0
 
     init(_ environment: Environment, _ generation: Generation) throws(BackendError) {
         environment.beginWriting()
@@ -115,6 +116,7 @@ import Synchronization
         try editor.apply(edits)
         ledger = editor.ledger
         removed += editor.removed
+        padding += editor.padding
     }
 
     /// Removes the record of `key`; answers whether there was one.
@@ -153,7 +155,7 @@ import Synchronization
         if code == EIO, isDiskFull(environment.path) { throw .full }
         try generation.check("mdb_txn_commit", code)
         environment.removed.add(removed)
-        environment.measure(generation)
+        environment.measure(generation, addedPadding: padding)
     }
 
     /// Leaves the database as it was.

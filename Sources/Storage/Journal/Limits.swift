@@ -1,3 +1,5 @@
+import Pacing
+
 /// The journal's bounds, and what happens at each.
 enum Limits {
     /// A segment filled to this share (1/n) has its successor prepared in the background.
@@ -22,7 +24,7 @@ enum Limits {
 
     /// Data of entries that a start keeps in memory although the database has them: they are for members that
     /// lag behind, which are sent a snapshot where there was more.
-    static let appliedDataMax = 64 << 20
+    static let appliedDataMax = MemoryBudget.own[.entries]
 
     /// Bytes read ahead from a segment or a snapshot.
     static let readChunkSize = 1 << 20
@@ -42,7 +44,7 @@ enum Limits {
 
     /// The raw bytes from which blocks are given to so many threads. A single thread takes one block at a
     /// time, so that it can pause after each.
-    static func batchSize(forThreads threads: Int) -> Int { threads == 1 ? 1 : 4 << 20 }
+    static func batchSize(forThreads threads: Int) -> Int { threads == 1 ? 1 : partSizes.upperBound / 2 }
 
     /// A part of which this share is live is copied into a new file as it is, with its dead records.
     static let copiedShareMin = 0.875
@@ -50,7 +52,7 @@ enum Limits {
     /// Bytes of the keys and values of a new part. Fewer records at the end of a bucket stay in the list and
     /// are compressed again by the next snapshot. A part is in memory while it is written, and exceeds the
     /// upper bound by at most one record.
-    static let partSizes = (256 << 10)...(8 << 20)
+    static let partSizes = (256 << 10)...MemoryBudget.own[.filePart]
 
     /// The end of a bucket needs this many times the lower bound to become the first part of a file.
     static let firstPartFactor = 4

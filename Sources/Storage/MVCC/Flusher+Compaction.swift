@@ -8,13 +8,23 @@ struct PageCount {
     private(set) var count = 0
     /// The bytes of the records.
     private(set) var bytes = 0
+    /// About the memory that deleting them takes. The rest of each block is written again, and stays in
+    /// memory until the commit: for a Lease between Pods that is a hundred times its own size.
+    private var memory = 0
     private var last: UInt?
+
+    /// What the lists of a transaction hold for each deletion.
+    private static let memoryPerRecord = 160
+
+    /// Whether one transaction may take no further record.
+    func isFull(pagesMax: Int) -> Bool { count >= pagesMax || memory >= MemoryBudget.own[.compaction] }
 
     /// Counts the block of the key at this address of the map, as one page and one more for each 32 KiB of
     /// its record. The keys have to come in order.
-    mutating func add(at address: UInt, size: Int) {
+    mutating func add(at address: UInt, size: Int, stored: (block: PackedSize, record: PackedSize)) {
         let page = address >> 12
         if page != last { count += 1 + size >> 15 }
+        memory += (page == last ? 0 : stored.block.bytes) - stored.record.bytes + Self.memoryPerRecord
         last = page
         bytes += size
     }
@@ -49,7 +59,7 @@ struct CompactionScan {
 
     /// True when the compaction goes on only after a flush.
     func isFull(pagesMax: Int) -> Bool {
-        isAtEnd || pages.count >= pagesMax || doomed.count >= Limits.compactionDoomedMax
+        isAtEnd || pages.isFull(pagesMax: pagesMax) || doomed.count >= Limits.compactionDoomedMax
     }
 
     /// The next records in the order of revisions, at most `limit`. They stay the next until `doom`.
@@ -101,7 +111,7 @@ extension Flusher {
         guard share.records > 0, let compaction = scan?.compaction, mayDelete(compaction) else { return }
         let began = clock()
         while scan?.isAtEnd == false, let found = scan?.doomed.count, found < share.records,
-            let pages = scan?.pages.count, pages < share.pagesMax, !isHeldBack
+            scan?.pages.isFull(pagesMax: share.pagesMax) == false, !isHeldBack
         {
             let count = min(compactionBatch, share.records - found)
             try slice(of: count, pagesMax: share.pagesMax, since: clock(), &report)
@@ -180,7 +190,7 @@ extension Flusher {
         keys.reserveCapacity(items.count)
         var deleted: [DeletedRecord] = []
         var count = 0
-        for item in items where scan.pages.count < pagesMax {
+        for item in items where !scan.pages.isFull(pagesMax: pagesMax) {
             if count % Limits.yieldRecords == 0 { platform_thread_yield() }
             if count % Limits.prefetchedDeletions == 0 {
                 transaction.load { probe in
@@ -196,7 +206,9 @@ extension Flusher {
             guard let record = unsafe found, unsafe RevisionKey(record.key)?.revision == key.revision,
                 let head = unsafe RecordHead(record.value)
             else { continue }
-            unsafe scan.pages.add(at: UInt(bitPattern: record.key.baseAddress), size: record.value.count)
+            unsafe scan.pages.add(
+                at: UInt(bitPattern: record.key.baseAddress), size: record.value.count,
+                stored: cursor.storedSizes)
             // One pruning removes all superseded revisions of a key.
             if unsafe keys.last?.elementsEqual(head.key) != true { unsafe keys.append(Array(head.key)) }
             unsafe deleted.append(DeletedRecord(key, record.value))

@@ -1,3 +1,5 @@
+import Pacing
+
 /// Bounds of the module, and what happens at them.
 enum Limits {
     /// Records of a compaction that are sorted at a time: some 2 ms of the flush thread.
@@ -37,6 +39,6 @@ enum Limits {
     static let savedIndex = (databaseSize: 128 << 20, recordSize: 2048)
     /// Hashes of finished compactions kept for HashKV.
     static let compactionHashesMax = 10
-    /// Deleted records noted for them, all together: 24 MiB.
-    static let deletedRecordsMax = 1 << 20
+    /// Deleted records noted for them, all together.
+    static let deletedRecordsMax = MemoryBudget.own[.deletedRecords] / MemoryLayout<DeletedRecord>.stride
 }

@@ -23,20 +23,23 @@ package struct PacingLimits: Sendable {
     /// The batches whose times a member keeps for an archive that is behind, at 64 bytes each. Beyond this,
     /// neighbours are joined.
     package let archiveMarksMax: Int
+    private let memory: MemoryBudget
 
-    /// `memoryBytes` and `processors` are what the process may use.
-    package init(unit: Int = 1 << 20, memoryBytes: Int = .max, processors: Int = 1) {
-        self.unit = unit
+    /// `memory` and `processors` are what the process may use.
+    package init(unit: Int = 1 << 20, memory: MemoryBudget = .own, processors: Int = 1) {
+        (self.unit, self.memory) = (unit, memory)
         // One thread reads and writes the blocks, and cannot keep more than these busy.
         threadsMax = min(processors, 8)
-        archiveMarksMax = max(min(16 * unit, memoryBytes / 64) / 64, 16)
+        archiveMarksMax = max((memory[.archiveMarks] >> 20) * unit / 64, 16)
     }
+
+    private func size(of buffer: MemoryBudget.Buffer) -> Int { (memory[buffer] >> 20) * unit }
 
     /// The backlog at which a member applies no more entries.
     package func bound(of work: Pacer.Work) -> Int {
         switch work {
-        case .flush: 64 * unit
-        case .snapshot, .compaction: 512 * unit
+        case .flush: size(of: .unflushed)
+        case .snapshot, .compaction: size(of: .history)
         }
     }
 
@@ -44,10 +47,11 @@ package struct PacingLimits: Sendable {
     /// Large entries are slowed sooner by the flush, whose transactions they would make so large that every
     /// sync of the WAL waits for them.
     package func slope(of work: Pacer.Work, isLarge: Bool = true) -> Slope {
-        switch work {
-        case .flush where isLarge: Slope(start: 16 * unit, rate: 64 * unit, halving: 9 * unit)
-        case .flush: Slope(start: 32 * unit, rate: 256 * unit, halving: 5 * unit)
-        case .snapshot, .compaction: Slope(start: 128 * unit, rate: 512 * unit, halving: 48 * unit)
+        let step = bound(of: work) / 64
+        return switch work {
+        case .flush where isLarge: Slope(start: 16 * step, rate: 64 * unit, halving: 9 * step)
+        case .flush: Slope(start: 32 * step, rate: 256 * unit, halving: 5 * step)
+        case .snapshot, .compaction: Slope(start: 16 * step, rate: 512 * unit, halving: 6 * step)
         }
     }
 
@@ -59,7 +63,7 @@ package struct PacingLimits: Sendable {
     }
 
     /// A new file of the archive is closed at this size before compression.
-    package var archiveFileSize: Int { 8 * unit }
+    package var archiveFileSize: Int { size(of: .filePart) }
 
     /// The archive gets all threads when one has not kept up.
     package func archiveThreads(behind backlog: Int) -> Int { backlog < 2 * archiveFileSize ? 1 : threadsMax }
@@ -83,16 +87,16 @@ package struct PacingLimits: Sendable {
     /// From this rate of the WAL on, the bytes that a disk writes count for more than its requests.
     var streamingRate: Double { Double(16 * unit) }
     /// Work that is so far behind may take a whole core. Below, its share is in proportion.
-    var fullSpeedBacklog: Int { 96 * unit }
+    var fullSpeedBacklog: Int { bound(of: .snapshot) * 3 / 16 }
     /// The scrubber takes up to 2 % of a core at this rate.
     package var scrubRate: Int { 4 * unit }
 
     /// Unflushed bytes beside which the fixed cost of a transaction is a twentieth.
-    package var flushWorthwhile: Int { unit }
+    package var flushWorthwhile: Int { min(unit, flushDue) }
     /// Unflushed bytes from which a flush is due at once.
-    package var flushDue: Int { 8 * unit }
+    package var flushDue: Int { bound(of: .flush) / 8 }
     /// Unflushed bytes from which a flush does not wait long for the search of a compaction.
-    var flushOverdue: Int { 48 * unit }
+    var flushOverdue: Int { bound(of: .flush) * 3 / 4 }
     /// The pages that a compaction may add to a transaction: in any case, and at most.
     var compactionPages: ClosedRange<Int> { max(unit >> 15, 1)...max((10_000 * unit) >> 20, 1) }
 }

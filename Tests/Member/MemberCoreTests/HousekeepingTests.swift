@@ -1,3 +1,4 @@
+import Pacing
 import Raft
 import Store
 import Testing
@@ -42,11 +43,11 @@ import Testing
 
     @Test func `the alarm is raised at the quota, when another member's write has made the database grow`() {
         var rig = SupervisorRig().started()
-        rig.state.space = DatabaseSpace(total: 100, inUse: 100, limit: 100)
+        rig.state.space = DatabaseSpace(inUse: 100, limit: 100)
         #expect(rig.run(seconds: 1) == [])
-        (rig.state.hasGrown, rig.state.space) = (true, DatabaseSpace(total: 100, inUse: 99, limit: 100))
+        (rig.state.hasGrown, rig.state.space) = (true, DatabaseSpace(inUse: 99, limit: 100))
         #expect(rig.run(seconds: 1) == [])
-        rig.state.space = DatabaseSpace(total: 100, inUse: 100, limit: 100)
+        rig.state.space = DatabaseSpace(inUse: 100, limit: 100)
         var actions: [Supervisor.Action] = []
         rig.supervisor.handle(.tick, rig.state, at: rig.now, into: &actions)
         #expect(actions == [.request(.alarm(AlarmRecord(member: MemberID(1), kind: .noSpace)))])

@@ -1,3 +1,4 @@
+import Pacing
 import Raft
 import Store
 import Testing
@@ -7,13 +8,15 @@ import Testing
 /// Sizes are in MiB.
 @Suite struct ReclaimingTests {
     private func space(used: Int64, free: Int64 = 0, disk: Int64 = 9999) -> DatabaseSpace {
-        DatabaseSpace(total: (used + free) << 20, inUse: used << 20, limit: 2 << 30, diskFree: disk << 20)
+        DatabaseSpace(
+            file: PackedSize((used + free) << 20), copy: PackedSize(used << 20), inUse: PlainSize(used << 20),
+            limit: PlainSize(2 << 30), diskFree: PackedSize(disk << 20))
     }
 
     private func verdict(used: Int64, free: Int64, growth: Int64 = 0, disk: Int64 = 9999)
         -> DatabaseSpace.Verdict
     {
-        space(used: used, free: free, disk: disk).verdict(growth: growth << 20, in: .seconds(1))
+        space(used: used, free: free, disk: disk).verdict(growth: PlainSize(growth << 20), in: .seconds(1))
     }
 
     @Test func `a member defragments only while no peer does, and none that is connected is silent`() {

@@ -1,6 +1,7 @@
 import Backend
 import Journal
 import MVCC
+import Pacing
 import Raft
 import TestSupport
 import Testing
@@ -23,7 +24,7 @@ import Testing
                 mark = store.keyspace.currentRevision
             }
             try store.flush(flushesMax: 2)
-            sizes.append(environment.sizeOnDisk)
+            sizes.append(environment.sizeOnDisk.bytes)
         }
         for key in 0..<300 { store.put(key, value) }
         try store.flush()
@@ -43,7 +44,7 @@ import Testing
         }
         #expect(appended >= 2)
         // 3 MB are live, and 27 MB were written.
-        #expect(environment.sizeOnDisk < 9 << 20)
-        #expect(environment.sizeOnDisk * 100 <= sizes[sizes.count * 2 / 3] * 115)
+        #expect(environment.sizeOnDisk.bytes < 9 << 20)
+        #expect(environment.sizeOnDisk.bytes * 100 <= sizes[sizes.count * 2 / 3] * 115)
     }
 }

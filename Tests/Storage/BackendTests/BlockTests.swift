@@ -84,6 +84,6 @@ import Testing
         }
         let tree = try #require(try environment.statistics().buckets[.key])
         #expect(tree.records == 0 && tree.leafPages == 1 && tree.overflowPages == 0)
-        #expect(environment.savedSize == 0)
+        #expect(!environment.hasCompressedValues)
     }
 }

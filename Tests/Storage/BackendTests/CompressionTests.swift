@@ -1,3 +1,4 @@
+import Pacing
 import TestSupport
 import Testing
 
@@ -32,10 +33,34 @@ import Testing
             try environment.edit((first..<first + perCommit).map { ($0, value($0)) })
         }
         #expect(try bytesOfBlocks(environment) < 1_200_000 / 3)
-        #expect((1_200_000..<1_320_000).contains(environment.sizeInUse))
+        #expect((1_200_000..<1_320_000).contains(environment.sizeInUse.bytes))
         for number in 0..<200 {
             #expect(try environment.read().value(.key, revision(number)) == value(number))
         }
+    }
+
+    @Test(arguments: [1650, 2100, 3100, 4200, 10_000])
+    func `the size in use is that of plain values, also after the next opening`(size: Int) throws {
+        var counted: [PlainSize] = []
+        do {
+            let environment = try open()
+            try environment.edit((0..<1000).map { ($0, value($0 % 200, size: size)) })
+            try environment.edit((0..<300).map { ($0 * 3, nil) })
+            counted.append(environment.sizeInUse)
+        }
+        let environment = try open(isCompressing: false)
+        counted.append(environment.sizeInUse)
+        try environment.defragment()
+        let plain = environment.sizeInUse
+        #expect(counted[0] == counted[1] && (plain * 99 / 100...plain * 11 / 10).contains(counted[0]))
+    }
+
+    @Test func `deletions leave their neighbours compressed when compression is off`() throws {
+        try open().edit((0..<200).map { ($0, value($0)) })
+        let environment = try open(isCompressing: false)
+        let before = try bytesOfBlocks(environment)
+        try environment.edit((0..<40).map { ($0 * 5, nil) })
+        #expect(try bytesOfBlocks(environment) <= before)
     }
 
     @Test func `the survivors of deletions move together`() throws {

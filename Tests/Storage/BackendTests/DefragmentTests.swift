@@ -1,5 +1,6 @@
 import Backend
 import Glibc
+import Pacing
 import TestSupport
 import Testing
 
@@ -27,11 +28,11 @@ import Testing
         let view = try environment.read()
         try remove(environment, 0..<3900)
         let before = try environment.contents()
-        let (size, used) = (environment.sizeOnDisk, environment.sizeInUse)
+        let (size, used) = (environment.sizeOnDisk.bytes, environment.sizeInUse.bytes)
         #expect(used < size / 2)
         try environment.defragment()
-        #expect(environment.sizeOnDisk < size / 4)
-        #expect(environment.sizeInUse <= environment.sizeOnDisk)
+        #expect(environment.sizeOnDisk.bytes < size / 4)
+        #expect(environment.sizeInUse.bytes <= environment.sizeOnDisk.bytes)
         #expect(try environment.contents() == before)
         #expect(try view.count(.key) == 4000)
         #expect(try view.value(.key, bytes("k1000000")) == [UInt8](repeating: 0, count: 500))
@@ -86,13 +87,13 @@ import Testing
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
         let environment = try Environment(path: scratch.database)
-        let empty = environment.sizeInUse
+        let empty = environment.sizeInUse.bytes
         try fill(environment, 0..<2000)
-        let full = environment.sizeInUse
-        #expect(full > empty + 2000 * 500 && environment.sizeOnDisk >= full)
+        let full = environment.sizeInUse.bytes
+        #expect(full > empty + 2000 * 500 && environment.sizeOnDisk.bytes >= full)
         try remove(environment, 0..<2000)
         try environment.put(.meta, "k", [1])
-        #expect(environment.sizeInUse < full / 4)
-        #expect(environment.sizeOnDisk >= full)
+        #expect(environment.sizeInUse.bytes < full / 4)
+        #expect(environment.sizeOnDisk.bytes >= full)
     }
 }

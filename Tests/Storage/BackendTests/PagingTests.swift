@@ -68,7 +68,7 @@ private func canCountPages() throws -> Bool { try Extent.kernelPageSize == 4096 
 
     private func makeLoader(room: Int) -> PageLoader {
         let pacer = Pacer { [clock] in clock.now.withLock { $0 } }
-        return PageLoader(environment, requests, pacer: pacer, locksPages: false) { room }
+        return PageLoader(environment, requests, pacer: pacer, lockedSizeMax: nil) { PackedSize(room) }
     }
 
     /// Lets the loader do all that is due at that second, and returns the bytes that it has read.

@@ -1,4 +1,5 @@
 import Backend
+import Pacing
 import TestSupport
 import Testing
 
@@ -39,7 +40,7 @@ import Testing
         for number in 0..<count { keyspace.put("k\(number)", "old") }
         keyspace.enqueueFlush([], position: 1)
         _ = try flusher.flush()
-        let pages = keyspace.environment.sizeInUse / 4096
+        let pages = keyspace.environment.sizeInUse.bytes / 4096
         for number in 0..<count { keyspace.put("k\(number * 7919 % count)", "new") }
         try keyspace.compact(at: keyspace.currentRevision)
         keyspace.enqueueFlush([], position: 2)

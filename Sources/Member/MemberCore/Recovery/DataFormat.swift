@@ -69,7 +69,7 @@ struct DataFormat {
     /// The database is left as it is, because expanding it would take minutes and several times its space.
     /// When that has nothing compressed any more, the log is expanded. The member can run without that.
     mutating func declarePlain(_ boot: inout Boot, logger: Logger) throws(BootError) {
-        guard boot.environment.savedSize == 0 else {
+        guard !boot.environment.hasCompressedValues else {
             logger.info(
                 "the data directory keeps format 4 until a defragmentation and a restart"
             )

@@ -1,4 +1,5 @@
 import Logging
+import Pacing
 import Raft
 import Store
 
@@ -16,7 +17,7 @@ struct Reclaiming {
 
     private var stage: Stage
     private var verdict = DatabaseSpace.Verdict.keep
-    private var lastSample: (time: Instant, inUse: Int64)?
+    private var lastSample: (time: Instant, inUse: PlainSize)?
     private var nextCopy: Instant
     private var random: SeededGenerator
     private let logger: Logger

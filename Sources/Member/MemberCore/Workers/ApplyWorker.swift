@@ -149,7 +149,7 @@ package struct ApplyWorker: ~Copyable {
             throw .snapshotNotInstalled(path: path, error)
         }
         backlogs.compactionReplayed()
-        status.bytesUntilOwnSnapshot = machine.keyspace.environment.sizeInUse
+        status.bytesUntilOwnSnapshot = machine.keyspace.environment.sizeInUse.bytes
         status.publishApplied(metadata.id.index)
         told = metadata.id.index
         bytesSinceTold = 0

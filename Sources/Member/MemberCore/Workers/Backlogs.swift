@@ -36,7 +36,7 @@ package final class Backlogs: Sendable {
         guard isReplaying, keyspace.deletedRevision < keyspace.compactedRevision,
             !keyspace.isCompactionHeldBack
         else { return false }
-        let margin = pacer.limits.replayMargin(databaseSize: keyspace.environment.sizeInUse)
+        let margin = pacer.limits.replayMargin(databaseSize: keyspace.environment.sizeInUse.bytes)
         return pacer.backlog(of: .flush) + pacer.backlog(of: .compaction) > margin
     }
 

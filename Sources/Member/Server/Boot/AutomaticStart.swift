@@ -1,3 +1,4 @@
+import Backend
 import DaemonConfiguration
 import Journal
 import Logging
@@ -117,7 +118,9 @@ struct AutomaticStart {
             booter.logger.info(
                 "no member has data, so a cluster is founded",
                 metadata: ["origin": "\(origin(of: bootstrap) ?? "")"])
-            try restore?.run(bootstrap, in: booter.directory, logger: booter.logger)
+            try restore?.run(
+                bootstrap, in: booter.directory, compression: booter.recovery.databaseOptions.compression,
+                logger: booter.logger)
         }
         return recovery
     }

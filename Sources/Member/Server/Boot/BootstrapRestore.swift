@@ -1,4 +1,5 @@
 import Archive
+import Backend
 import DaemonConfiguration
 import Logging
 import MemberCore
@@ -71,12 +72,15 @@ struct BootstrapRestore {
         }
     }
 
-    func run(_ bootstrap: Bootstrap, in directory: DataDirectory, logger: Logger) throws(BootError) {
+    func run(
+        _ bootstrap: Bootstrap, in directory: DataDirectory, compression: ValueCompression?, logger: Logger
+    ) throws(BootError) {
         if moment == nil { fatalError("A cluster is to be restored from a moment that was not found.") }
         var plan = RestorePlan(
             source: source, dataDirectory: directory.root, members: bootstrap.founders,
             localID: bootstrap.localID)
         (plan.target, plan.walDirectory, plan.bumpRevision) = (target, directory.wal, Self.revisionBump)
+        plan.compression = compression
         do throws(TransferError) {
             let restore = Restore(plan)
             let report =

@@ -257,9 +257,10 @@ final class Member: Sendable {
 
     private func settings(lastSnapshot: LogIndex) -> MemberSettings {
         let consensus = configuration.consensus
-        let memoryBytes = ControlGroup.own.memoryBytes ?? .max
+        let entryBytes = MemoryBudget.own[.entries]
         var nodeLimits = Node.Limits()
-        nodeLimits.unappliedBytesMax = min(nodeLimits.unappliedBytesMax, memoryBytes / 8)
+        (nodeLimits.unappliedBytesMax, nodeLimits.inflightBytesMax) = (entryBytes, entryBytes)
+        nodeLimits.applyingBytesMax = max(entryBytes / 16, nodeLimits.messageBytesMax)
         let node = Node.Settings(
             id: localID, electionTicks: UInt64(consensus.electionTicks),
             isPreVoting: consensus.preVote, quietTicks: 2, seed: UInt64.random(in: .min ... .max),
@@ -267,7 +268,7 @@ final class Member: Sendable {
         var limits = Replica.Limits(
             tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
-        limits.spareBytesMax = min(limits.spareBytesMax, memoryBytes / 8)
+        (limits.spareBytesMax, limits.openBytesMax) = (entryBytes, entryBytes)
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
         let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,
@@ -292,7 +293,7 @@ final class Member: Sendable {
                 slicePause: pause)
             FlushThread(worker, links: links, telemetry: telemetry).run()
         }
-        let free = Int64(environment.totalSize) - Int64(environment.sizeInUse)
+        let free = (environment.sizeOnDisk - environment.defragmentedSize).bytes
         let threshold = Int64(clamping: configuration.storage.bootstrapDefragThresholdMegabytes)
         if threshold > 0, free >> 20 >= threshold {
             // No call waits for the request id 0.

@@ -13,7 +13,7 @@ extension Instant {
 extension Pacer {
     /// A pacer with the monotonic clock, and the limits for this process.
     static func forDaemon() -> Pacer {
-        Pacer(PacingLimits(memoryBytes: ControlGroup.own.memoryBytes ?? .max, processors: Processors.count)) {
+        Pacer(PacingLimits(processors: Processors.count)) {
             .nanoseconds(MonotonicTime.now().nanoseconds)
         }
     }

@@ -1,5 +1,6 @@
 import DaemonConfiguration
 import Logging
+import Pacing
 import Services
 import Telemetry
 
@@ -26,7 +27,8 @@ struct MemberTelemetry: Sendable {
         self.metrics = metrics
         calls = CallMetrics(loops: loopCount)
         let file = configuration.logs.audit
-        audit = file.isEmpty ? nil : try AuditTrail(path: file)
+        audit =
+            file.isEmpty ? nil : try AuditTrail(path: file, pendingBytesMax: MemoryBudget.own[.auditLines])
         tracer = try Tracer(configuration.diagnostics.tracing, metrics)
     }
 }

@@ -53,7 +53,7 @@ final class MemberFeed: Sendable {
         keys.compactRevision.compute { Double(keyspace.compactedRevision) }
         disk.databaseBytes.compute { Double(sizes.current.total) }
         disk.databaseBytesInUse.compute { Double(sizes.current.inUse) }
-        disk.databaseFileBytes.compute { Double(keyspace.environment.sizeOnDisk) }
+        disk.databaseFileBytes.compute { Double(keyspace.environment.sizeOnDisk.bytes) }
         disk.compressibleShare.compute { keyspace.environment.trial.savedShare }
         disk.openReadTransactions.compute { Double(keyspace.environment.openReads) }
         disk.isDatabaseCold.compute { keyspace.environment.cache.isCold ? 1 : 0 }

@@ -4,6 +4,7 @@ import Journal
 import Logging
 import MemberCore
 import Net
+import Pacing
 import Peers
 import Raft
 import Services
@@ -191,6 +192,8 @@ extension PeerSettings {
     fileprivate init(_ configuration: ServerConfiguration) {
         self.init(electionTimeout: configuration.consensus.electionTimeout)
         readTimeout = configuration.consensus.readTimeout
+        // Raft sends one window of entries, and another when it takes that for lost.
+        streamBytesMax = 4 * MemoryBudget.own[.entries]
         latencyAllowance = configuration.latencyAllowance
         writeTimeout = configuration.consensus.writeTimeout
         if configuration.features.isEnabled(.setMemberLocalAddr) {

@@ -2,6 +2,7 @@ import DaemonConfiguration
 import Journal
 import Logging
 import MemberCore
+import Pacing
 import Services
 import Synchronization
 
@@ -34,10 +35,11 @@ final class DiskFacts: Sendable {
     var list: MemberList? { state.withLock { $0.list } }
 
     var space: DatabaseSpace {
-        let size = sizes.current
+        let (size, packed) = (sizes.current, sizes.packed)
         var space = DatabaseSpace(
-            total: size.total, inUse: size.inUse, limit: min(quota, size.capacity),
-            diskFree: state.withLock { $0.freeBytes })
+            file: packed.file, copy: packed.copy, inUse: PlainSize(size.inUse),
+            limit: PlainSize(min(quota, size.capacity)),
+            diskFree: PackedSize(state.withLock { $0.freeBytes }))
         space.isOutdated = size.isOutdated
         return space
     }

@@ -175,7 +175,7 @@ struct FlushThread: ~Copyable {
     private func publishSizes() {
         sizes.publish(
             BackendSize(
-                total: Int64(environment.totalSize), inUse: Int64(environment.sizeInUse),
-                capacity: Int64(environment.capacity)))
+                total: Int64(environment.totalSize.bytes), inUse: Int64(environment.sizeInUse.bytes),
+                capacity: Int64(environment.capacity.bytes)))
     }
 }

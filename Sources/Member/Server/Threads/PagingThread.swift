@@ -19,8 +19,9 @@ final class PagingThread: Sendable {
 
     /// Runs until `stop` is called. `locksPages` is --memory-mlock.
     func run(_ environment: Environment, pacer: Pacer, locksPages: Bool) {
-        var loader = PageLoader(environment, requests, pacer: pacer, locksPages: locksPages) {
-            DatabaseMemory.room(locksPages: locksPages)
+        let lockedSizeMax: (() -> PackedSize)? = locksPages ? { DatabaseMemory.lockedSizeMax() } : nil
+        var loader = PageLoader(environment, requests, pacer: pacer, lockedSizeMax: lockedSizeMax) {
+            PackedSize(DatabaseMemory.room(locksPages: locksPages))
         }
         while !isStopping.load(ordering: .acquiring) {
             step.begin(at: MonotonicTime.now().nanoseconds)

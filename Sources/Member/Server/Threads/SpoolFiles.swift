@@ -15,8 +15,8 @@ import Synchronization
 final class SpoolFiles: SpoolSpace {
     private static let fileBytes = 256 << 20
     private static let filesMax = 8
-    private static let cachedBytesMax = 64 << 20
-    private static let unwrittenBytesMax = 8 << 20
+    private static let cachedBytesMax = 8 * unwrittenBytesMax
+    private static let unwrittenBytesMax = MemoryBudget.own[.filePart]
     private static let idlePause = Duration.milliseconds(10)
     private static let stepBytes = 1 << 20
     private static let pauseAfterFailure = Duration.seconds(10)

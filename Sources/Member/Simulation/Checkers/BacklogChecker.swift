@@ -39,7 +39,7 @@ struct BacklogChecker {
         let records = ((try? keyspace.environment.read().count(.key)) ?? 0) + keyspace.unflushedRecordCount
         let margin =
             scenario.bottleneck == .absence && running.boot.number > 1
-            ? max(8, keyspace.environment.totalSize / 8 / LastingScenario.unit) : 512 + 64
+            ? max(8, keyspace.environment.totalSize.bytes / 8 / LastingScenario.unit) : 512 + 64
         expect(
             (records - recordsPeak) * LastingScenario.valueSize, within: margin, "compacted history", member)
         expect(keyspace.unflushedBytes, within: 64, "unflushed records", member)

@@ -21,7 +21,7 @@ extension Member {
             if !wasDamaged { try verifySnapshotFiles() }
             let booted = try recoverOrHeal(recovery)
             isHealing = booted.isHealing
-            if booted.environment.savedSize > 0 { cluster.count(.compressedDatabaseIsOpened) }
+            if booted.environment.hasCompressedValues { cluster.count(.compressedDatabaseIsOpened) }
             // A member that was removed is forced under a new id.
             if isForced, cluster.scenario.isDrill { id = booted.metadata.memberID }
             let settings = settings(lastSnapshot: booted.lastSnapshot)

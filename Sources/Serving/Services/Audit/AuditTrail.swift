@@ -9,12 +9,11 @@ import Wire
 ///     {"time":"2026-11-22T09:05:54.312Z","user":"root","address":"10.0.0.7:40312",
 ///      "method":"/etcdserverpb.KV/Put","key":"config/a","revision":17,"result":"OK"}
 ///
-/// Lines wait in memory for the thread that writes them, up to 64 MiB; what comes then is dropped and
+/// Lines wait in memory for the thread that writes them, up to a bound; what comes then is dropped and
 /// counted, in the file, too. A request never waits. The file is set aside at 100 MiB, and ten such files are
 /// kept.
 package final class AuditTrail: Sendable {
     private static let filesMax = 10
-    private static let pendingBytesMax = 64 << 20
     /// A longer key or name is cut, and a field `NAME_bytes` tells its whole size.
     private static let fieldBytesMax = 1024
     /// About what the arrays of one field take beside its bytes.
@@ -25,11 +24,11 @@ package final class AuditTrail: Sendable {
     /// Lines that were dropped.
     package var dropped: Counter { sink.dropped }
 
-    package init(path: String) throws(LogOutputError) {
+    package init(path: String, pendingBytesMax: Int) throws(LogOutputError) {
         var rotation = LogRotation()
         rotation.filesMax = Self.filesMax
         rotation.mode = 0o600
-        sink = try LogSink([path], rotation: rotation, pendingBytesMax: Self.pendingBytesMax) { count in
+        sink = try LogSink([path], rotation: rotation, pendingBytesMax: pendingBytesMax) { count in
             JSONWriter.object { json in
                 json.text("time", utcTimestamp())
                 json.number("dropped", count)

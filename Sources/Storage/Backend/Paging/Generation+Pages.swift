@@ -75,6 +75,9 @@ extension Generation {
     /// Keeps these bytes in memory for as long as the file is open, if the process may.
     func keepInMemory(_ extent: Extent) { _ = unsafe mlock(address(of: extent.lowerBound), extent.count) }
 
+    /// Lets the kernel take these pages again.
+    func unlock(_ extent: Extent) { _ = unsafe munlock(address(of: extent.lowerBound), extent.count) }
+
     /// Lets the kernel read ahead while `body` reads the whole file.
     func readingAhead<R, E: Error>(_ body: () throws(E) -> R) throws(E) -> R {
         // Without the advice the same is read, more slowly.

@@ -1,4 +1,5 @@
 import Backend
+import Pacing
 
 /// The index of keys as the bytes that an orderly stop leaves (`IndexFile`, whose version has to rise with
 /// any change here). They are the keys in order, each as:
@@ -79,7 +80,7 @@ extension Keyspace {
     ///
     /// The index is not saved unless it names every record, which it does not in the middle of a compaction.
     @discardableResult package func saveIndex(databaseSizeMin: Int? = nil) -> Bool {
-        let size = environment.sizeInUse
+        let size = environment.sizeInUse.bytes
         let (index, blanks) = lock.read { (self.index, blankRevisions) }
         let count = index.keyCount + index.olderCount + blanks.count
         guard size >= databaseSizeMin ?? Limits.savedIndex.databaseSize,

@@ -1,10 +1,14 @@
 """How much memory a server holds."""
 
+import contextlib
 import json
 import pathlib
 import re
+import threading
+from collections.abc import Iterator
 
 from framework.clients.transports import HTTP1
+from framework.members.servers import Server
 
 
 def held_bytes(server):
@@ -14,3 +18,25 @@ def held_bytes(server):
 def peak_memory(server):
     status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text()
     return int(re.search(r"VmHWM:\s+(\d+) kB", status)[1]) * 1024
+
+
+@contextlib.contextmanager
+def anonymous_peaks(*servers: Server) -> Iterator[dict[str, int]]:
+    """The most MiB that each server has had beside the page cache, by name. The kernel keeps no such peak."""
+    peaks, ended = {each.name: 0 for each in servers}, threading.Event()
+
+    def sample() -> None:
+        while not ended.wait(0.01):
+            for each in servers:
+                # It may be down.
+                with contextlib.suppress(OSError, KeyError):
+                    peaks[each.name] = max(peaks[each.name], each.memory()[0] >> 20)
+
+    sampler = threading.Thread(target=sample)
+    sampler.start()
+    try:
+        yield peaks
+    finally:
+        ended.set()
+        sampler.join()
+        print("peaks in MiB:", peaks)

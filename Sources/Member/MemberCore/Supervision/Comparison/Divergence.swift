@@ -1,4 +1,5 @@
 import Logging
+import Pacing
 import Raft
 import Store
 import Telemetry
@@ -42,7 +43,7 @@ struct Divergence {
         for peer in state.others where state.leader != nil {
             guard let program = state.program(of: peer.id) else { continue }
             if program.isEtcd { etcdMembers.insert(peer.id) }
-            let megabytes = program.tellsHash ? state.space.inUse >> 20 : 0
+            let megabytes = program.tellsHash ? Int64(state.space.inUse.bytes >> 20) : 0
             if schedules[peer.id, default: ComparisonSchedule(at: now)].begin(
                 at: now, doubt, megabytes: megabytes)
             {

@@ -1,0 +1,19 @@
+import Pacing
+import Testing
+
+@Suite struct MemoryBudgetTests {
+    @Test(arguments: MemoryBudget.Buffer.allCases)
+    func `a buffer shrinks under a small limit, and not under 2 GiB`(buffer: MemoryBudget.Buffer) {
+        let full = MemoryBudget()[buffer]
+        #expect(MemoryBudget(limit: 2 << 30)[buffer] == full)
+        #expect(MemoryBudget(limit: 128 << 20)[buffer] <= full / 4)
+        #expect(MemoryBudget(limit: 1)[buffer] >= 1 << 20)
+    }
+
+    @Test(arguments: [128, 300, 1024, 4096])
+    func `a burst takes at most half of the limit`(mebibytes: Int) {
+        let memory = MemoryBudget(limit: mebibytes << 20)
+        #expect(memory.burstSize <= mebibytes << 19)
+        #expect(PacingLimits(memory: memory).bound(of: .flush) <= memory[.unflushed])
+    }
+}
