@@ -1,9 +1,11 @@
 import MemberCore
 import Net
+import Pacing
 import Peers
 import Raft
 import Replication
 import Store
+import Synchronization
 
 /// Collects the messages of other members during a pass of the peers thread, and gives them to the replica as
 /// one batch. It also has the timer of the `ReplicaAlarm`.
@@ -30,7 +32,16 @@ final class PeerMail: PeerHost {
         switchboard.deliver(.met(id, etcd: version), to: switchboard.replica)
     }
 
-    func received(_ message: Message) { messages.append(message) }
+    /// A leader with more memory sends more entries at once than this member can hold. Raft would drop them,
+    /// but they must not pile up while its thread does not run.
+    func received(_ message: Message) {
+        if case .append(let append) = message.payload, !append.entries.isEmpty {
+            let size = append.entries.reduce(0) { $0 + $1.size }
+            let waiting = switchboard.arrivedEntryBytes.add(size, ordering: .relaxed).oldValue
+            guard waiting <= MemoryBudget.own[.entries] else { return }
+        }
+        messages.append(message)
+    }
 
     func received(snapshot message: Message, at path: String) {
         messages.append(message)

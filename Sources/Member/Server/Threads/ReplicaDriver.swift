@@ -1,6 +1,7 @@
 import MemberCore
 import Net
 import Replication
+import Synchronization
 
 /// Gives the `ReplicaWorker` its mailbox and the time, and delivers its outbox.
 struct ReplicaDriver: ~Copyable {
@@ -25,6 +26,7 @@ struct ReplicaDriver: ~Copyable {
     /// `tickLate` is nil unless a tick is due, and otherwise says for how long it has been.
     mutating func turn(tickLate: Duration?) {
         switchboard.replica.drain(into: &batch)
+        switchboard.arrivedEntryBytes.store(0, ordering: .relaxed)
         let now = Instant.now()
         if let tickLate {
             worker.tick(late: tickLate, at: now)
@@ -40,6 +42,7 @@ struct ReplicaDriver: ~Copyable {
     mutating func turnAsGuest(deliver: ([Letter]) -> Void) -> Bool {
         guard worker.hasJournal, !worker.isStopping else { return false }
         switchboard.replica.drainLeft(into: &batch)
+        switchboard.arrivedEntryBytes.store(0, ordering: .relaxed)
         turn(at: .now())
         deliver(outbox.letters)
         outbox.removeAll()

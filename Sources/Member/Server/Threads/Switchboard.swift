@@ -6,6 +6,7 @@ import Raft
 import Replication
 import Services
 import Store
+import Synchronization
 
 /// What arrives at the flush thread besides the passing of time.
 enum FlushInput: Sendable {
@@ -96,6 +97,8 @@ final class Switchboard: Sendable {
     /// Answers to the peers thread's own requests.
     let peersAnswers: Mailbox<LoopInput>
 
+    /// The size of the leader's entries that have arrived since the replica last took its inputs.
+    let arrivedEntryBytes = Atomic(0)
     let flushDemand: FlushDemand
     /// Lets other threads send what they have left in `peers`.
     let peersLoan = LoopLoan()
