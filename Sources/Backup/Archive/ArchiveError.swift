@@ -74,7 +74,7 @@ extension ArchiveError: CustomStringConvertible {
         case .damaged(let damage): "\(damage)"
         case .reserve(let path):
             "\(path) shares a file system with the member's data, and the last "
-                + "\(Limits.reserveSize >> 20) MiB there are kept for that"
+                + "\(Limits.reserveSize >> 20) MiB there are kept for that, or room for its next snapshot"
         case .noArchive(let path):
             "\(path) holds no archive that this user can read: --to-revision and --to-time need a folder "
                 + "written by --archive-dir"

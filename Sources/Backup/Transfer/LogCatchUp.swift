@@ -116,13 +116,17 @@ func storedState(_ environment: Environment) throws(TransferError) -> StoredStat
 }
 
 /// The state machine of a member without its threads: applies, and flushes on the same thread.
-struct CatchUpMachine: ~Copyable {
+package struct CatchUpMachine: ~Copyable {
     private let machine: StateMachine
     private var flusher: Flusher
     private var results: ApplyResults
 
     init(_ environment: Environment, _ state: StoredState) throws(TransferError) {
         let keyspace = try onKeyspace { () throws(MVCCError) in try Keyspace(environment: environment) }
+        try self.init(keyspace, state)
+    }
+
+    package init(_ keyspace: Keyspace, _ state: StoredState) throws(TransferError) {
         // Nobody waits for an answer, and no lease runs: member, times and limits do not matter.
         let store: MemberStore
         do throws(StoredState.LoadError) {
@@ -139,7 +143,7 @@ struct CatchUpMachine: ~Copyable {
 
     var keyspace: Keyspace { machine.keyspace }
 
-    mutating func apply(_ entries: [Entry]) throws(TransferError) {
+    package mutating func apply(_ entries: [Entry]) throws(TransferError) {
         try applyInMemory(entries)
         try finish()
     }

@@ -9,12 +9,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum {
   step_bytes = 1 << 20,
   // With more files than these in the queue they are freed at once: each has a thread and a descriptor.
   waiting_max = 64,
+  // So they are if less is free than they hold, and these steps more: four segments of the WAL.
+  free_steps_min = 256,
 };
 
 typedef struct {
@@ -46,6 +49,12 @@ static bool make_removal_durable(char *path) {
   return is_synced;
 }
 
+static bool is_space_needed(int descriptor, long steps) {
+  struct statvfs status;
+  return fstatvfs(descriptor, &status) == 0 &&
+         status.f_bavail * status.f_frsize / step_bytes < (unsigned long)(steps + free_steps_min);
+}
+
 static void free_in_steps(void *context) {
   removed_file *file = context;
   waiting++;
@@ -55,6 +64,7 @@ static void free_in_steps(void *context) {
   waiting_steps -= file->steps;
   if (make_removal_durable(file->path) && is_sole_user(file->descriptor)) {
     for (long steps = file->steps; steps > 0 && waiting <= waiting_max; steps--) {
+      if (is_space_needed(file->descriptor, steps + waiting_steps)) break;
       if (ftruncate(file->descriptor, steps * step_bytes) != 0) break;
       usleep(file->pause(file->context, steps + waiting_steps));
     }

@@ -58,7 +58,7 @@ extension Examination {
                     next: etcdctl("member promote \(String(member.id, radix: 16))")))
         }
         findings += memory(etcdctl)
-        return findings + disk() + overload(etcdctl) + files() + certificates() + elections()
+        return findings + volume() + disk() + overload(etcdctl) + files() + certificates() + elections()
             + carelessClients(etcdctl) + archive() + damage()
     }
 
@@ -90,6 +90,22 @@ extension Examination {
             texts.append("has \(client.watches) watches of \(client.text)")
         }
         return texts.map { .warning(name, $0, next: etcdctl("top", at: endpoint)) }
+    }
+
+    private func volume() -> [Finding] {
+        var findings: [Finding] = []
+        if metrics.value("etcd_disk_snapshot_failing") == 1 {
+            let next = Supervisor.local.log(of: name, matching: "snapshot")
+            findings.append(.problem(name, "cannot write a snapshot, so its WAL keeps growing", next: next))
+        }
+        if let missing = metrics.value("etcd_disk_volume_missing_bytes"), missing > 0 {
+            let text =
+                "has a volume that is \(goNumber((missing / 1e6).rounded(.up))) MB too small for its "
+                + "database, its snapshots and the WAL. Enlarge it, or keep less data or history"
+                + compressionAdvice
+            findings.append(.warning(name, text, next: "df -h  # on the machine of \(name)"))
+        }
+        return findings
     }
 
     private func disk() -> [Finding] {

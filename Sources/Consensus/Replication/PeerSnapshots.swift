@@ -9,7 +9,7 @@ package struct PeerSnapshots {
     package struct Want: Equatable, Sendable {
         package var member: MemberID
         /// The leader keeps the entries after this index. An older state might leave a gap.
-        var reaching: LogIndex
+        package var reaching: LogIndex
         /// The index of a state whose configuration contains the member. If a later configuration does not,
         /// the member was removed.
         var named: LogIndex

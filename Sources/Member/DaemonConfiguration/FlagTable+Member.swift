@@ -9,11 +9,14 @@ extension FlagTable {
             "Directory of the write-ahead log alone."),
         Flag(
             "snapshot-count", .unsigned(\.configuration.consensus.snapshotCount),
-            "Applied entries after which a snapshot is taken."),
+            "Applied entries after which a snapshot is due. Under a heavy load it waits until the WAL has "
+                + "four times the size of the database; on a short volume it comes earlier."),
         Flag(
             "max-snapshots", .unsigned(\.configuration.consensus.snapshotsMax),
-            "Snapshot files kept (0: all)."),
-        Flag("max-wals", .unsigned(\.configuration.consensus.walsMax), "WAL segments kept (0: all)."),
+            "Snapshot files kept, as far as the volume has room (0: all)."),
+        Flag(
+            "max-wals", .unsigned(\.configuration.consensus.walsMax),
+            "WAL segments kept, as far as the volume has room (0: all)."),
         Flag(
             "heartbeat-interval", .milliseconds(\.configuration.consensus.heartbeatInterval),
             "Milliseconds between heartbeats."),

@@ -48,6 +48,8 @@ package final class MemberStatus: Sendable {
     private let replayed = Atomic<UInt64>(0)
     private let applyPaused = Atomic(false)
     private let walAllowance = Atomic(0)
+    private let snapshotsDeferred = Atomic(false)
+    private let lastSurvey = Mutex<Volume.Survey?>(nil)
     private let lostDirectory = Atomic(false)
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
@@ -148,7 +150,19 @@ package final class MemberStatus: Sendable {
 
     /// The first snapshot after a received one has to compress the whole store. It would hold compactions
     /// back for minutes, and a replay waits for those. So it waits, until the WAL has cost as much.
-    var postponesSnapshots: Bool { bytesUntilOwnSnapshot > 0 && isReplaying }
+    var postponesSnapshots: Bool { defersSnapshots || (bytesUntilOwnSnapshot > 0 && isReplaying) }
+
+    /// Whether snapshots wait for a heavy load (`VolumeWatch`).
+    package internal(set) var defersSnapshots: Bool {
+        get { snapshotsDeferred.load(ordering: .relaxed) }
+        set { snapshotsDeferred.store(newValue, ordering: .relaxed) }
+    }
+
+    /// What the `VolumeWatch` has found last.
+    package internal(set) var volume: Volume.Survey? {
+        get { lastSurvey.withLock { $0 } }
+        set { lastSurvey.withLock { $0 = newValue } }
+    }
 
     /// Whether entries wait for a backlog (`Backlogs`).
     var isApplyPaused: Bool {

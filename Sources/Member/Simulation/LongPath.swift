@@ -7,6 +7,9 @@ package enum LongPath: CaseIterable, Sendable {
     case callIsSentOn
     case writesAreSlowed
     case entriesWaitForBacklog
+    case snapshotIsDeferred
+    case snapshotIsTakenEarly
+    case volumeIsFull
     case archiveIsBehind
     case membersAreCompared
     case budgetIsUsedUp

@@ -116,10 +116,15 @@ package struct FileIdentity: Equatable, Sendable {
     package var node: UInt64
     /// The number of its hard links, in any directory.
     package var nameCount: Int
+    package var size: UInt64
+    /// The number of its file system.
+    package var device: UInt64
 
-    package init(node: UInt64, nameCount: Int) {
+    package init(node: UInt64, nameCount: Int, size: UInt64 = 0, device: UInt64 = 0) {
         self.node = node
         self.nameCount = nameCount
+        self.size = size
+        self.device = device
     }
 }
 

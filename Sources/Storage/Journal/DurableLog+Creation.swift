@@ -63,7 +63,9 @@ extension DurableLog {
     }
 
     /// The segments of a directory in order; empty when there is no such directory.
-    static func segmentNames(in directory: String, disk: any Disk) throws(JournalError) -> [SegmentName] {
+    package static func segmentNames(in directory: String, disk: any Disk) throws(JournalError)
+        -> [SegmentName]
+    {
         do throws(DiskError) {
             return (try disk.list(directory) ?? []).compactMap { SegmentName($0) }.sorted()
         } catch {

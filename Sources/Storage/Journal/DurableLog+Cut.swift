@@ -1,3 +1,4 @@
+import Pacing
 import Raft
 
 extension DurableLog {
@@ -8,9 +9,12 @@ extension DurableLog {
         defer { reuse.current = table }
         do throws(DiskError) {
             try buffer.withBlocks(of: writeUnit, isTerminated: reuse.staleEnd != nil) {
-                [disk] offset, blocks throws(DiskError) in
+                [disk, makeRoom, snapshotted] offset, blocks throws(DiskError) in
                 table?.note(blocks, at: offset)
-                try disk.write(file, at: offset, blocks)
+                do throws(DiskError) { try disk.write(file, at: offset, blocks) } catch {
+                    guard error.isOutOfSpace, makeRoom?(snapshotted) == true else { throw error }
+                    try disk.write(file, at: offset, blocks)
+                }
             }
         } catch {
             throw .disk(error)
@@ -22,6 +26,16 @@ extension DurableLog {
     func sync(_ file: OpenFile) throws(JournalError) {
         if options.unsafeNoFsync { return }
         do throws(DiskError) { try disk.sync(file) } catch { throw .disk(error) }
+    }
+
+    /// Has to be called before the last segment ends below its nominal size. After a crash that must not look
+    /// like a loss, and the file is too short to be used again.
+    mutating func prepareEarlyCut() throws(DiskError) {
+        reuse.current = nil
+        guard let markFile else { return }
+        mark.reserved = 0
+        try mark.write(to: markFile, disk: disk)
+        try disk.sync(markFile)
     }
 
     /// Ends the last segment, which the buffer has been written to, and begins the next one.
@@ -66,6 +80,7 @@ extension DurableLog {
     mutating func prepareNext() {
         guard case .background = options.preparation, preparation == nil,
             buffer.end >= options.segmentSize / Limits.prepareAtOneIn
+                || buffer.plainSize >= options.plainSegmentSizeMax / Int(Limits.prepareAtOneIn)
         else { return }
         let spare = removeSpare(to: preparedPath)
         preparation = SegmentPreparation(disk: disk, path: preparedPath, options: options, spare: spare)

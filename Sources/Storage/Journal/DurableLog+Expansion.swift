@@ -1,3 +1,6 @@
+import Glibc
+import Pacing
+
 /// Makes a log with `CompressedRecords` one that etcd and earlier releases can read.
 extension DurableLog {
     /// Replaces each segment that has compressed records by a plain one, which may be far above the nominal
@@ -5,35 +8,38 @@ extension DurableLog {
     ///
     /// Both forms of a segment have the same checksums, so the log is sound after a crash or an error at any
     /// point. It has ended only if `failure` says so.
-    package mutating func expand() throws(JournalError) {
-        var names: [SegmentName] = []
-        for name in try Self.segmentNames(in: directory, disk: disk) where try hasCompressedRecords(name) {
+    ///
+    /// Nothing is changed unless all segments fit, and `reserve` stays free afterwards.
+    package mutating func expand(leaving reserve: PackedSize = 0) throws(JournalError) {
+        var (names, growth, largest) = ([SegmentName](), PackedSize(0), PackedSize(0))
+        for name in try Self.segmentNames(in: directory, disk: disk) {
+            guard let (packed, plain) = try sizesIfCompressed(name) else { continue }
             names.append(name)
+            (growth, largest) = (growth + PackedSize(plain.bytes) - packed, max(largest, packed))
+        }
+        if names.isEmpty { return }
+        if let free = disk.freeBytes(at: directory), PackedSize(free) < growth + max(largest, reserve) {
+            throw .disk(DiskError(.write, path: directory, errno: ENOSPC))
         }
         // The mark and the stale sectors concern only the last segment, so that one is left plain.
-        if names.last == segments.last?.name {
-            // The segment ends below its nominal size, which after a crash must not look like a loss.
-            mark.reserved = 0
-            do throws(DiskError) {
-                try markSync()
-                if let markFile { try disk.sync(markFile) }
-            } catch {
-                throw .disk(error)
-            }
-            try write(synced: true, endsSegment: true)
-        }
+        if names.last == segments.last?.name { try write(synced: true, endsSegment: true) }
         for name in names { try expand(name) }
     }
 
-    /// What follows damage does not count, because no release reads it.
-    private func hasCompressedRecords(_ name: SegmentName) throws(JournalError) -> Bool {
+    /// The bytes of its records now, and at most afterwards. What follows damage does not count, because no
+    /// release reads it.
+    private func sizesIfCompressed(_ name: SegmentName) throws(JournalError) -> (PackedSize, PlainSize)? {
         var reader = LogReader(file: joined(directory, name.text), disk: disk)
+        var (plain, isCompressed) = (PlainSize(0), false)
         do throws(JournalError) {
-            while let record = try reader.next() { if record.isCompressed { return true } }
+            while let record = try reader.next() {
+                plain += PlainSize(record.dataSize + Limits.recordOverheadMax)
+                if record.isCompressed { isCompressed = true }
+            }
         } catch {
             if case .disk = error { throw error }
         }
-        return false
+        return isCompressed ? (PackedSize(reader.offset), plain) : nil
     }
 
     private mutating func expand(_ name: SegmentName) throws(JournalError) {

@@ -1,3 +1,4 @@
+import Glibc
 import Invariants
 import Raft
 
@@ -9,8 +10,7 @@ extension DurableLog {
             index <= snapshotted,
             "Segments were released up to index \(index.rawValue), but the last snapshot is at "
                 + "\(snapshotted.rawValue).")
-        let next = segments.firstIndex { $0.name.firstIndex >= index } ?? segments.count
-        let released = max(next - 1, 0)
+        let released = SegmentName.releasedCount(of: segments.map(\.name), by: index)
         for segment in segments[..<released] { disk.close(segment.file) }
         segments.removeFirst(released)
     }
@@ -25,10 +25,7 @@ extension DurableLog {
             guard name < segments[0].name else { break }
             let path = joined(directory, name.text)
             do throws(DiskError) {
-                let file = try disk.open(path, .readWrite)
-                defer { disk.close(file) }
-                guard try disk.lock(file) else { return removed }
-                try disk.remove(path)
+                guard try disk.removeSegment(path, freeing: .inSteps) else { return removed }
             } catch {
                 throw .disk(error)
             }
@@ -47,5 +44,30 @@ extension DurableLog {
             let extra = max(count - max(maxWALs, segments.count), 0)
             return disk.canSpare(UInt64(extra) * options.segmentSize, at: directory)
         }.max() ?? 0
+    }
+}
+
+/// How the blocks of a removed file return to the file system.
+package enum Freeing {
+    /// In the background, so that the syncs of the WAL do not notice.
+    case inSteps
+    case atOnce
+}
+
+extension Disk {
+    /// Removes the oldest segment of a WAL, which another thread may be doing too. False if it is locked.
+    package func removeSegment(_ path: String, freeing: Freeing) throws(DiskError) -> Bool {
+        do throws(DiskError) {
+            let file = try open(path, .readWrite)
+            do {
+                defer { close(file) }
+                guard try lock(file) else { return false }
+                if freeing == .inSteps { try remove(path) }
+            }
+            if freeing == .atOnce { try remove(path) }
+        } catch {
+            guard error.errno == ENOENT else { throw error }
+        }
+        return true
     }
 }

@@ -1,4 +1,5 @@
 import Invariants
+import Pacing
 import Raft
 
 /// The write-ahead log of one member. A member acknowledges nothing that is not in it.
@@ -48,6 +49,9 @@ package struct DurableLog: ~Copyable, Sendable {
     /// Other members need the entries from these indexes on. Their segments stay although they are released,
     /// as far as the disk can spare the space.
     package var claims: [LogIndex] = []
+    /// Is given `snapshotted` when a write finds no space. If it has freed some, the write is made once more.
+    /// Unlike a sync that is safe, because all its bytes are still in the buffer.
+    package var makeRoom: (@Sendable (LogIndex) -> Bool)?
     var reuse = SegmentReuse()
     /// What was written last to `markFile`, which is nil if the log keeps no mark.
     var mark = SyncMark(sequence: 0, reserved: 0, end: 0)
@@ -154,9 +158,15 @@ package struct DurableLog: ~Copyable, Sendable {
     /// Writes the buffer. The log ends if this fails.
     mutating func write(synced: Bool, endsSegment: Bool = false) throws(JournalError) {
         do throws(JournalError) {
-            let isFull = endsSegment || buffer.end >= min(options.segmentSize, reuse.staleEnd ?? .max)
+            let hasItsSize = buffer.end >= min(options.segmentSize, reuse.staleEnd ?? .max)
+            let isFull = hasItsSize || endsSegment || buffer.plainSize >= options.plainSegmentSizeMax
             if isFull {
-                do throws(DiskError) { try dropStaleSectors() } catch { throw JournalError.disk(error) }
+                do throws(DiskError) {
+                    if !hasItsSize { try prepareEarlyCut() }
+                    try dropStaleSectors()
+                } catch {
+                    throw JournalError.disk(error)
+                }
             }
             try writeBuffer(to: tail)
             if isFull {

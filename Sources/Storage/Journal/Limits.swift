@@ -14,6 +14,9 @@ enum Limits {
     /// The sector a disk writes whole or not at all; torn writes are recognised by it.
     static let sectorSize: UInt64 = 512
 
+    /// The length word, the fields and the padding around the data of a record.
+    static let recordOverheadMax = 8 + 14 + 7
+
     /// Records with more bytes of data are not searched for a flipped bit when their checksum is wrong: the
     /// larger they are, the more often chance finds one in a record that a crash has torn.
     static let flipSearchMax = 64 * 1024

@@ -1,4 +1,5 @@
 import Invariants
+import Pacing
 
 /// How a log treats its disk.
 package struct LogOptions: Sendable {
@@ -24,6 +25,10 @@ package struct LogOptions: Sendable {
 
     /// A smaller save could not spare the disk one block of 4 KiB, and so would only wait longer.
     package static let usualCompressedSizeMin = 6 << 10
+
+    /// A segment also ends when its records have this size before compression. A start reads whole segments,
+    /// and takes its time by that size.
+    var plainSegmentSizeMax: PlainSize { PlainSize(segmentSize) * 4 }
 
     /// Bytes of data of entries that recovery keeps although the database has them.
     var appliedDataMax = Limits.appliedDataMax

@@ -1,5 +1,6 @@
 import CPlatform
 import Invariants
+import Pacing
 import Raft
 import Wire
 
@@ -36,6 +37,8 @@ struct RecordBuffer: ~Copyable, Sendable {
     /// How many of these bytes are on the disk already: less than a block.
     private var written: Int
     private var memory: BlockMemory
+    /// About the bytes by which compression has made the segment smaller.
+    var savedSize = 0
 
     /// Continues a segment whose last, unfinished block begins at `base` and contains `tail`. Without these
     /// arguments it begins a new segment.
@@ -55,6 +58,9 @@ struct RecordBuffer: ~Copyable, Sendable {
 
     /// The offset of the next record in the segment.
     var end: UInt64 { base + UInt64(count) }
+
+    /// The size that the segment would have without compression.
+    var plainSize: PlainSize { PlainSize(Int(end) + savedSize) }
 
     /// The size of the records appended since `settle`.
     var newsSize: Int { count - written }
@@ -93,6 +99,7 @@ struct RecordBuffer: ~Copyable, Sendable {
         base = 0
         count = 0
         written = 0
+        savedSize = 0
         append(.checksum, head: FieldBytes(), body: RawSpan())
     }
 
@@ -130,6 +137,7 @@ struct RecordBuffer: ~Copyable, Sendable {
                 let data = unsafe CompressedRecords.data(of: records, checksums: (group.checksum, checksum))
             {
                 let expected = checksum
+                savedSize += records.count - data.count
                 (count, checksum) = (group.start, group.checksum)
                 unsafe append(kind: CompressedRecords.kind, head: FieldBytes(), body: data.span.bytes)
                 invariant(checksum == expected, "Compressed records have changed the checksum of the WAL.")

@@ -1,3 +1,4 @@
+import Pacing
 import Raft
 
 /// The contents of a log, and the log itself, to which more can be written.
@@ -57,40 +58,44 @@ extension DurableLog {
     /// acknowledged, because a torn record was never synced as a whole.
     ///
     /// The database has the entries up to `applied`. The newest `appliedMax` of them are kept in memory for
-    /// other members.
+    /// other members. With a `shortcut` from the `LogOutline`, the log is read only from that entry on.
     package static func recover(
-        in directory: String, from snapshot: EntryID, applied: LogIndex = LogIndex(0),
+        in directory: String, from snapshot: EntryID, shortcut: EntryID? = nil,
+        applied: LogIndex = LogIndex(0),
         appliedMax: UInt64 = .max, options: LogOptions = LogOptions(), disk: any Disk = SystemDisk()
     ) throws(JournalError) -> Recovery {
         let start = Replay(
-            start: snapshot, applied: applied, appliedMax: appliedMax, appliedDataMax: options.appliedDataMax)
+            start: max(snapshot, shortcut ?? snapshot), applied: applied, appliedMax: appliedMax,
+            appliedDataMax: options.appliedDataMax)
         let directory = withoutTrailingSlashes(directory)
         var recovery: Recovery
         do throws(JournalError) {
-            recovery = try recover(in: directory, start, repair: nil, options: options, disk: disk)
+            recovery = try recover(in: directory, snapshot, start, repair: nil, options: options, disk: disk)
         } catch .torn(let path, let offset) {
             let repair = try cutTorn(path: path, offset: offset, disk: disk)
-            recovery = try recover(in: directory, start, repair: repair, options: options, disk: disk)
+            recovery = try recover(
+                in: directory, snapshot, start, repair: repair, options: options, disk: disk)
         }
         try recovery.log.openMark()
         return recovery
     }
 
     private static func recover(
-        in directory: String, _ start: Replay, repair: LogRepair?, options: LogOptions, disk: any Disk
+        in directory: String, _ snapshot: EntryID, _ start: Replay, repair: LogRepair?, options: LogOptions,
+        disk: any Disk
     ) throws(JournalError) -> Recovery {
-        let snapshot = start.start
         let names = try segments(in: directory, from: snapshot.index, disk: disk)
         let held = try lockAll(names, in: directory, disk: disk)
         do throws(JournalError) {
             // This comes first, because the repair and the last segment may need the space.
             try removeLeftOvers(in: directory, disk: disk)
             var replay = start
-            let end = try read(held, into: &replay, disk: disk)
+            let first = held.lastIndex { $0.name.firstIndex <= start.start.index } ?? 0
+            let end = try read(Array(held[first...]), into: &replay, disk: disk)
             guard let metadata = replay.metadata else {
                 throw .malformed(path: held[0].file.path, offset: 0, .structure)
             }
-            guard replay.knowsStart else {
+            guard start.start == snapshot ? replay.knowsStart : replay.hasStartEntry else {
                 throw .snapshotNotFound(directory: directory, snapshot: snapshot)
             }
             if let later = replay.breach {
@@ -104,7 +109,7 @@ extension DurableLog {
             }
             if options.bypassesCache { disk.bypassCache(last) }
             var report = RecoveryReport()
-            report.segmentCount = held.count
+            report.segmentCount = held.count - first
             report.recordCount = replay.recordCount
             report.offset = end.offset
             report.snapshots = replay.snapshots
@@ -113,6 +118,7 @@ extension DurableLog {
                 directory: directory, metadata: metadata, disk: disk, options: options, segments: held,
                 buffer: buffer, hardState: replay.state ?? HardState(), lastIndex: replay.lastIndex,
                 snapshotted: snapshot.index)
+            log.buffer.savedSize = max(replay.segmentSize.bytes - Int(end.offset), 0)
             log.reuse.staleEnd = stale?.end
             return Recovery(replay: replay, report: report, log: log)
         } catch {

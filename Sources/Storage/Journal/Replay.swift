@@ -1,3 +1,4 @@
+import Pacing
 import Raft
 import Wire
 
@@ -34,6 +35,8 @@ struct Replay {
     private(set) var lastIndex = LogIndex(0)
     private(set) var recordCount = 0
     private var ordinal = 0
+    /// The data of the records of the present segment.
+    private(set) var segmentSize: PlainSize = 0
 
     /// `appliedMax` is the number of entries up to `applied` whose data is kept.
     init(
@@ -45,7 +48,10 @@ struct Replay {
         self.appliedDataMax = appliedDataMax
     }
 
-    mutating func beginSegment() { ordinal = 0 }
+    mutating func beginSegment() { (ordinal, segmentSize) = (0, 0) }
+
+    /// Whether the log has the start as one of its entries.
+    var hasStartEntry: Bool { termAtStart == start.term }
 
     /// Called at the end of each segment, which has at least its checksum and metadata records.
     func endSegment(path: String) throws(JournalError) {
@@ -70,6 +76,7 @@ struct Replay {
         }
         ordinal += 1
         recordCount += 1
+        segmentSize += PlainSize(data.byteCount)
     }
 
     private mutating func take(_ new: LogMetadata, at place: Place) throws(JournalError) {

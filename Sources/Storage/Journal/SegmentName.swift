@@ -20,6 +20,12 @@ package struct SegmentName: Hashable, Comparable, Sendable {
 
     package var text: String { hex16(sequence) + "-" + hex16(firstIndex.rawValue) + ".wal" }
 
+    /// How many of the oldest segments a recovery from a snapshot at `index` does not need.
+    package static func releasedCount(of names: [SegmentName], by index: LogIndex) -> Int {
+        let next = names.firstIndex { $0.firstIndex >= index } ?? names.count
+        return max(next - 1, 0)
+    }
+
     package static func < (a: SegmentName, b: SegmentName) -> Bool {
         (a.sequence, a.firstIndex) < (b.sequence, b.firstIndex)
     }

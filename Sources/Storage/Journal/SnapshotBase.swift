@@ -39,6 +39,7 @@ package final class SnapshotBase {
 
     /// Whether the file has so few dead bytes that it goes on, if these are its parts now.
     package func isWorthKeeping(for parts: some Sequence<SnapshotPart>) -> Bool {
-        Double(file.size) <= Double(directory.growthMax) * parts.reduce(0) { $0 + $1.usefulSize }
+        guard let growthMax = directory.growthMax else { return true }
+        return Double(file.size) <= growthMax * parts.reduce(0) { $0 + $1.usefulSize }
     }
 }

@@ -8,8 +8,8 @@ package struct SnapshotDirectory: Sendable {
     package let disk: any Disk
     /// Tests and the simulation make parts small.
     package var partSizes = Limits.partSizes
-    /// See `Limits.snapshotGrowth`.
-    private(set) var growthMax = Limits.snapshotGrowth.upperBound
+    /// See `Limits.snapshotGrowth`. With nil, dead records are no reason for a new file.
+    package var growthMax: Double? = Double(Limits.snapshotGrowth.upperBound)
 
     package init(_ path: String, disk: any Disk = SystemDisk()) {
         self.path = withoutTrailingSlashes(path)
@@ -19,8 +19,8 @@ package struct SnapshotDirectory: Sendable {
     /// Lets a file take about the room of `maxSnapshots` whole ones (0: of all).
     package mutating func limitGrowth(maxSnapshots: Int) {
         let bounds = Limits.snapshotGrowth
-        growthMax =
-            maxSnapshots > 0 ? min(max(maxSnapshots, bounds.lowerBound), bounds.upperBound) : growthMax
+        growthMax = Double(
+            min(max(maxSnapshots > 0 ? maxSnapshots : .max, bounds.lowerBound), bounds.upperBound))
     }
 
     /// The positions there are files of, newest first; none of them is checked.
@@ -44,6 +44,13 @@ package struct SnapshotDirectory: Sendable {
         guard let identity = try? disk.identity(file), let snapshots = try? snapshots() else { return false }
         let names = snapshots.map(path(of:)) + [linkingPath]
         return names.count { (try? disk.identity($0))?.node == identity.node } == identity.nameCount
+    }
+
+    /// The bytes of the new files that are being written or received.
+    package var unfinishedSize: UInt64 {
+        let names = ((try? list()) ?? []).filter { $0.hasPrefix(Self.temporaryPrefix) }
+        let files = names.compactMap { try? disk.identity(joined(path, $0)) }
+        return files.filter { $0.nameCount == 1 }.reduce(0) { $0 + $1.size }
     }
 
     /// Removes the files of unfinished writers (`tmp…`). To be called at start only.

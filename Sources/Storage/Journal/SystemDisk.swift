@@ -218,7 +218,9 @@ package final class SystemDisk: Disk {
     package func identity(_ path: String) throws(DiskError) -> FileIdentity {
         var status = stat()
         guard unsafe stat(path, &status) == 0 else { throw DiskError(.identity, path: path, errno: errno) }
-        return FileIdentity(node: UInt64(status.st_ino), nameCount: Int(status.st_nlink))
+        return FileIdentity(
+            node: UInt64(status.st_ino), nameCount: Int(status.st_nlink), size: UInt64(status.st_size),
+            device: UInt64(status.st_dev))
     }
 
     package func remove(_ path: String) throws(DiskError) {

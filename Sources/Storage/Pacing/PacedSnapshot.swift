@@ -26,6 +26,12 @@ package struct PacedSnapshot: Sendable {
         return work.pause(urgency, processorTime: processorTime)
     }
 
+    /// Slows writes as a backlog would. With a `pressure` of 1 they get about their lowest rate.
+    package func press(_ pressure: Double) {
+        let least = Int(Double(pacer.limits.bound(of: .snapshot)) * 7 / 8 * pressure)
+        pacer.report(.snapshot) { $0.size = max($0.size, least) }
+    }
+
     /// Has to be called when the snapshot is complete or has failed. Slower writes would not help one that
     /// fails, so it leaves no more backlog than a complete one.
     package func end() {

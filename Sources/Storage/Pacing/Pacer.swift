@@ -81,7 +81,7 @@ package final class Pacer: Sendable {
         }
     }
 
-    var appliedBytes: Int { state.withLock { $0.appliedBytes } }
+    package var appliedBytes: Int { state.withLock { $0.appliedBytes } }
 
     package func backlog(of work: Work) -> Int { state.withLock { $0.backlogs[work.rawValue] }.size(at: now) }
 

@@ -86,6 +86,8 @@ package struct SnapshotMetrics: Sendable {
     package let databaseSaveDuration: Histogram
     package let appliesInProgress: Gauge
     package let damaged: Gauge
+    package let isFailing: Gauge
+    package let missingSpace: Gauge
 
     init(_ r: MetricsRegistry) {
         let usual = Histogram.Buckets.exponential(0.001, 2, 14)
@@ -102,6 +104,10 @@ package struct SnapshotMetrics: Sendable {
             "etcd_snap_db_save_total_duration_seconds", "Time to take over a received database.",
             .exponential(0.1, 2, 10))
         damaged = r.gauge("etcd_disk_broken_snapshots", "Damaged snapshots that are kept aside.")
+        isFailing = r.gauge("etcd_disk_snapshot_failing", "1 if the last snapshot could not be written.")
+        missingSpace = r.gauge(
+            "etcd_disk_volume_missing_bytes",
+            "Bytes by which the volume is too small for the database, its snapshots and the WAL.")
         appliesInProgress = r.gauge(
             "etcd_server_snapshot_apply_in_progress_total", "1 while a received snapshot is applied.")
     }

@@ -14,6 +14,8 @@ package struct ArchiveSettings: Sendable {
     package var logDisk: any Disk = SystemDisk(sparesCache: true)
     /// The folders whose file systems the archive must not fill.
     package var sparedDirectories: [String] = []
+    /// Returns what the member needs free there for its next snapshot.
+    package var memberReserve: @Sendable () -> UInt64 = { 0 }
 
     package init(directory: String, identity: LogMetadata, tag: String, logDirectory: String) {
         self.directory = directory
@@ -60,13 +62,20 @@ package struct ArchiveSettings: Sendable {
         clusterFolder + "/" + time.compact + suffix
     }
 
+    /// The bytes that still fit into the archive, or nil if that is unknown.
+    func room(on disk: any Disk) -> UInt64? {
+        guard let free = disk.freeBytes(at: directory) else { return nil }
+        guard let own = device(of: directory), sparedDirectories.contains(where: { device(of: $0) == own })
+        else { return free }
+        return free - min(free, max(Limits.reserveSize, memberReserve()))
+    }
+
     /// Throws unless `size` more bytes fit into the archive.
     func checkRoom(for size: UInt64, on disk: any Disk) throws(ArchiveError) {
-        guard let free = disk.freeBytes(at: directory), free < size + Limits.reserveSize else { return }
+        guard let free = disk.freeBytes(at: directory), free < size + max(Limits.reserveSize, memberReserve())
+        else { return }
         if free < size { throw .disk(DiskError(.write, path: directory, errno: ENOSPC)) }
-        if let own = device(of: directory), sparedDirectories.contains(where: { device(of: $0) == own }) {
-            throw .reserve(directory)
-        }
+        if let room = room(on: disk), room < size { throw .reserve(directory) }
     }
 
     private func device(of path: String) -> dev_t? {

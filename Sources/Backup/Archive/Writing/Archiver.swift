@@ -83,6 +83,10 @@ package final class Archiver {
         let newest = timeline.newest.index
         try doubtingOnFailure { () throws(ArchiveError) in
             _ = try open(at: now)
+            if mustSkipBacklog {
+                events.append(.gap(after: position, .noRoom))
+                endRun()
+            }
             if pending.isEmpty { try readBatches() }
             let current = try open(at: now)
             guard let last = pending.last else { return }
@@ -91,6 +95,20 @@ package final class Archiver {
             follow(from: last.end.index)
         }
         return followed < newest && !timeline.awaitsWAL
+    }
+
+    /// Whether the backlog has to make way for a new base. The retention would remove it behind that anyway.
+    ///
+    /// 1. The archive is away, and then lacks more entries than its volume can hold.
+    /// 2. The next base is of the present, so it waits for all of them. Until then nothing may be removed.
+    /// 3. They fill the volume, and no base ever fits again.
+    private var mustSkipBacklog: Bool {
+        guard timeline.fillsFile, isOverSize, let base = current?.base, runs.flatMap(\.bases).count == 1,
+            offered.map({ $0.header.to.index > position.index }) ?? true, let room = settings.room(on: disk)
+        else { return false }
+        // The store may have grown since that base.
+        let size = (offered?.header ?? base).size
+        return room >= size && room < UInt64(timeline.size) + 2 * size
     }
 
     /// Fills `pending`, or ends the run if the WAL does not continue it.

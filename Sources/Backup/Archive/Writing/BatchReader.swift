@@ -8,12 +8,14 @@ package enum GapCause: Error, Equatable, Sendable, CustomStringConvertible {
     case unreadable(JournalError)
     case otherEntries
     case unmarked
+    case noRoom
 
     package var description: String {
         switch self {
         case .purged:
             "the WAL no longer has the entries that it lacks; they are kept only while twice their size is "
-                + "free on the WAL's disk"
+                + "free on the WAL's disk, and the next snapshot has room"
+        case .noRoom: "the entries that it lacks exceed --archive-max-bytes, and would fill its volume"
         case .unreadable(let error): "the WAL cannot be read: \(error)"
         case .otherEntries: "the WAL does not continue it, because a snapshot or other entries came between"
         case .unmarked:

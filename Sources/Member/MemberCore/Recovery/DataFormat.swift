@@ -1,6 +1,7 @@
 import Backend
 import Journal
 import Logging
+import Pacing
 import Transfer
 import Wire
 
@@ -68,7 +69,9 @@ struct DataFormat {
     ///
     /// The database is left as it is, because expanding it would take minutes and several times its space.
     /// When that has nothing compressed any more, the log is expanded. The member can run without that.
-    mutating func declarePlain(_ boot: inout Boot, logger: Logger) throws(BootError) {
+    mutating func declarePlain(_ boot: inout Boot, leaving reserve: PackedSize, logger: Logger)
+        throws(BootError)
+    {
         guard !boot.environment.hasCompressedValues else {
             logger.info(
                 "the data directory keeps format 4 until a defragmentation and a restart"
@@ -76,9 +79,12 @@ struct DataFormat {
             return try declare(FormatFile.compressed)
         }
         let (wasCompressed, isUnknown) = (number == FormatFile.compressed, number == 1)
-        do throws(JournalError) { if wasCompressed || isUnknown { try boot.log.expand() } } catch {
+        do throws(JournalError) {
+            if wasCompressed || isUnknown { try boot.log.expand(leaving: reserve) }
+        } catch {
             guard boot.log.failure == nil else { throw BootError(error) }
-            guard wasCompressed else { return try declare(FormatFile.plain) }
+            let isOutOfSpace = if case .disk(let failure) = error { failure.isOutOfSpace } else { false }
+            guard wasCompressed || isOutOfSpace else { return try declare(FormatFile.plain) }
             logger.warning(
                 "the data directory keeps format 4, because its WAL cannot be expanded",
                 metadata: ["error": "\(error)"])

@@ -33,7 +33,8 @@ extension DirectoryRecovery {
         let isKeptAside = survey.healing?.isLogKeptAside == true
         let folder = isKeptAside ? DurableLog.brokenPath(of: directory.wal, disk: disk) : directory.wal
         let marked = heedsDamageMark ? DamageMark(in: directory).reason : nil
-        let starts = skipsOldSegments && survey.healing == nil ? survey.snapshotFiles.map(\.index) : []
+        let starts =
+            skipsOldSegments && survey.healing == nil ? survey.snapshotFiles.map(\.index) + [LogIndex(0)] : []
         var outline: OutlineReading?
         // The database comes first, because that of a running member would get ahead of the log.
         survey.database = try readDatabase(marked: marked) { () throws(DatabaseOpener.Failure) in
@@ -77,10 +78,15 @@ extension DirectoryRecovery {
     private func outlineReading(
         _ folder: String, beside state: StoredState?, fromOneOf starts: [LogIndex] = []
     ) -> OutlineReading {
-        let noted = state?.lastRequest?.id.index
+        let (noted, applied) = (state?.lastRequest?.id.index, starts.isEmpty ? nil : state?.lastRequest)
         let newest = starts.filter { $0 <= state?.consistentIndex ?? LogIndex(0) }.max() ?? LogIndex(0)
         return { [disk] () throws(JournalError) in
-            try LogOutline(of: folder, from: min(newest, noted ?? newest), noting: noted, disk: disk)
+            if let applied,
+                let abridged = try LogOutline.abridged(folder, from: newest, to: applied, disk: disk)
+            {
+                return abridged
+            }
+            return try LogOutline(of: folder, from: min(newest, noted ?? newest), noting: noted, disk: disk)
         }
     }
 

@@ -2,6 +2,7 @@ import Backend
 import Journal
 import Logging
 import MVCC
+import Pacing
 import Raft
 import Store
 import Transfer
@@ -30,6 +31,8 @@ package struct DirectoryRecovery {
 
     package var logOptions = LogOptions()
     package var databaseOptions = Environment.Options()
+    /// A tool removes no file to make room.
+    package var limits = Volume.Limits(snapshotsMax: 0, walsMax: 0)
     /// The number of applied entries that are read into memory for members that lag behind.
     package var appliedMax = UInt64.max
     /// Whether the member founds a cluster if it has promised nothing yet (--initial-cluster-state=new).
@@ -40,8 +43,8 @@ package struct DirectoryRecovery {
     var isConverting = true
     /// False refuses a member that is healing, for a caller that would not keep it from voting.
     var isHealable = true
-    /// Whether `run` leaves the segments before the newest snapshot unread, as long as all else is in order.
-    /// The `Scrubber` finds their damage later.
+    /// Whether `run` leaves the segments unread whose entries the database has, as long as all else is in
+    /// order. The `Scrubber` finds their damage later.
     package var skipsOldSegments = false
     /// Whether a member that has lost a part of its state may get it back from the others.
     package var mayHeal = false
@@ -106,7 +109,7 @@ package struct DirectoryRecovery {
             }
         }
         // Nobody has the file open when it is replaced.
-        if case .keep = plan.database {} else { opened = nil }
+        if case .keep = plan.database, endOfReplay(for: plan, survey) == nil {} else { opened = nil }
         if isCompressing { try format.declare(FormatFile.compressed) }
         var boot = try carryOut(plan, survey) { () throws(BootError) in
             if let opened { opened } else { try opener.openAsIs() }
@@ -115,7 +118,11 @@ package struct DirectoryRecovery {
         try spendTicket()
         // This comes last, so that a start which is refused leaves the files to the release that wrote them.
         switch boot.environment.format {
-        case .checked: if !isCompressing { try format.declarePlain(&boot, logger: logger) }
+        case .checked where isCompressing: break
+        case .checked:
+            let newest = volume.snapshot(at: boot.lastSnapshot)
+            let budget = volume.survey(newest: newest, database: boot.environment.packedSizeInUse).wal
+            try format.declarePlain(&boot, leaving: budget.reserve, logger: logger)
         case .plain: if isConverting { try format.convert(boot.environment, logger: logger) }
         }
         return boot
@@ -155,8 +162,12 @@ package struct DirectoryRecovery {
         let rebuilder = DatabaseRebuilder(
             survey: survey, disk: disk, logger: logger, compression: databaseOptions.compression)
         try rebuilder.setRejectedAside()
+        makeRoom(for: plan, survey)
         try prepareLog(plan, survey)
         try rebuilder.run(plan.database)
+        if let log = survey.outline, let end = endOfReplay(for: plan, survey) {
+            try replay(log, through: end, into: open())
+        }
         let database = try open()
         if case .replace(_, let base, _, _) = plan.log {
             return try restart(database, from: base?.id ?? .zero, plan.mark)
@@ -165,7 +176,7 @@ package struct DirectoryRecovery {
         // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
         let recorded = survey.outline?.snapshots.map(\.id) ?? []
         let base = recorded.filter { $0.index <= database.state.consistentIndex }.max()
-        return try restart(database, from: base ?? .zero, plan.mark)
+        return try restart(database, from: base ?? .zero, shortcut: survey.outline?.shortcut, plan.mark)
     }
 
     func lock() throws(BootError) -> ProcessLock {
@@ -207,7 +218,7 @@ package struct DirectoryRecovery {
     // A member that ran before.
 
     private func restart(
-        _ database: OpenDatabase, from base: EntryID, _ mark: PromiseFile.Content?
+        _ database: OpenDatabase, from base: EntryID, shortcut: EntryID? = nil, _ mark: PromiseFile.Content?
     ) throws(BootError) -> Boot {
         let state = database.state
         let newest = try journal { () throws(JournalError) in
@@ -215,7 +226,7 @@ package struct DirectoryRecovery {
         }
         let recovery = try journal { () throws(JournalError) in
             try DurableLog.recover(
-                in: directory.wal, from: base, applied: state.consistentIndex,
+                in: directory.wal, from: base, shortcut: shortcut, applied: state.consistentIndex,
                 appliedMax: appliedMax, options: logOptions,
                 disk: disk)
         }

@@ -48,8 +48,10 @@ package struct Space {
     }
 
     /// Whether a start can make a database of `size` bytes here, and the sentence that says what it needs.
-    package func room(forDatabaseOf size: UInt64) -> (isEnough: Bool, text: String) {
-        (free >= size + Self.minimum, demand(size + Self.minimum))
+    /// It removes older files of `purged` bytes if it has to.
+    package func room(forDatabaseOf size: UInt64, purged: UInt64) -> (isEnough: Bool, text: String) {
+        let needed = size + Self.minimum - min(purged, size + Self.minimum)
+        return (free >= needed, demand(free >= size + Self.minimum ? size + Self.minimum : needed))
     }
 
     /// Returns nil if `needed` bytes are free.

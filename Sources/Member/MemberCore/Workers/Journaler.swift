@@ -28,6 +28,9 @@ package struct Journaler: ~Copyable, Sendable {
         self.written = written
     }
 
+    /// Lets older files go before a write fails for lack of space.
+    package mutating func takeRoom(from volume: Volume) { log.makeRoom = { volume.removeAll(before: $0) } }
+
     /// Writes everything of `write` at once, and returns when what must be durable is. A received snapshot is
     /// recorded before, by a write of its own, and older segments are released after it.
     mutating func save(_ write: Write) throws(MemberFailure) {

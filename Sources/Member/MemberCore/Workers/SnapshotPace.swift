@@ -34,7 +34,15 @@ package struct SnapshotPace {
                 "writing a snapshot that a member waits for",
                 metadata: ["read-bytes": .stringConvertible(readBytes)])
         }
-        return paced.pause(afterReading: bytes, isAwaited ? .awaited : urgency, processorTime: processorTime)
+        let budget = backlogs.status.volume?.wal
+        if let budget, budget.pressure > 0 { paced.press(budget.pressure) }
+        let isUrgent = isAwaited || budget?.isSnapshotUrgent == true
+        return paced.pause(afterReading: bytes, isUrgent ? .awaited : urgency, processorTime: processorTime)
+    }
+
+    /// False when the file has to be given up, because it would take the last space from the WAL.
+    package var hasRoom: Bool {
+        backlogs.status.volume?.data.allowsSnapshot(afterReading: PlainSize(readBytes)) ?? true
     }
 
     /// Has to be called when the file is complete or has failed. Returns the pause before the next one.

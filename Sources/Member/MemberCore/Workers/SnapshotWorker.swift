@@ -20,6 +20,8 @@ import Store
 package struct SnapshotWorker {
     /// The largest share of one processor core that snapshots may use while nothing waits for them.
     private static let processorShare = PacedWork.Urgency.routine.rawValue
+    /// A new file may itself have an eighth of dead records, so with less every snapshot might begin one.
+    private static let growthOnShortVolume = 1.25
 
     package private(set) var directory: SnapshotDirectory
     private let snapshotsMax: Int
@@ -35,6 +37,10 @@ package struct SnapshotWorker {
     package var isFileNeeded = false
     /// That of the member's state.
     package var history: () -> History? = { nil }
+    /// Without it, snapshots follow --snapshot-count whatever the load and the free space are.
+    package var watch: VolumeWatch?
+    /// True from the time a snapshot is asked for until it is recorded or has failed.
+    private var isUnderWay = false
 
     /// `newest` is the newest file the log has recorded. `snapshotsMax` files are kept; 0 keeps all.
     package init(directory: SnapshotDirectory, newest: SnapshotMetadata?, snapshotsMax: Int, logger: Logger) {
@@ -55,9 +61,12 @@ package struct SnapshotWorker {
 
     package mutating func take(_ input: SnapshotInput, at now: Instant, into outbox: inout Outbox) {
         switch input {
-        case .wanted: outbox.send(.flushForSnapshot)
+        case .wanted:
+            isUnderWay = true
+            outbox.send(.flushForSnapshot)
         case .flushed: filesDue += 1
         case .recorded(let metadata):
+            isUnderWay = false
             // This is sent first, because it ends all earlier demands.
             outbox.send(.replica(.event(.snapshotted(metadata.id))))
             take(metadata, into: &outbox)
@@ -74,6 +83,22 @@ package struct SnapshotWorker {
         guard let began = verificationBegan.take() else { return }
         let period = Double(now.nanoseconds - began.nanoseconds) / Self.processorShare
         verificationDue = Instant(nanoseconds: began.nanoseconds + Int64(period))
+    }
+
+    /// Makes room on the volume, and decides whether the next snapshot comes early or late. Has to be called
+    /// after each `VolumeWatch.interval`, also while a file is written.
+    package mutating func look(into outbox: inout Outbox) {
+        let (base, held, isWriting) = (base, peers.held, isUnderWay)
+        watch?.look(base: base, held: held, isWriting: isWriting)
+        switch watch?.survey?.data.nextFile {
+        case .new where snapshotsMax > 0: directory.growthMax = Self.growthOnShortVolume
+        case .appended: directory.growthMax = nil
+        default: directory.limitGrowth(maxSnapshots: snapshotsMax)
+        }
+        guard watch?.timing == .early, !isUnderWay else { return }
+        isUnderWay = true
+        logger.info("a snapshot is taken early, because the volume is short of space")
+        outbox.send(.replica(.event(.snapshotDemanded)))
     }
 
     /// Undoes what others have done to the directory, and has a snapshot made if one is needed and there is
@@ -121,7 +146,7 @@ package struct SnapshotWorker {
 
     /// The file that was due could not be written.
     package mutating func failed(_ error: any Error, into outbox: inout Outbox) {
-        filesDue -= 1
+        (filesDue, isUnderWay) = (filesDue - 1, false)
         logger.error("failed to save snapshot", metadata: ["error": "\(error)"])
         outbox.send(.replica(.event(.snapshotFailed)))
         for member in peers.failed() { outbox.send(.replica(.snapshotForPeer(.failed(member)))) }
@@ -132,6 +157,7 @@ package struct SnapshotWorker {
         let verdict = peers.recorded(metadata)
         isFileNeeded = true
         purge()
+        look(into: &outbox)
         if let newest = peers.newest {
             for member in verdict.served { give(newest, to: member, into: &outbox) }
         }
@@ -146,6 +172,9 @@ package struct SnapshotWorker {
                 metadata: ["path": "\(directory.path(of: newest.id))", "error": "\(fault)"])
             peers.forgetNewest()
         }
+        // With the file before a deferred snapshot, the member would have to replay all of the long WAL.
+        var want = want
+        want.reaching = max(want.reaching, watch?.overdue ?? want.reaching)
         if let file = peers.take(want) { return give(file, to: want.member, into: &outbox) }
         outbox.send(.replica(.event(.snapshotDemanded)))
     }

@@ -1,6 +1,8 @@
 import Archive
 import Journal
 import Logging
+import MemberCore
+import Pacing
 import Synchronization
 import Telemetry
 
@@ -18,7 +20,6 @@ final class ArchiveStatus: Sendable {
     private static let lagMax = Duration.seconds(3)
 
     private let timeline: Timeline
-    private let walDirectory: String
     private let logger: Logger
     private let failing = Mutex<Set<Work>>([])
     private let wasBehind = Atomic(false)
@@ -39,7 +40,6 @@ final class ArchiveStatus: Sendable {
         logger[metadataKey: "archive-dir"] = "\(settings.directory)"
         self.logger = logger
         self.timeline = timeline
-        walDirectory = settings.logDirectory
         let registry = telemetry.registry
         isFailing = registry.gauge("etcd_archive_failing", "1 while the archive cannot be written.")
         hasBase = registry.gauge("etcd_archive_has_base", "1 while the newest entries have a base.")
@@ -68,11 +68,8 @@ final class ArchiveStatus: Sendable {
     var isBehind: Bool { Self.lag(of: timeline) >= Self.lagMax }
 
     /// Logs when the archive has fallen behind, and when it has caught up.
-    func checkLag() {
-        // Segments are kept while twice their size is free, so they can take a third of what they share.
-        let backlog = Double(timeline.size)
-        let free = backlog > 0 ? SystemDisk().freeBytes(at: walDirectory) : nil
-        backlogRatio.set(free.map { 3 * backlog / (backlog + Double($0)) } ?? 0)
+    func checkLag(within budget: VolumeBudget?) {
+        backlogRatio.set(budget?.share(ofClaim: PackedSize(timeline.size)) ?? 0)
         let isBehind = isBehind
         guard wasBehind.exchange(isBehind, ordering: .relaxed) != isBehind else { return }
         if isBehind {

@@ -69,6 +69,7 @@ struct Booter {
             let urls = Set(configuration.cluster.advertisePeerURLs.map(\.description))
             return members.first { $0.name == configuration.member.name && Set($0.peerURLs) == urls }?.id
         }
+        recovery.limits = configuration.volumeLimits
         recovery.skipsOldSegments = true
         recovery.mayHeal = configuration.mayHeal
         recovery.consent = consentToHealing
@@ -122,5 +123,11 @@ extension DataDirectory {
         let homes = [own, above].filter { $0.hasSuffix("/etcd") }
         let places = homes.flatMap { [$0 + "/default", $0 + "/default.etcd", $0] }
         return (places + (names.last == "default.etcd" ? [above + "/default"] : [])).filter { $0 != own }
+    }
+}
+
+extension ServerConfiguration {
+    var volumeLimits: Volume.Limits {
+        Volume.Limits(snapshotsMax: Int(consensus.snapshotsMax), walsMax: Int(consensus.walsMax))
     }
 }

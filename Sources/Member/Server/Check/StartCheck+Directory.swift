@@ -1,6 +1,7 @@
 import DaemonConfiguration
 import Glibc
 import MemberCore
+import Pacing
 import Peers
 import Raft
 import Store
@@ -85,12 +86,20 @@ extension StartCheck {
     mutating func checkSpace(for survey: DirectorySurvey?) {
         var size: UInt64 = 0
         if case .etcd(let path, _) = survey?.content { size = convertedSize(path) }
-        let room = Space(at: Self.nearestExisting(directory.snapshots)).room(forDatabaseOf: size)
+        let budgets = booter().recovery.budgets(of: survey, growth: PackedSize(size))
+        let purged = UInt64((budgets.data.available - budgets.data.free).bytes)
+        let room = Space(at: Self.nearestExisting(directory.snapshots)).room(
+            forDatabaseOf: size, purged: purged)
         if room.isEnough {
             space.add(.fact, room.text)
         } else {
             space.add(.problem, room.text + ". Free some space, or enlarge the disk")
         }
+        guard budgets.missing > 0 else { return }
+        space.add(
+            .warning,
+            "the volume is \((budgets.missing.bytes + 999_999) / 1_000_000) MB too small for the database, "
+                + "its snapshots and the WAL, so writes may fill it (docs/operating/sizing.md)")
     }
 
     /// The largest size that an etcd's database can have after its conversion. This reads all its records.

@@ -89,6 +89,9 @@ final class Member: Sendable {
     }
 
     private var localID: MemberID { store.membership.localID }
+    private var volume: Volume {
+        Volume(directory, on: links.disk, configuration.volumeLimits, logger: telemetry.logger)
+    }
 
     /// Starts the event loops, which serve metrics at once, and clients once they are told `.serve`.
     func startLoops(budget: ConnectionBudget) throws(NetError) {
@@ -127,7 +130,6 @@ final class Member: Sendable {
         let (environment, newestFile) = (booted.environment, booted.newestFile)
         // The state of a member that heals is not proved yet. It makes its snapshot when it has healed.
         let needsFile = booted.isHealing ? false : booted.lastSnapshot > LogIndex(0)
-        let snapshotsMax = Int(configuration.consensus.snapshotsMax)
         let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
         try startCatchUp(booted.metadata)
         let journaler = journaler(of: booted.intoLog())
@@ -149,16 +151,18 @@ final class Member: Sendable {
         let snapshots = SnapshotDirectory(
             directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots, over: links.disk)
         )
-        try threads.start("snapshot") { [store, links, telemetry, directoryWatch] in
+        try threads.start("snapshot") { [store, links, telemetry, directoryWatch, volume] in
             var worker = SnapshotWorker(
-                directory: snapshots, newest: newestFile, snapshotsMax: snapshotsMax, logger: telemetry.logger
+                directory: snapshots, newest: newestFile, snapshotsMax: volume.limits.snapshotsMax,
+                logger: telemetry.logger
             )
+            worker.watch = VolumeWatch(
+                volume, backlogs: links.backlogs, snapshotCount: settings.replica.snapshotCount)
             worker.isFileNeeded = needsFile
             worker.history = { store.membership.history }
             var thread = SnapshotThread(
-                worker, backlogs: links.backlogs, switchboard: links.switchboard,
-                metrics: telemetry.metrics.snapshots)
-            thread.run(in: directoryWatch)
+                worker, in: directoryWatch, links: links, metrics: telemetry.metrics.snapshots)
+            thread.run()
         }
         try startWorkers()
         try threads.start("scrub") { [scrubber] in scrubber.run() }
@@ -185,6 +189,7 @@ final class Member: Sendable {
         var journaler = Journaler(
             log: log, walsMax: Int(configuration.consensus.walsMax),
             written: telemetry.metrics.disk.walWriteBytes)
+        journaler.takeRoom(from: volume)
         if let archive { journaler.archiveClaims = { archive.claims } }
         guard configuration.mayHeal else { return journaler }
         journaler.closed = { [directory, store] identity, promises in

@@ -1,4 +1,5 @@
 import Backend
+import Glibc
 import Journal
 import MVCC
 import MemberCore
@@ -10,24 +11,28 @@ import Telemetry
 /// database, most of it shared with the one before; one at a time, with the pauses of `SnapshotPace`.
 struct SnapshotThread {
     private var worker: SnapshotWorker
+    private let directory: DirectoryWatch
     private let backlogs: Backlogs
     private let switchboard: Switchboard
     private let metrics: SnapshotMetrics
     private var outbox = Outbox()
     /// The time for which the thread has paused while writing the present file.
     private var rested = Duration.zero
+    private var lookDue = MonotonicTime.now()
 
     private static let inspectionInterval = Duration.seconds(5)
+    /// The volume is also looked at whenever a snapshot has read so many bytes.
+    private static let lookStride = 8 << 20
 
-    init(_ worker: SnapshotWorker, backlogs: Backlogs, switchboard: Switchboard, metrics: SnapshotMetrics) {
+    init(_ worker: SnapshotWorker, in directory: DirectoryWatch, links: MemberLinks, metrics: SnapshotMetrics)
+    {
         self.worker = worker
-        self.backlogs = backlogs
-        self.switchboard = switchboard
+        (self.directory, backlogs, switchboard) = (directory, links.backlogs, links.switchboard)
         self.metrics = metrics
     }
 
     /// Runs until `stop` arrives, and then abandons an unfinished snapshot.
-    mutating func run(in directory: DirectoryWatch) {
+    mutating func run() {
         Thread.standBack(by: PacedWork.niceness)
         var inspection = MonotonicTime.now()
         while !worker.isStopping {
@@ -37,10 +42,18 @@ struct SnapshotThread {
                 switchboard.deliver(&outbox)
                 inspection = MonotonicTime.now() + Self.inspectionInterval
             }
-            switchboard.snapshotBell.wait(timeout: max(.zero, inspection - MonotonicTime.now()))
+            if MonotonicTime.now() >= lookDue { look() }
+            switchboard.snapshotBell.wait(timeout: max(.zero, min(inspection, lookDue) - MonotonicTime.now()))
             takeInputs()
             while worker.isFileDue { write() }
         }
+    }
+
+    private mutating func look() {
+        if directory.lostFolder == nil { worker.look(into: &outbox) }
+        switchboard.deliver(&outbox)
+        metrics.missingSpace.set(worker.watch?.survey?.missing.bytes ?? 0)
+        lookDue = MonotonicTime.now() + (worker.watch?.interval ?? Self.inspectionInterval)
     }
 
     private mutating func takeInputs() {
@@ -54,6 +67,7 @@ struct SnapshotThread {
     }
 
     private mutating func write() {
+        look()
         var pace = SnapshotPace(backlogs, for: worker)
         defer { rest(pace.end(isAwaited: worker.isAwaited)) }
         do {
@@ -63,8 +77,10 @@ struct SnapshotThread {
             let time = MonotonicTime.now() - began
             metrics.saveDuration.observe(time)
             metrics.marshalDuration.observe(time - rested)
+            metrics.isFailing.set(false)
             worker.saved(summary, cost: cost, into: &outbox)
         } catch {
+            metrics.isFailing.set(true)
             worker.failed(error, into: &outbox)
         }
         switchboard.deliver(&outbox)
@@ -75,15 +91,23 @@ struct SnapshotThread {
         -> SnapshotSummary?
     {
         rested = .zero
-        var timer = StepTimer()
+        var (timer, unseenSize) = (StepTimer(), 0)
         let image = try DatabaseImage(of: backlogs.keyspace.environment)
         let (directory, base) = (worker.directory, worker.base)
         let writer = try SnapshotWriter.dump(image, into: directory, base: base, cost: &cost) { size in
             if !switchboard.snapshot.isEmpty { takeInputs() }
+            unseenSize += size
+            if unseenSize >= Self.lookStride || MonotonicTime.now() >= lookDue {
+                unseenSize = 0
+                look()
+            }
             rest(pace.pause(afterReading: size, processorTime: timer.lap(), isAwaited: worker.isAwaited))
-            return !worker.isStopping
+            return !worker.isStopping && pace.hasRoom
         }
-        guard let writer else { return nil }
+        guard let writer else {
+            if worker.isStopping { return nil }
+            throw DiskError(.write, path: directory.path, errno: ENOSPC)
+        }
         return try writer.finish()
     }
 

@@ -69,6 +69,7 @@ struct BacklogChecker {
     }
 
     /// The WAL has what was applied during the last snapshot and the present one, and what is not applied.
+    /// Between the two it may grow to four times the database.
     private mutating func checkWAL(of member: Member, _ running: Running) {
         if !running.replicaWorker.claims.indexes.isEmpty { lastClaim[member.place] = cluster.now }
         guard scenario.bottleneck != .absence, cluster.now - (lastClaim[member.place] ?? .start) > 500_000
@@ -76,7 +77,8 @@ struct BacklogChecker {
         let segments = member.disk.files(in: member.directory.wal).count { $0.hasSuffix(".wal") }
         let store = recordsPeak * LastingScenario.valueSize / LastingScenario.unit
         archivePeak = max(archivePeak, (running.archive?.timeline.size ?? 0) / LastingScenario.unit)
-        let bound = 2 * 512 + store + 96 + 2 * 64 + archivePeak
+        let deferred = 4 * running.keyspace.environment.sizeOnDisk.bytes / LastingScenario.unit
+        let bound = max(512, deferred) + 512 + store + 96 + 2 * 64 + archivePeak
         expect(segments * Int(cluster.scenario.segmentSize), within: bound, "WAL", member)
     }
 

@@ -19,33 +19,6 @@ package final class SimulatedDisk: Disk {
         case crash(step: Int)
     }
 
-    /// One change of a directory: names, and the files that they have afterwards (nil: none).
-    private typealias Change = [(name: String, node: Int?)]
-
-    private struct Directory {
-        var current: [String: Int] = [:]
-        var durable: [String: Int] = [:]
-        var pending: [Change] = []
-    }
-
-    private struct State {
-        var files: [Int: SimulatedFile] = [:]
-        var directories: [Int: Directory] = [0: Directory()]
-        var nextNode = 1
-        var open: [Int32: Int] = [:]
-        var nextDescriptor: Int32 = 3
-        /// Node to the descriptor that locked it.
-        var locks: [Int: Int32] = [:]
-        /// Descriptors whose writes go past the page cache.
-        var bypassing: Set<Int32> = []
-        var backlog: UInt64 = 0
-        var syncedBacklogs: [UInt64] = []
-        var freeBytes: UInt64?
-        var steps = 0
-        var fault = Fault.none
-        var pacer: Pacer?
-    }
-
     private let state: Mutex<State>
     package var pacer: Pacer? { state.withLock { $0.pacer } }
 
@@ -90,6 +63,7 @@ package final class SimulatedDisk: Disk {
     package func afterExit() -> SimulatedDisk {
         var next = state.withLock { $0 }
         next.fault = .none
+        next.hasRunFull = false
         next.open = [:]
         next.locks = [:]
         next.bypassing = []
@@ -186,6 +160,7 @@ package final class SimulatedDisk: Disk {
                 address % 512 == 0 && offset % 512 == 0 && bytes.byteCount % 512 == 0,
                 "A write past the page cache does not begin and end at sectors.")
         }
+        try requireRoom(in: file, upTo: Int(offset) + bytes.byteCount)
         let failure = stepFailure(.write, file.path)
         var count = bytes.byteCount
         if failure != nil {
@@ -202,6 +177,7 @@ package final class SimulatedDisk: Disk {
 
     package func allocate(_ file: OpenFile, size: UInt64) throws(DiskError) {
         try step(.allocate, file.path)
+        try requireRoom(in: file, upTo: Int(size))
         with(file) { $0.extend(to: Int(size)) }
     }
 
@@ -225,7 +201,14 @@ package final class SimulatedDisk: Disk {
 
     package func writeUnit(of file: OpenFile) -> Int { SimulatedFile.sectorSize }
 
-    package func freeBytes(at path: String) -> UInt64? { state.withLock { $0.freeBytes } }
+    package func freeBytes(at path: String) -> UInt64? {
+        state.withLock { $0.freeBytes ?? $0.room.map(UInt64.init) }
+    }
+
+    /// Lets writes fail that would make all files together larger than this. A crash lifts the limit.
+    package func limit(to capacity: Int?) { state.withLock { $0.capacity = capacity } }
+
+    var hasRunFull: Bool { state.withLock { $0.hasRunFull } }
 
     /// Sets what `freeBytes` answers. Writes do not count against it.
     package func report(freeBytes: UInt64?) { state.withLock { $0.freeBytes = freeBytes } }
@@ -294,7 +277,8 @@ package final class SimulatedDisk: Disk {
                 throw DiskError(.identity, path: path, errno: ENOENT)
             }
             let names = state.directories.values.flatMap(\.current.values).count { $0 == node }
-            return FileIdentity(node: UInt64(node), nameCount: names)
+            let size = UInt64(state.files[node]?.bytes.count ?? 0)
+            return FileIdentity(node: UInt64(node), nameCount: names, size: size)
         }
     }
 
@@ -324,6 +308,13 @@ package final class SimulatedDisk: Disk {
             }
             Self.change([(name, nil)], in: directory, &state)
         }
+    }
+
+    private func requireRoom(in file: OpenFile, upTo end: Int) throws(DiskError) {
+        let growth = end - Int(size(file))
+        guard growth > 0, let room = state.withLock({ $0.room }), room < growth else { return }
+        state.withLock { $0.hasRunFull = true }
+        throw DiskError(.write, path: file.path, errno: ENOSPC)
     }
 
     private func step(_ operation: DiskError.Operation, _ path: String) throws(DiskError) {

@@ -62,12 +62,13 @@ extension Member {
         }
     }
 
-    /// No disk of a run is full. So only damage explains a gap, or a snapshot before the last start.
+    /// Only damage or a small volume explains a gap, or a snapshot before the last start.
     private func judge(gap cause: GapCause) {
         cluster.note("member \(place) has a gap in its archive: \(cause)")
         let mayFollowSnapshot = boots > 1 && (cause == .otherEntries || cause == .purged)
         cluster.referee.expect(
-            wasDamaged || cluster.administrator != nil || mayFollowSnapshot,
+            wasDamaged || cluster.administrator != nil || mayFollowSnapshot
+                || (cause == .purged && drawnVolumeSize != nil),
             "the archive of member \(place) has a gap: \(cause)")
     }
 

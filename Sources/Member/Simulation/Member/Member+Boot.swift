@@ -16,6 +16,7 @@ extension Member {
     func start() -> Bool {
         invariant(running == nil && !isRetired, "A member was started that is running or was removed.")
         boots += 1
+        limitVolume()
         do {
             guard let recovery = try startOrWait() else { return true }
             if !wasDamaged { try verifySnapshotFiles() }
@@ -34,6 +35,9 @@ extension Member {
         } catch BootError.disk(let error) where disk.hasFailed {
             cluster.note("member \(place) fails to start: \(error)")
             disk = disk.afterCrash(seed: chance.next())
+        } catch BootError.disk(let error) where error.isOutOfSpace && disk.hasRunFull {
+            cluster.note("member \(place) has no space to start: \(error)")
+            (disk, enlargements) = (disk.afterExit(), enlargements + 1)
         } catch BootError.removed where cluster.referee.model.members[id] == nil {
             cluster.note("member \(place) does not start, because it was removed")
             (isRetired, lastAdvice) = (true, BootError.removed(directory).advice)
@@ -73,6 +77,8 @@ extension Member {
         recovery.appliedMax = cluster.scenario.replica.catchUpEntries
         recovery.logOptions = LogOptions(segmentSize: cluster.scenario.segmentSize, preparation: .onTheSpot)
         recovery.logOptions.marksSyncs = true
+        recovery.limits = Volume.Limits(
+            snapshotsMax: cluster.scenario.snapshotsMax, walsMax: cluster.scenario.walsMax)
         recovery.skipsOldSegments = true
         recovery.databaseOptions.isSynced = false
         recovery.databaseOptions.mapSize = 1 << 30

@@ -26,6 +26,7 @@ extension Member {
         plan(.tick(running.boot), in: tickInterval)
         running.loop.tick()
         repeatOvertakenSnapshot(running)
+        watchVolume(running)
         supervise(running)
         guard self.running != nil else { return }
         running.inbox.append(.connected(Set(linkedPeers.map(\.id))))

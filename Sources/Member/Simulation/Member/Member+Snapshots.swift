@@ -231,7 +231,7 @@ extension Member {
             try file.append(bytes)
             try file.finish(in: snapshots, number: 0)
         } catch {
-            if !isCut, !disk.hasFailed {
+            if !isCut, !disk.hasFailed, !disk.hasRunFull {
                 cluster.referee.fail("member \(place) refuses a snapshot: \(error)")
             }
             return false

@@ -42,6 +42,7 @@ extension Member {
             return cluster.referee.fail("member \(place): \(failure)")
         }
         cluster.note("member \(place) stops: its log cannot be written")
+        judgeFullVolume()
         die(.powerless)
         cluster.startLater(self)
     }

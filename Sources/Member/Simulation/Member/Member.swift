@@ -18,6 +18,8 @@ final class Member {
     var chance: Chance
     /// The log and the snapshot files.
     var disk = SimulatedDisk()
+    /// How often the operator has doubled the size of that disk.
+    var enlargements = 0
     /// The database is a real file without syncs, so a crash leaves the last commit, as a synced one would.
     let directory: DataDirectory
     var running: Running?

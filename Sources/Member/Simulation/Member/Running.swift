@@ -68,6 +68,7 @@ final class Running {
     var snapshotWorker: SnapshotWorker
     var snapshotting: [SnapshotInput] = []
     var isSnapshotPlanned = false
+    var nextLook = Moment.start
     /// The state for the next snapshot file.
     var image: DatabaseImage?
     /// The snapshot file that is being written.
@@ -123,11 +124,15 @@ final class Running {
             directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
             logger: Member.logger)
         snapshotWorker.history = { [membership = store.membership] in membership.history }
+        let volume = member.recovery.volume
+        snapshotWorker.watch = VolumeWatch(
+            volume, backlogs: backlogs, snapshotCount: settings.replica.snapshotCount)
         catchUpWorker = CatchUpWorker(
             directory: member.directory.wal, metadata: booted.metadata, disk: member.disk,
             logger: Member.logger)
         archive = try member.makeArchive(machine, logged: booted.lastLogged, pacer: pacer)
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
+        journaler.takeRoom(from: volume)
         if let timeline = archive?.timeline {
             journaler.archiveClaims = { timeline.claims }
             timeline.followWAL { [status] in status.durableIndex }

@@ -1,0 +1,56 @@
+import Journal
+import Logging
+import Pacing
+import Raft
+import Store
+import Transfer
+
+/// Applies a long WAL in portions before the member starts.
+///
+/// Raft begins with all entries in memory that the database lacks. After a rebuild those are all since the
+/// newest snapshot, which a heavy load may have deferred for gigabytes.
+extension DirectoryRecovery {
+    /// The newest segments that are left to Raft. A crash seldom leaves the database further behind.
+    private static let segmentsLeft = 2
+
+    /// The entry up to which the WAL is applied beforehand. Nil if the database is not far behind.
+    func endOfReplay(for plan: StartPlan, _ survey: DirectorySurvey) -> EntryID? {
+        guard skipsOldSegments, case .keep = plan.log, plan.mark == nil, let log = survey.outline,
+            let names = try? DurableLog.segmentNames(in: directory.wal, disk: disk)
+        else { return nil }
+        let applied = survey.state(after: plan.database).consistentIndex
+        let behind = names.filter { $0.firstIndex > applied }
+        guard behind.count > Self.segmentsLeft else { return nil }
+        let end = min(behind[behind.count - Self.segmentsLeft].firstIndex, log.state.commit)
+        return log.term(at: end).flatMap { end > applied + 1 ? EntryID(term: $0, index: end) : nil }
+    }
+
+    /// The database has to be opened anew afterwards.
+    func replay(_ log: LogOutline, through end: EntryID, into database: OpenDatabase) throws(BootError) {
+        guard let metadata = log.metadata else { return }
+        logger.info(
+            "applying the WAL to the database", metadata: ["index": .stringConvertible(end.index.rawValue)])
+        var request = LogRead(
+            member: metadata.memberID, term: end.term, after: database.state.consistentIndex, through: end,
+            bytesMax: min(Int(logOptions.segmentSize), MemoryBudget.own[.filePart]))
+        do {
+            var machine = try CatchUpMachine(database.keyspace, database.state)
+            // Entries are read behind another one. The first of all adds a member.
+            if request.after == LogIndex(0) {
+                guard let first = log.changes.first, first.index == LogIndex(1) else { return }
+                try machine.apply([first])
+                request.after = first.index
+            }
+            var reader = try CommittedEntries(
+                in: directory.wal, of: metadata, from: request.after, disk: disk)
+            while request.after < end.index, case .entries(let entries, _) = try reader.read(request) {
+                try machine.apply(entries)
+                request.after = request.after + UInt64(entries.count)
+            }
+        } catch let error as JournalError {
+            throw BootError(error)
+        } catch {
+            throw .database("cannot apply the WAL to the database: \(error)")
+        }
+    }
+}

@@ -1,0 +1,171 @@
+"""A member lives within its volume, and its snapshots yield to a heavy load."""
+
+import os
+import pathlib
+import re
+import shutil
+import signal
+
+import pytest
+
+from framework.backup.archives import doctor, hash_of, metric, put, restored, wait_until_archived
+from framework.clients.rpc import Client, message
+from framework.commands.checks import check
+from framework.faults.damage import PUT, flush, segments, snapshots
+from framework.faults.lagging import fill_segment
+from framework.faults.small_disks import MB, leave_free, on_small_disk
+from framework.host.rights import needs_namespaces
+from framework.members.memory import peak_memory
+from framework.members.metrics import Metrics
+from framework.members.servers import OURS, Server, eventually
+from framework.migration.takeovers import database
+
+LZ4 = "--storage-compression=lz4"
+PURGED = "purged early, because the volume is short of space"
+
+
+def overwrite(server, keys, size, rounds):
+    """Writes random values, and compacts after each tenth of the keys."""
+    client = Client(server.endpoint)
+    call = client.channel.unary_unary(
+        "/etcdserverpb.KV/Put", PUT.SerializeToString, message("PutResponse").FromString)
+    for first in range(0, keys * rounds, keys // 10):
+        calls = [call.future(PUT(key=b"%d" % (number % keys), value=os.urandom(size)), timeout=120)
+                 for number in range(first, first + keys // 10)]
+        revision = max(each.result().header.revision for each in calls)
+        client.compact(revision)
+    return revision
+
+
+def write_only_wal(server, megabytes, value=bytes(MB)):
+    client = Client(server.endpoint)
+    for _ in range(megabytes):
+        client.kv("Txn", message("TxnRequest")(failure=[{"request_put": {"key": b"k", "value": value}}]))
+    put(client, b"last")
+    return hash_of(client)
+
+
+def assert_is_rebuilt(server):
+    expected = hash_of(Client(server.endpoint))
+    server.stop()
+    database(server).unlink()
+    assert hash_of(Client(server.start().endpoint)) == expected
+
+
+@needs_namespaces
+@pytest.mark.parametrize("megabytes, keys, size, rounds, flags", [
+    pytest.param(330, 200, 100_000, 20, [], id="no snapshot is due"),
+    pytest.param(400, 300, 100_000, 16, ["--snapshot-count=150"], id="snapshots pile up", marks=pytest.mark.slow),
+    pytest.param(1074, 20_000, 5000, 9, [], id="Vitess", marks=pytest.mark.slow)])
+def test_a_lasting_load_does_not_fill_the_volume(tmp_path, megabytes, keys, size, rounds, flags):
+    with on_small_disk(tmp_path, megabytes, *flags) as server:
+        overwrite(server.start(), keys, size, rounds)
+        put(Client(server.endpoint), b"last")
+        assert "o space left" not in server.log_text()
+        assert megabytes > 1000 or server.logged(PURGED)
+        assert_is_rebuilt(server)
+
+
+def with_older_files(server):
+    client = Client(server.start().endpoint)
+    fill_segment(server, client)
+    before = len(snapshots(server))
+    eventually(lambda: put(client, b"k") and len(snapshots(server)) > before + 1)
+    return server
+
+
+@needs_namespaces
+def test_a_start_on_a_full_volume_removes_older_files_unless_all_are_to_be_kept(tmp_path):
+    with on_small_disk(tmp_path, 1000, "--snapshot-count=20", "--max-wals=0", "--max-snapshots=0") as server:
+        leave_free(with_older_files(server), 5)
+        server.logged("the volume is too small")
+        server.stop()
+        assert len(segments(server.start())) == 2 and PURGED not in server.log_text()
+        server.stop()
+        database(server).unlink()
+        leave_free(server, 0)
+        server.flags = []
+        assert not check(server)[0]
+        assert server.start().etcdctl("get", "k")[1] == "k\nv\n"
+        assert server.logged(PURGED) and len(segments(server)) == 1
+
+
+@needs_namespaces
+def test_check_and_doctor_warn_of_a_small_volume_and_say_how_much_is_enough(tmp_path):
+    with on_small_disk(tmp_path, 1000, "--snapshot-count=300") as server:
+        overwrite(server.start(), 200, 100_000, 1)
+        flush(server)
+        assert "too small" not in check(server)[1] + doctor(server)
+        leave_free(server, 13)
+        missing = int(re.search(r"warning: the volume is (\d+) MB too small", check(server)[1])[1])
+        eventually(lambda: "MB too small" in doctor(server))
+        client = Client(server.endpoint)
+        for _ in range(100):
+            put(client, b"k")
+        eventually(lambda: "cannot write a snapshot" in doctor(server))
+        leave_free(server, 13 + missing + 5)
+        assert "too small" not in check(server)[1]
+        eventually(lambda: Metrics(server)["etcd_disk_volume_missing_bytes"] == 0)
+
+
+@needs_namespaces
+def test_an_archive_that_was_away_does_not_fill_its_volume(tmp_path):
+    with on_small_disk(tmp_path, 100) as other, Server(OURS, f"--archive-max-bytes={40 << 20}") as server:
+        archive, away = other.data / "archive", other.data / "away"
+        server.flags.append(f"--archive-dir={archive}")
+        wait_until_archived(server, overwrite(server.start(), 50, 100_000, 1))
+        archive.rename(away)
+        archive.touch()
+        overwrite(server, 50, 100_000, 26)
+        server.process.send_signal(signal.SIGSTOP)
+        archive.unlink()
+        away.rename(archive)
+        server.process.send_signal(signal.SIGCONT)
+        client = Client(server.endpoint)
+        revision = put(client, b"last")
+        wait_until_archived(server, revision)
+        server.logged("would fill its volume")
+        eventually(lambda: metric(server, "size_bytes") < 40 << 20)
+        assert restored(archive, tmp_path) == (revision, hash_of(client))
+
+
+@needs_namespaces
+def test_a_wal_is_expanded_only_if_all_of_it_fits_and_leaves_room(tmp_path):
+    with on_small_disk(tmp_path, 1000, LZ4) as server:
+        write_only_wal(server.start(), 260, os.urandom(MB // 3) + bytes(MB * 2 // 3))
+        server.stop()
+        leave_free(server, 200)
+        server.flags = []
+        server.start().logged("its WAL cannot be expanded")
+        assert shutil.disk_usage(server.data).free > 130 * MB
+
+
+def test_a_segment_of_values_that_shrink_a_hundredfold_ends_by_its_plain_size():
+    with Server(OURS, LZ4) as server:
+        write_only_wal(server.start(), 150)
+        server.kill()
+        expected = write_only_wal(server.start(), 150)
+        server.kill()
+        assert len(segments(server)) == 2 and segments(server)[0].stat().st_size < 3 * MB
+        assert hash_of(Client(server.start().endpoint)) == expected
+
+
+@pytest.mark.slow(keep=1)
+def test_a_long_wal_is_not_read_by_a_start_nor_held_in_memory_by_a_rebuild():
+    with Server(OURS) as server:
+        write_only_wal(server.start(), 450)
+        server.stop()
+        counts = pathlib.Path(f"/proc/{server.start().process.pid}/io").read_text()
+        assert int(re.search(r"rchar: (\d+)", counts)[1]) < 250 * MB
+        assert_is_rebuilt(server)
+        assert peak_memory(server) < 300 * MB
+
+
+@pytest.mark.timed
+@pytest.mark.slow
+def test_a_snapshot_waits_for_a_heavy_load_and_is_taken_when_that_ends():
+    with Server(OURS, "--snapshot-count=100") as server:
+        overwrite(server.start(), 150, MB, 2)
+        server.logged("a snapshot is due, and waits for the heavy load to ease")
+        eventually(lambda: any(int(each.stem[17:], 16) > 220 for each in snapshots(server)))
+        assert_is_rebuilt(server)
