@@ -17,6 +17,10 @@ import Wire
 
 /// The program `etcd`: from the command line to the last signal.
 package enum Daemon {
+    /// Whether the cgroup has no room for the freed pages that the allocator keeps. They save processor time,
+    /// but under load they take as much again as the buffers of a small `MemoryBudget`.
+    package static var isShortOfMemory: Bool { ControlGroup.own.memoryBytes ?? .max < 512 << 20 }
+
     /// Runs the command the process was started with; does not return. `--version` names `commit`.
     package static func main(commit: String) -> Never {
         var inputs = StartInputs.process()

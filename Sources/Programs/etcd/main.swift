@@ -1,3 +1,4 @@
+import CAllocator
 import Forwarding
 import GRPCProxy
 import Server
@@ -5,4 +6,5 @@ import Server
 let words = CommandLine.arguments.dropFirst()
 if words.first == "gateway" { ForwardingProgram.main(Array(words.dropFirst())) }
 if words.first == "grpc-proxy" { ProxyProgram.main(Array(words.dropFirst())) }
+if Daemon.isShortOfMemory { allocator_keep_no_freed_pages() }
 Daemon.main(commit: commit)  // CommitPlugin defines it
