@@ -37,7 +37,10 @@ def file_size(server):
 
 
 def back_up(server, folder):
-    assert server.etcdctl("snapshot", "save", str(folder / "backup.db"), timeout=120)[0] == 0
+    """Restarts the server for it, because the backup of a running one gives way to all else on a busy machine."""
+    server.stop()
+    assert run("etcdutl", "snapshot", "export", database(server), folder / "backup.db")[0] == 0
+    server.start()
     return folder / "backup.db"
 
 
@@ -55,8 +58,7 @@ def test_a_restore_takes_no_more_of_the_quota_than_the_member_has_counted(tmp_pa
         fill(packed.start(), range(15_000), 2100)
         counted = [Metrics(packed)[IN_USE]]
         assert "compressed" not in restore(back_up(packed, tmp_path), plain)
-        packed.stop()
-        counted.append(Metrics(packed.start())[IN_USE])
+        counted.append(Metrics(packed)[IN_USE])
         needed = Metrics(plain.start())[IN_USE]
         assert all(needed <= each < 1.06 * needed for each in counted), (needed, counted)
 
