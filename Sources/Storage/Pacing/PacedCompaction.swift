@@ -77,13 +77,14 @@ package struct PacedCompaction: Sendable {
         let missed = deletionsDue(beside: written) - deleted.records
         arrears = standing == .done ? nil : arrears.map { $0 + missed } ?? 0
         lastRecords = written.records
+        let (added, removed) = (pacer.limits.historySize(of: written), pacer.limits.historySize(of: deleted))
         pacer.report(.compaction) { backlog in
             let size =
                 switch standing {
                 case .done: 0
-                case .onTime: backlog.size + written.bytes - deleted.bytes
-                case .late: backlog.size + written.bytes - deleted.bytes / 2
-                case .heldBack: backlog.size - deleted.bytes
+                case .onTime: backlog.size + added - removed
+                case .late: backlog.size + added - removed / 2
+                case .heldBack: backlog.size - removed
                 }
             backlog = Pacer.Backlog(size: max(size, 0), standing == .heldBack ? .suspended : .reported)
         }

@@ -68,6 +68,12 @@ package struct PacingLimits: Sendable {
     /// The archive gets all threads when one has not kept up.
     package func archiveThreads(behind backlog: Int) -> Int { backlog < 2 * archiveFileSize ? 1 : threadsMax }
 
+    /// The bytes by which records count in the backlog of compactions. A revision takes some 64 bytes of the
+    /// index however small it is, so where memory bounds the history, small records count for more.
+    func historySize(of amount: PacedCompaction.Amount) -> Int {
+        memory[.history] < MemoryBudget()[.history] ? max(amount.bytes, 256 * amount.records) : amount.bytes
+    }
+
     /// What a replay may add to a database of this size while a compaction has still to delete. A larger one
     /// gets more, because its snapshots hold compactions back for longer.
     package func replayMargin(databaseSize: Int) -> Int {

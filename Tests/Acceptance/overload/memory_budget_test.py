@@ -18,7 +18,6 @@ from framework.members.servers import OURS, Server, eventually
 __all__ = ["shim"]
 
 MIB = 1 << 20
-slow = pytest.mark.slow
 
 
 def load(endpoints, total, size, *more, keys=None, clients=100):
@@ -60,7 +59,7 @@ def test_a_follower_catches_up_in_half_of_its_limit_from_a_leader_that_has_none(
     assert peaks[follower.name] < 96
 
 
-@pytest.mark.parametrize(("pods", "limit"), [(10_000, 128), pytest.param(50_000, 500, marks=slow)])
+@pytest.mark.parametrize(("pods", "limit"), [(10_000, 128), pytest.param(50_000, 500, marks=pytest.mark.release)])
 def test_a_follower_catches_up_over_the_compaction_of_leases_that_lie_between_pods(pods, limit):
     cluster = Cluster()
     leader, _, follower = cluster.members
@@ -77,7 +76,7 @@ def test_a_follower_catches_up_over_the_compaction_of_leases_that_lie_between_po
     assert peaks[follower.name] < limit * 2 // 3
 
 
-@slow
+@pytest.mark.release
 @pytest.mark.parametrize(("total", "size", "keys", "clients"), [
     (500_000, 8, 100_000, 1000), (300_000, 485, 100_000, 1000), (30_000, 10_000, 5000, 500), (300, 10**6, 50, 50)])
 def test_three_members_with_100000_keys_serve_a_full_load_and_catch_up_in_128_mib(total, size, keys, clients):
@@ -94,6 +93,7 @@ def test_three_members_with_100000_keys_serve_a_full_load_and_catch_up_in_128_mi
     assert max(peaks.values()) < 110
 
 
+@pytest.mark.slow
 def test_what_a_member_applies_ahead_of_its_hung_disk_stays_within_its_limit(shim):
     cluster = HangingCluster(shim)
     leader, _, follower = cluster.members
@@ -114,7 +114,7 @@ def test_with_locked_memory_what_a_burst_has_taken_is_given_back():
         eventually(lambda: server.memory()[0] < 40 * MIB)
 
 
-@pytest.mark.parametrize(("megabytes", "limit"), [(150, 128), pytest.param(400, 300, marks=slow)])
+@pytest.mark.parametrize(("megabytes", "limit"), [(150, 128), pytest.param(400, 300, marks=pytest.mark.slow)])
 def test_of_a_database_beyond_the_limit_only_a_part_is_locked(megabytes, limit):
     with memory_cap(limit) as prefix, Server(OURS, "--memory-mlock") as server:
         load(server.start(prefix=prefix).endpoint, megabytes * 10, 100_000, clients=10)
