@@ -21,6 +21,8 @@ import Synchronization
     let cache: PageCache
     /// `Ledger.commits` of the last commit of this process.
     let commits = Atomic<UInt64>(0)
+    /// Whether the disk has taken only a part of the last commit, although it had space afterwards.
+    let wasCutShort = Atomic(false)
     private let buckets: [MDB_dbi]
     private let pool = Mutex(Pool())
     /// The claim on the file lasts as long as anybody reads it.

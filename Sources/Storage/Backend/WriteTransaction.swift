@@ -148,11 +148,15 @@ import Synchronization
         if let ledger { try generation.check("mdb_put", unsafe ledger.store(in: transaction)) }
         let open = unsafe transaction
         unsafe transaction = nil
+        errno = 0
         let code = unsafe mdb_txn_commit(open)
+        // LMDB says EIO when the disk took a part only, although no call has failed.
+        let isCutShort = code == EIO && errno == 0
         if code == 0, let ledger { generation.commits.store(ledger.commits, ordering: .releasing) }
         environment.endWriting()
-        // LMDB says EIO when the disk took a part only.
         if code == EIO, isDiskFull(environment.path) { throw .full }
+        // Another thread may have made room just now. The second time, that is not the reason.
+        if !generation.wasCutShort.exchange(isCutShort, ordering: .relaxed), isCutShort { throw .full }
         try generation.check("mdb_txn_commit", code)
         environment.removed.add(removed)
         environment.measure(generation, addedPadding: padding)
