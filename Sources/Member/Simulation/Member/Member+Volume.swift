@@ -24,6 +24,9 @@ extension Member {
         guard cluster.now >= running.nextLook, let watch = running.snapshotWorker.watch else { return }
         running.nextLook = cluster.now + watch.interval.delay
         running.snapshotWorker.look(into: &running.outbox)
+        if watch.timing != .byCount {
+            cluster.note("the next snapshot of member \(place) is \(watch.timing)")
+        }
         if watch.timing == .early { cluster.count(.snapshotIsTakenEarly) }
         if watch.overdue != nil { cluster.count(.snapshotIsDeferred) }
         deliver(running)
@@ -33,6 +36,7 @@ extension Member {
     /// that its newest snapshot has made needless.
     func judgeFullVolume() {
         guard disk.hasRunFull, !disk.hasFailed else { return }
+        cluster.note("the volume of member \(place) is full")
         cluster.count(.volumeIsFull)
         enlargements += 1
         guard let base = running?.snapshotWorker.base else { return }
