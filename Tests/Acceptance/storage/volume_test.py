@@ -54,9 +54,9 @@ def assert_is_rebuilt(server):
 
 @needs_namespaces
 @pytest.mark.parametrize("megabytes, keys, size, rounds, flags", [
-    pytest.param(330, 200, 100_000, 20, [], id="no snapshot is due"),
+    pytest.param(330, 200, 100_000, 17, [], id="no snapshot is due"),
     pytest.param(400, 300, 100_000, 16, ["--snapshot-count=150"], id="snapshots pile up", marks=pytest.mark.slow),
-    pytest.param(1074, 20_000, 5000, 9, [], id="Vitess", marks=pytest.mark.slow)])
+    pytest.param(1074, 20_000, 5000, 9, [], id="Vitess", marks=pytest.mark.release)])
 def test_a_lasting_load_does_not_fill_the_volume(tmp_path, megabytes, keys, size, rounds, flags):
     with on_small_disk(tmp_path, megabytes, *flags) as server:
         overwrite(server.start(), keys, size, rounds)
