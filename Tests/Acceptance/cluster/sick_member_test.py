@@ -17,6 +17,7 @@ from framework.commands.doctor import findings
 from framework.faults.hanging_disks import HangingCluster, shim
 from framework.faults.relays import run
 from framework.host.cloud_volumes import cloud_volume, delayed
+from framework.host.page_cache import major_faults, unmap_database
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
 from framework.members.metrics import Metrics
 from framework.members.servers import eventually
@@ -124,16 +125,39 @@ def test_a_hung_disk_fails_no_call_with_tls_and_users(program, shim, role, tmp_p
         assert_unnoticed(cluster.delayed(sick, math.inf), program, cluster, sick, user, "-require-leader")
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("role", ["leader", "follower"])
-def test_a_whole_volume_that_hangs_with_the_log_file_on_it_fails_no_call(program, role):
+@contextlib.contextmanager
+def on_cloud_volumes():
     with contextlib.ExitStack() as stack:
         cluster = Cluster()
         for each in cluster.members:
             each.data = stack.enter_context(cloud_volume(gibibytes=2)) / each.name
             each.log_path = each.data / "log"
-        sick = member_in(role, stack.enter_context(cluster))
+        yield stack.enter_context(cluster)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_a_whole_volume_that_hangs_with_the_log_file_on_it_fails_no_call(program, role):
+    with on_cloud_volumes() as cluster:
+        sick = member_in(role, cluster)
         assert_unnoticed(delayed(sick.data.parent, math.inf), program, cluster, sick)
+
+
+@pytest.mark.release
+def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
+    with on_cloud_volumes() as cluster:
+        sick = cluster.followers()[0]
+        run(sick, "put", "old", "x" * 20_000)
+        write_mebibytes(sick, 10)
+        with steady_clients(program, cluster, sick) as clients, delayed(sick.data.parent, math.inf):
+            time.sleep(NOTICE_SECONDS)
+            began, faults = time.time(), major_faults(sick, "loop")
+            unmap_database(sick)
+            for _ in range(12):
+                assert "x" * 20_000 in run(cluster.leader(), "get", "old", "--endpoints", sick.client_url)
+            assert_served(clients.of_all, clients.of_sound, since=began)
+            assert 'etcd_server_sends_clients_on{reason="disk"} 1' in sick.get("/metrics")[1]
+            assert major_faults(sick, "loop") == faults
 
 
 @pytest.mark.slow

@@ -22,9 +22,11 @@ import Testing
 
         let fault: Fault
         let state = Mutex(State())
+        let stalls = Atomic(false)
 
         init(_ fault: Fault) { self.fault = fault }
 
+        var isStalled: Bool { stalls.load(ordering: .relaxed) }
         var isInUse: Bool { state.withLock { $0.token != nil } }
         var hasRoom: Bool { fault == .fillsUp ? state.withLock { $0.byteCount < 1 << 20 } : fault != .full }
 
@@ -35,8 +37,9 @@ import Testing
                 (state.token, state.byteCount) = (token, state.byteCount + bytes.count)
                 return token
             }
-            return { [fault] range in
-                withExtendedLifetime(token) { fault == .unreadable ? nil : Array(bytes[range]) }
+            return { [self] range in
+                #expect(!isStalled)
+                return withExtendedLifetime(token) { fault == .unreadable ? nil : Array(bytes[range]) }
             }
         }
     }
@@ -83,6 +86,18 @@ import Testing
         #expect(member.keyspace.isCompactionHeldBack == !isSpooled)
         #expect(readsAll() == (fault != .unreadable))
         #expect(!member.keyspace.isCompactionHeldBack && !space.isInUse)
+    }
+
+    @Test(arguments: [EtcdAPI.Method.range, .rangeStream, .watch])
+    func `a spool is read only when its disk no longer stalls`(method: EtcdAPI.Method) throws {
+        let space = Space(.none)
+        let member = try TestMember(window: 1000, spool: space)
+        let readsAll = try beginAnswer(method, at: member)
+        space.stalls.store(true, ordering: .relaxed)
+        #expect(!readsAll())
+        space.stalls.store(false, ordering: .relaxed)
+        member.advance(.milliseconds(200))
+        #expect(readsAll())
     }
 
     @Test(arguments: [EtcdAPI.Method.rangeStream, .watch], [28, 31])

@@ -14,7 +14,7 @@ package final class Backlogs: Sendable {
 
     package let pacer: Pacer
     package let keyspace: Keyspace
-    let status: MemberStatus
+    package let status: MemberStatus
     /// The revision of the last compaction that a replay or a snapshot has brought.
     private let replayedCompaction = Atomic<Int64>(.min)
     private let areLifted = Atomic(false)

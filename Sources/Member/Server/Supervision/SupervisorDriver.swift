@@ -42,7 +42,6 @@ final class SupervisorDriver {
     private let electionTimeout: Duration
     private let caller: [WebHeader]
     private var waits: WaitReporter
-    private var wasDiskStalled = false
     /// The id under which the flush thread responds to a defragmentation.
     private var defragmentation: UInt64?
     /// The reason for which each learner was not promoted, as it was logged.
@@ -93,14 +92,13 @@ final class SupervisorDriver {
         port.loop.schedule(after: supervisor.pause(at: .now())) { [weak self] in self?.tick() }
     }
 
-    /// An event loop reads a warm database without asking whether its pages are still in memory. On a disk
-    /// that stalls it would hang at the first one that is not, so they are checked again.
+    /// Where the kernel does not tell which pages it has, any read may be the one that waits for the disk.
     private func watchDisks() {
-        let (status, isStalled) = (links.status, links.status.isDiskStalled)
-        if isStalled, !wasDiskStalled { store.keyspace.environment.cache.markCold() }
-        wasDiskStalled = isStalled
-        status.isDatabaseStalled =
-            links.paging.step.duration(at: port.loop.now.nanoseconds) >= electionTimeout
+        let cache = store.keyspace.environment.cache
+        cache.isDiskStalled = links.status.isDiskStalled
+        links.status.isDatabaseStalled =
+            cache.isDiskStalled && !cache.isVisible
+            || links.paging.step.duration(at: port.loop.now.nanoseconds) >= electionTimeout
     }
 
     func handle(_ input: Supervisor.Input) {

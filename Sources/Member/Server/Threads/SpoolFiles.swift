@@ -66,9 +66,11 @@ final class SpoolFiles: SpoolSpace {
         (self.directory, self.disk, self.status, self.logger) = (directory, disk, status, logger)
     }
 
+    var isStalled: Bool { status.isDiskStalled }
+
     var hasRoom: Bool {
         // The event loop opens a new file itself.
-        if status.isDiskStalled { return false }
+        if isStalled { return false }
         return state.withLock { state in
             (state.current != nil || state.cachedBytes.count < Self.filesMax)
                 && state.unwrittenBytes.values.reduce(0, +) < Self.unwrittenBytesMax

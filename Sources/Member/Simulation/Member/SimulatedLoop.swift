@@ -46,7 +46,7 @@ final class SimulatedLoop {
             engine: engine, keyspace: store.keyspace, lessor: store.lessor, membership: store.membership,
             alarms: store.alarms, auth: store.auth, metrics: CallMetrics(loops: 1), boot: ids,
             clock: { engine.now })
-        spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes)
+        spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes, status: backlogs.status)
         context.spoolSpace = spool
         context.entryPause = backlogs.entryPause(loop: 0, of: 1)
         records = SimulatedRecordCache(member, boot)

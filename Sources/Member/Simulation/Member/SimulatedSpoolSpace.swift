@@ -1,3 +1,4 @@
+import MemberCore
 import Services
 import Synchronization
 
@@ -17,13 +18,15 @@ final class SimulatedSpoolSpace: SpoolSpace {
 
     private static let writesPerFailure = 50
     private let capacity: Int
+    private let status: MemberStatus
     private let used = Atomic(0)
     private let writeCount = Atomic(0)
 
-    init(capacity: Int) { self.capacity = capacity }
+    init(capacity: Int, status: MemberStatus) { (self.capacity, self.status) = (capacity, status) }
 
     var byteCount: Int { used.load(ordering: .relaxed) }
     var hasRoom: Bool { byteCount < capacity }
+    var isStalled: Bool { status.isDiskStalled }
 
     func store(_ bytes: [UInt8]) -> Stored? {
         if writeCount.add(1, ordering: .relaxed).newValue.isMultiple(of: Self.writesPerFailure) { return nil }

@@ -93,6 +93,19 @@ final class ReadTask: ScheduledTask, MessageSource {
     /// Has to be called when `disk` is no longer pending.
     func recordsArrived() { if reader != nil { call.schedule(self) } }
 
+    /// Has its client repeat a linearizable read at another member, unless the answer is partly sent.
+    func sendOn() {
+        let isLinearizable =
+            switch request {
+            case .range(let query, _): !query.serializable
+            case .readOnly(let transaction): !transaction.isSerializable
+            case .rangeStream, .write, .lookup: false
+            }
+        guard isLinearizable, reader != nil, !isSending else { return }
+        end()
+        service.responder.finish(call, method, .sentOn)
+    }
+
     func drop(isStopping: Bool) {
         // An answer that is partly sent goes on for as long as its connection does.
         if isSending { return call.schedule(self) }
@@ -201,6 +214,8 @@ final class ReadTask: ScheduledTask, MessageSource {
             self.reader = SpoolingReader(reader, unsent: unsent, pieceBytes: max(1, pieceBytes), in: space)
         }
         resumeIfUnblocked()
+        // The spool's disk may have ended a stall.
+        if readyBytes > 0 { becameReady.take()?() }
     }
 
     private func deliver(_ size: Int, from reader: any MessageReader) throws(MVCCError) {

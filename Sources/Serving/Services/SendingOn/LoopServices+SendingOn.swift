@@ -33,6 +33,7 @@ extension LoopServices {
     private func sendWaitingReadsOn() {
         let reads = requests.reads.remove { $0.call.map { $0.movesOn && $1.mayBeSentOn } ?? false }
         for read in reads { requests.fail(read, .sentOn) }
+        for read in kv.readsAtDisk where read.call.movesOn { read.sendOn() }
     }
 
     func sendHeldRefusals(dueAt now: MonotonicTime) {

@@ -7,6 +7,8 @@ package protocol SpoolSpace: Sendable {
 
     /// False while it is full, or while its disk is behind.
     var hasRoom: Bool { get }
+    /// True while a read of stored bytes might not return.
+    var isStalled: Bool { get }
     /// Returns nil if the bytes cannot be written. It is called soon after `hasRoom` was true.
     func store(_ bytes: [UInt8]) -> Stored?
 }
@@ -21,6 +23,8 @@ struct Spool {
     init(in space: any SpoolSpace) { self.space = space }
 
     var isEmpty: Bool { pieces.isEmpty }
+    /// Whether the first piece has to wait for the disk.
+    var isStalled: Bool { !isEmpty && space.isStalled }
     var hasRoom: Bool { !hasFailed && space.hasRoom }
 
     /// A piece that cannot be written stays in memory, and the spool has no room from then on.

@@ -31,7 +31,7 @@ final class SpoolingReader: MessageReader {
     var pairCount: Int { source.pairCount }
     var copiedMessage: [UInt8]? { nil }
     var isLastMessage: Bool { source.isLastMessage && laterSizes.isEmpty }
-    var readyBytes: Int { min(unsent, spool.byteCount + source.readyBytes) }
+    var readyBytes: Int { spool.isStalled ? 0 : min(unsent, spool.byteCount + source.readyBytes) }
 
     private var hasSourceEnded: Bool { source.isLastMessage && unmoved == 0 }
     /// After the pin has lapsed no compaction waits any more.

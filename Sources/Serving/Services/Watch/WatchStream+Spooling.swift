@@ -33,7 +33,8 @@ extension WatchStream {
         guard var sending = sending.take() else { return 0 }
         let before = sending.response.spool?.byteCount ?? 0
         var isReadable = true
-        while isReadable, sending.response.hasSpooled, room > 0, call.isOpen {
+        let isStalled = sending.response.spool?.isStalled == true
+        while isReadable, !isStalled, sending.response.hasSpooled, room > 0, call.isOpen {
             isReadable = sending.response.unspool(
                 upTo: limits.sharedEventBytesMin, to: call, service.responder)
             sending.lastPart = service.requests.now
@@ -41,7 +42,7 @@ extension WatchStream {
         let moved = before - (sending.response.spool?.byteCount ?? 0)
         if room == 0 { call.expectDrained() }
         if sending.isBlocked, let watcher = sending.watcher,
-            room > 0 || sending.response.spool?.hasRoom == true
+            room > 0 && !isStalled || sending.response.spool?.hasRoom == true
         {
             sending.isBlocked = false
             service.watchers.resume(watcher)

@@ -10,27 +10,38 @@ package final class PageCache: Sendable {
     private static let slowViewTime: Int64 = 250_000
 
     /// Whether the kernel may be asked which pages it has. If not, readers simply wait for the others.
-    let isVisible = platform_has_mincore()
+    package let isVisible = platform_has_mincore()
     /// Set when the file system turns out to have a cache of its own, and fills the kernel's only for a map.
     let isFilledOnlyByMap = Atomic(false)
 
     private let cold = Atomic(false)
+    private let stalled = Atomic(false)
     private let observer = Mutex<(@Sendable () -> Void)?>(nil)
     private let reads = Atomic<UInt64>(0)
     private let bytes = Atomic<UInt64>(0)
 
-    package var isCold: Bool { cold.load(ordering: .relaxed) }
+    /// Whether readers have to ask the kernel.
+    package var isCold: Bool { mayLackPages || isDiskStalled }
+
+    var mayLackPages: Bool { cold.load(ordering: .relaxed) }
+
+    /// A warm database makes one reader wait after an eviction. On a disk that stalls that wait has no end, so
+    /// the database counts as cold whatever a `Warming` has found.
+    package var isDiskStalled: Bool {
+        get { stalled.load(ordering: .relaxed) }
+        set { if stalled.exchange(newValue, ordering: .relaxed) != newValue { observer.withLock { $0 }?() } }
+    }
 
     /// The reads of the disk for requests, compactions and warming, and their bytes.
     package var totals: (reads: UInt64, bytes: UInt64) {
         (reads.load(ordering: .relaxed), bytes.load(ordering: .relaxed))
     }
 
-    /// Has `body` called whenever the database becomes cold, on a thread that may hold any lock.
+    /// Has `body` called whenever the database becomes cold or a stall ends, on a thread that may hold any lock.
     func onCold(_ body: @escaping @Sendable () -> Void) { observer.withLock { $0 = body } }
 
     package func markCold() {
-        if !isCold, !cold.exchange(true, ordering: .relaxed) { observer.withLock { $0 }?() }
+        if !mayLackPages, !cold.exchange(true, ordering: .relaxed) { observer.withLock { $0 }?() }
     }
 
     func markWarm() { cold.store(false, ordering: .relaxed) }

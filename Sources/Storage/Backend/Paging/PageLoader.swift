@@ -29,6 +29,7 @@ package struct PageLoader {
     /// Until then the pacer wants the disk left to the WAL.
     private var pausedUntil = Duration.zero
     private var clientRounds = 0
+    private var roots: PinnedRoots?
 
     /// `room` returns the bytes of memory that the database may take, those that it has included. With
     /// `lockedSizeMax` the file is locked in memory from its beginning on, and unlocked beyond that size.
@@ -51,6 +52,7 @@ package struct PageLoader {
             (file, schedule, warming, nextLocking) = (present, WarmingSchedule(), nil, .zero)
             environment.cache.markCold()
         }
+        roots = environment.cache.isDiskStalled ? roots ?? (try? PinnedRoots(environment.read())) : nil
         if let lockedSizeMax, pacer.now >= nextLocking { adjustLock(toAtMost: lockedSizeMax()) }
         if warming == nil { beginWarmingIfDue() }
         clientRounds = serveClients() ? clientRounds + 1 : 0
@@ -58,7 +60,7 @@ package struct PageLoader {
         if clientRounds > 0 || environment.generation !== file { return .zero }
         if warming != nil { return max(.zero, pausedUntil - pacer.now) }
         if lockedSizeMax != nil { return Self.lockingInterval }
-        return environment.cache.isCold ? max(.zero, schedule.nextWalk - pacer.now) : nil
+        return environment.cache.mayLackPages ? max(.zero, schedule.nextWalk - pacer.now) : nil
     }
 
     /// Reads one round. Returns false if nobody has waited.
@@ -110,7 +112,7 @@ package struct PageLoader {
 
     private mutating func beginWarmingIfDue() {
         let now = pacer.now
-        guard environment.cache.isCold, now >= schedule.nextWalk else { return }
+        guard environment.cache.mayLackPages, now >= schedule.nextWalk else { return }
         guard let view = try? environment.read() else {
             return schedule.walked(from: now, to: now, hasRead: false, isWarm: false)
         }
