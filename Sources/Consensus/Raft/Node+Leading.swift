@@ -5,6 +5,8 @@ extension Node {
         role = .leader
         clock.sinceCluster = 0
         leader = settings.id
+        // As a leader's remark this would be a decision, and the driver has made none yet.
+        remarks.backlog = nil
         // Any entry that may not be applied yet can be a configuration change.
         leading.pendingConfigurationIndex = log.last
         if let place = roster.place(of: settings.id) { _ = roster[place].acknowledge(log.persisted) }
@@ -67,7 +69,6 @@ extension Node {
         /// This leader is no longer a member.
         case removed
         case transferInProgress
-        case tooManyUncommitted
         /// An earlier configuration change may be unapplied.
         case changePending
         /// The change does not fit the configuration.
@@ -119,15 +120,6 @@ extension Node {
 
     mutating func appendProposal(count: Int, data: (Int) -> [UInt8]) -> Proposal {
         if let drop = proposalDrop { return .dropped(drop) }
-        if settings.limits.uncommittedBytesMax != Int.max {
-            var bytes = 0
-            for offset in 0..<count { bytes += data(offset).count + 32 }
-            // A single proposal larger than the limit is accepted when nothing else waits; otherwise it never
-            // would be.
-            let isOver = leading.uncommittedBytes + bytes > settings.limits.uncommittedBytesMax
-            if leading.uncommittedBytes > 0, isOver { return .dropped(.tooManyUncommitted) }
-            leading.uncommittedBytes += bytes
-        }
         log.reserve(count)
         for offset in 0..<count { append(data: data(offset), kind: .normal) }
         broadcastAppends()

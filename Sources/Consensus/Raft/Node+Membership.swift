@@ -115,6 +115,8 @@ extension Node {
         package var id: MemberID
         package var match: LogIndex
         package var isRecentlyActive: Bool
+        /// Whether it has responded within half an election timeout.
+        package var isResponding: Bool
         package var isInstallingSnapshot: Bool
         package var remarks: Remarks
     }
@@ -124,6 +126,7 @@ extension Node {
         roster.progress.map {
             MemberProgress(
                 id: $0.id, match: $0.match, isRecentlyActive: $0.isRecentlyActive || $0.id == settings.id,
+                isResponding: $0.silentTicks ?? .max <= settings.electionTicks / 2 + 1,
                 isInstallingSnapshot: $0.isInstallingSnapshot, remarks: $0.remarks)
         }
     }

@@ -199,7 +199,6 @@ package struct Node: Sendable {
         log.markEmitted(through: run.last)
         applying.bytes += run.bytes
         if run.endsAtChange { applying.undecided = run.last }
-        leading.uncommittedBytes = max(0, leading.uncommittedBytes - run.bytes)
     }
 
     mutating func markApplied(_ index: LogIndex) {
@@ -245,7 +244,6 @@ struct LeaderState {
     var hasOfferedLeadership = false
     /// No configuration change is appended while one up to here may be unapplied.
     var pendingConfigurationIndex = LogIndex(0)
-    var uncommittedBytes = 0
     /// The ticks for which entries have waited and none was committed.
     var uncommittedTicks: UInt64 = 0
     var search = SuccessorSearch()

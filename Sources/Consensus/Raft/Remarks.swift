@@ -26,6 +26,13 @@ package struct Remarks: Equatable, Sendable {
     package var isUnfit = false
     /// On a request for a transfer: this member heals, and any successor would do.
     package var healer: MemberID?
+    /// From a follower: its backlog, in thousandths of the bound. From a leader: that of the majority.
+    package var backlog: UInt32?
+    /// In bytes a second. From a follower: what its clients have written since its last tick. From a leader:
+    /// what the clients of each member may write, or 0 for no limit.
+    package var writeRate: UInt32 = 0
+    /// From a follower: it sends its clients on, and nobody need wait for it.
+    package var isLeftBehind = false
 
     package init(claim: LogIndex? = nil, incomingSnapshot: LogIndex? = nil, stallTicks: UInt64 = 0) {
         (self.claim, self.incomingSnapshot, self.stallTicks) = (claim, incomingSnapshot, stallTicks)
@@ -42,7 +49,7 @@ extension Node {
         switch payload {
         case .heartbeat:
             var told = Remarks(claim: remarks.claim)
-            told.applied = log.applied
+            (told.applied, told.backlog, told.writeRate) = (log.applied, remarks.backlog, remarks.writeRate)
             return told
         case .heartbeatResponse, .appendAccepted, .appendRejected:
             var told = remarks

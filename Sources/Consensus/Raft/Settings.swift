@@ -43,9 +43,6 @@ extension Node {
         /// Unacknowledged appends per follower; then it is paused until it answers.
         package var inflightMessagesMax = 512
         package var inflightBytesMax = 64 << 20
-        /// The size of proposals that are not committed yet; further ones are dropped. There is no limit, as
-        /// in etcd.
-        package var uncommittedBytesMax = Int.max
         /// The size of committed entries that were given out and are not applied; more follow when they are.
         package var applyingBytesMax = 4 << 20
         /// The size of the entries that a leader has not applied or not synced; beyond it proposals wait. A

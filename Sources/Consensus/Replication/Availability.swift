@@ -4,7 +4,7 @@ import Raft
 package enum Unavailability: String, CaseIterable, Sendable {
     /// It hears no leader, or leads no quorum.
     case cutOff = "cut_off"
-    /// It applies entries long after the leader, or waits for a snapshot.
+    /// It applies entries long after the leader or will soon, or waits for a snapshot.
     case behind
     /// It is so far ahead of its WAL that it will soon apply no more, or it cannot read its database.
     case disk
@@ -13,8 +13,8 @@ package enum Unavailability: String, CaseIterable, Sendable {
 /// Decides at each tick whether a member can serve its clients.
 ///
 /// It does not flap, because a member serves again only when it is well below the limits that have stopped
-/// it: when it hears a leader, lags by at most a quarter of an election timeout, and is half as far ahead of
-/// its WAL.
+/// it: when it hears a leader, lags by at most a quarter of an election timeout, is half as far ahead of
+/// its WAL, and has lost a third of its backlog.
 package struct Availability: Sendable {
     /// A member at one tick.
     package struct Observation {
@@ -26,6 +26,9 @@ package struct Availability: Sendable {
         var isSoleVoter = false
         /// Whether a read of the database has not returned for an election timeout.
         package var isDatabaseStalled = false
+        /// Its backlog and that of the majority, as shares of the bound at which no entry is applied. Nil if
+        /// the leader tells none.
+        package var backlogs: (own: Double, majority: Double)?
     }
 
     /// Nil while the member can serve.
@@ -35,6 +38,12 @@ package struct Availability: Sendable {
     private let aheadBytesMax: Int
     /// An entry that the leader has applied, and the ticks for which this member has not.
     private var awaited: (index: LogIndex, ticks: UInt64)?
+    /// The ticks that the entry before it has taken.
+    private var lastLag: UInt64 = 0
+    private var ticksOutrun: UInt64 = 0
+
+    /// How long after the leader the member applies entries, in election timeouts.
+    package var lag: Double { Double(max(lastLag, awaited?.ticks ?? 0, 1) - 1) / Double(electionTicks) }
 
     package init(_ settings: Node.Settings) {
         electionTicks = settings.electionTicks
@@ -48,16 +57,24 @@ package struct Availability: Sendable {
             return
         }
         let lag = measureLag(of: member)
+        ticksOutrun = isOutrun(member) ? ticksOutrun + 1 : 0
         let bytesMax = verdict == nil ? aheadBytesMax : aheadBytesMax / 2
         if member.isSoleVoter {
             verdict = nil
         } else if member.bytesAheadOfDisk > bytesMax || member.isDatabaseStalled {
             verdict = .disk
-        } else if lag.ticks >= electionTicks {
+        } else if lag.ticks >= electionTicks || 2 * ticksOutrun >= electionTicks {
             verdict = .behind
         } else if lag.isOver, lag.ticks <= max(1, electionTicks / 4) {
             verdict = nil
         }
+    }
+
+    /// Whether the cluster goes on at a pace that brings this member to its bound. Its clients have to leave
+    /// before that, because a write that is proposed by then may wait for seconds.
+    private func isOutrun(_ member: Observation) -> Bool {
+        guard let (own, majority) = member.backlogs else { return false }
+        return verdict == nil ? own >= max(0.75, majority + 0.25) : own >= max(0.5, majority)
     }
 
     /// Follows one entry at a time until it is applied.
@@ -65,6 +82,7 @@ package struct Availability: Sendable {
         let (index, ticks) = awaited ?? (member.leaderApplied, 0)
         let isOver = member.applied >= index
         awaited = isOver ? (member.leaderApplied, 1) : (index, ticks + 1)
+        if isOver { lastLag = ticks }
         return (ticks, isOver)
     }
 }

@@ -7,6 +7,9 @@ struct ProposalBacklog {
         var entries: [ProposedEntry]
         var origin: Origin
         var arrival: UInt64
+
+        /// About the memory that it takes.
+        var bytes: Int { entries.reduce(0) { $0 + $1.data.count + 64 } }
     }
 
     enum Origin: Equatable {
@@ -18,7 +21,7 @@ struct ProposalBacklog {
 
     private let limits: Replica.Limits
     private var batches: [Batch] = []
-    private var count = 0
+    private var bytes = 0
 
     init(limits: Replica.Limits) { self.limits = limits }
 
@@ -26,7 +29,7 @@ struct ProposalBacklog {
 
     /// Keeps a batch, or refuses it when too many proposals wait.
     mutating func add(_ entries: [ProposedEntry], at tick: UInt64, refused: inout [Refusal]) {
-        if count + entries.count > limits.backlogMax {
+        if bytes >= limits.backlogBytesMax {
             for entry in entries { refused.append(Refusal(tag: entry.tag, reason: .tooManyRequests)) }
             return
         }
@@ -35,22 +38,22 @@ struct ProposalBacklog {
 
     /// Keeps proposals that another member has sent to this one as its leader. Drops them when too many wait.
     mutating func add(forwarded data: [[UInt8]], term: Term?, at tick: UInt64) {
-        if count + data.count > limits.backlogMax { return }
+        if bytes >= limits.backlogBytesMax { return }
         keep(data.map { ProposedEntry(tag: 0, data: $0) }, .forwarded(term: term), at: tick)
     }
 
     private mutating func keep(_ entries: [ProposedEntry], _ origin: Origin, at tick: UInt64) {
-        count += entries.count
         // A proposal that is made again is older than those that wait.
         let place = batches.lastIndex { $0.arrival <= tick }.map { $0 + 1 } ?? 0
         batches.insert(Batch(entries: entries, origin: origin, arrival: tick), at: place)
+        bytes += batches[place].bytes
     }
 
     /// Returns all batches, the oldest first, and forgets them.
     mutating func take() -> [Batch] {
         let taken = batches
         batches.removeAll()
-        count = 0
+        bytes = 0
         return taken
     }
 
@@ -60,7 +63,7 @@ struct ProposalBacklog {
             for entry in oldest.entries where oldest.origin == .local {
                 refused.append(Refusal(tag: entry.tag, reason: .dropped(.noLeader)))
             }
-            count -= oldest.entries.count
+            bytes -= oldest.bytes
             batches.removeFirst()
         }
     }

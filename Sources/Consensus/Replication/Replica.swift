@@ -131,7 +131,9 @@ package struct Replica: Sendable {
         offer(entries, arrival: ticks, into: &effects)
     }
 
+    /// A member that keeps up has as many entries under way as the clients of all members have proposed.
     private var isApplyingTooSlowly: Bool {
+        guard remarks.isLeftBehind || remarks.isUnfit else { return false }
         let status = node.status
         return status.committed - status.applied > settings.limits.applyGapMax
     }

@@ -31,13 +31,15 @@ extension Replica {
     /// The bounds, and what happens at each. The log in memory holds between `catchUpEntries` and
     /// `catchUpEntries + compactionStride` applied entries, and fewer where they are large.
     package struct Limits: Sendable {
-        /// Committed entries that are not applied yet. Beyond it proposals are refused as too many.
+        /// Committed entries that are not applied yet. Beyond it a member that stalls or is left behind
+        /// refuses proposals as too many.
         package var applyGapMax: UInt64 = 5000
         /// True: revocations of leases by the leader, which free memory, are accepted beyond `applyGapMax`
         /// (feature PriorityRequest).
         package var isLeaderFirst = false
-        /// Proposals that wait for a leader, or for room in its memory. Further ones are refused as too many.
-        package var backlogMax = 5000
+        /// The bytes of proposals that wait for a leader, or for room in its memory. Further ones are refused
+        /// as too many.
+        package var backlogBytesMax = 64 << 20
         /// The ticks of the request timeout. A proposal that has waited so long for a leader is refused, a
         /// reader is dropped, and a proposal that was lost is no longer made again.
         package var requestTicks: UInt64

@@ -111,7 +111,7 @@ struct LoopSetup: Sendable {
             context.observeHandling = { timed[$0.rawValue]?.observe($1) }
         }
         if let healing { context.isHealing = { healing.isUnderWay } }
-        context.entryPause = links.backlogs.entryPause(loop: index, of: loopCount)
+        context.proposed = links.backlogs.pacer.proposed
         context.spoolSpace = spool
         context.log = log
         context.refusal = { [status = links.status] in

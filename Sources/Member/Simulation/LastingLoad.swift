@@ -6,6 +6,7 @@ import Replication
 final class LastingLoad: ScriptedClient {
     let scenario: LastingScenario
     var checker: BacklogChecker
+    var pace: PaceChecker
     private unowned let cluster: Cluster
     /// The places of the members that are slow or away. They are chosen when the faults begin.
     private(set) var victims: [Int] = []
@@ -16,6 +17,7 @@ final class LastingLoad: ScriptedClient {
 
     init(_ scenario: LastingScenario, in cluster: Cluster) {
         (self.scenario, self.cluster, checker) = (scenario, cluster, BacklogChecker(scenario, in: cluster))
+        pace = PaceChecker(scenario, in: cluster)
         cluster.scriptedClients.append(self)
         cluster.queue.add(.scriptedClientActs(self), at: cluster.now)
     }
@@ -29,8 +31,18 @@ final class LastingLoad: ScriptedClient {
         cluster.phase == .wild && scenario.bottleneck == bottleneck && victims.contains(member.place)
     }
 
+    /// The microseconds of a flush, or nil if the member's disk is no bottleneck.
+    func flushTime(of bytes: Int, at member: Member) -> Int? {
+        if suffers(member, from: .disk) { return 40 * bytes }
+        guard scenario.bottleneck == .thinDisk, cluster.phase == .wild else { return nil }
+        let isThin = turn >= PaceChecker.soundTurns && victims == [member.place]
+        return min(bytes * 3000 / (isThin ? scenario.thinPercent : 100), 6_000_000)
+    }
+
     /// Clients write through the others, so that slowing the victim's own clients does not help.
-    func isAvoided(_ place: Int) -> Bool { victims == [place] }
+    func isAvoided(_ place: Int) -> Bool {
+        victims == [place] && (scenario.bottleneck != .thinDisk || scenario.thinPercent < 50)
+    }
 
     /// The compaction that the next client has to ask for, if one is due.
     func nextCompaction() -> Operation? {
@@ -67,6 +79,7 @@ final class LastingLoad: ScriptedClient {
         }
         turn += 1
         checker.look()
+        if scenario.bottleneck == .thinDisk { pace.look() }
     }
 
     private func chooseVictims(beside leader: Member) {

@@ -19,10 +19,12 @@ struct LastingScenario {
         case replay
         /// Whoever leads stalls now and then, and has long recovered when its turn would come again.
         case stalls
+        /// All databases are slower than the flood, and after a while those of the victims get slower still.
+        case thinDisk
 
         var needsSnapshot: Bool { self == .transfer || self == .replay }
         /// In microseconds.
-        var time: UInt64 { self == .replay || self == .stalls ? 45_000_000 : 22_000_000 }
+        var time: UInt64 { [.replay, .stalls, .thinDisk].contains(self) ? 45_000_000 : 22_000_000 }
     }
 
     enum Victims { case follower, leader, all }
@@ -34,6 +36,11 @@ struct LastingScenario {
 
     let bottleneck: Bottleneck
     let victims: Victims
+    /// The speed of a thin disk, in percent of the others.
+    let thinPercent: Int
+
+    /// Whether this client writes only small values, and seldom.
+    func isLight(_ client: Int) -> Bool { bottleneck == .thinDisk && client == 0 }
 
     var hasArchive: Bool { bottleneck == .archive || bottleneck == .hangingArchive }
 }
@@ -46,11 +53,13 @@ extension Scenario {
         let isAway = all[place] == .absence || all[place].needsSnapshot
         let victims: [LastingScenario.Victims] = [.follower, .leader, .all]
         lasting = LastingScenario(
-            bottleneck: all[place], victims: victims[isAway ? 0 : round % victims.count])
+            bottleneck: all[place], victims: victims[isAway ? 0 : round % victims.count],
+            thinPercent: chance.pick([90, 75, 35, 5]))
         (voters, clients, watchers, keys, changeInterval, hangsLeader) = (3, 4, 0, 10, 0, false)
         (wildTime, calmTime, thinkTime) = (all[place].time, 10_000_000, 100_000)
         (delayMax, syncTime, applyTime, turnTime) = (chance.pick([500, 2_000]), 1_000, 200, 100)
         (flushInterval, snapshotTime, snapshotCounts, isPreVoting) = (20_000, 20_000, [100], true)
+        if all[place] == .thinDisk { clients = 7 }
         let unit = LastingScenario.unit
         pacing = PacingLimits(unit: unit)
         (segmentSize, walsMax) = (UInt64(64 * unit), all[place] == .absence ? 1_000 : 5)

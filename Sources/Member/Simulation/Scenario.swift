@@ -245,10 +245,9 @@ struct Scenario {
         if chance.happens(500) { node.inflightMessagesMax = 1 + chance.below(4) }
         if chance.happens(300) { node.inflightBytesMax = 500 }
         if chance.happens(300) { node.applyingBytesMax = 300 }
-        if chance.happens(200) { node.uncommittedBytesMax = 2_000 }
         if chance.happens(200) { node.waitingReadsMax = 4 }
         if chance.happens(200) { replica.applyGapMax = 50 }
-        if chance.happens(200) { replica.backlogMax = 3 }
+        if chance.happens(200) { replica.backlogBytesMax = 500 }
         replica.catchUpEntries = chance.pick([5, 50, 5_000])
         replica.compactionStride = chance.pick([1, 10, 1_000])
         if chance.happens(300) { node.unappliedBytesMax = 2_000 }

@@ -26,13 +26,10 @@ package final class Scheduler {
     package private(set) var waiting = Tally()
     /// The `Cost` of all turns so far.
     package private(set) var totalCost = 0
-    /// While true, no entry with a cost gets into the log.
-    package var isLogPaused = false {
-        didSet { if oldValue, !isLogPaused { review(.log) } }
-    }
-    /// The same for the entries without a cost.
-    package var areSmallEntriesPaused = false {
-        didSet { if oldValue, !areSmallEntriesPaused { review(.log) } }
+    /// While this is set the log is paused: its queue stands still, and only so many entries without a cost
+    /// may pass it.
+    package var logPasses: Int? {
+        didSet { review(.log) }
     }
     private var queues = Scheduler.queued.map { _ in FairQueue<Entry>() }
     /// A bit for each queue in which a task may be able to go on.
@@ -46,6 +43,7 @@ package final class Scheduler {
         self.limits = limits
     }
 
+    package var isLogPaused: Bool { logPasses != nil }
     /// Whether `run` has something to do.
     package var isDue: Bool { due != 0 }
     package var isEmpty: Bool { queues.allSatisfy(\.isEmpty) }
@@ -71,7 +69,7 @@ package final class Scheduler {
 
     /// Has the next `run` look at the queue of this resource.
     package func review(_ resource: Resource) {
-        guard waiting[resource] > 0 else { return }
+        guard waiting[resource] > 0, resource != .log || !isLogPaused else { return }
         if due == 0, !isRunning { wake() }
         due |= 1 << resource.rawValue
     }
@@ -97,7 +95,7 @@ package final class Scheduler {
     private func serve(_ resource: Resource, _ charge: (Share) -> Void) -> Bool {
         let (index, end) = (resource.rawValue, totalCost + limits.passCost)
         var present = (client: 0, cost: 0)
-        while let (entry, lane) = queues[index].first {
+        while let (entry, lane) = queues[index].first, resource != .log || !isLogPaused {
             if lane.client != present.client { present = (lane.client, 0) }
             if present.cost == 0, totalCost >= end { return false }
             if entry.task.isAbandoned {
@@ -121,9 +119,8 @@ package final class Scheduler {
         return true
     }
 
-    /// False for a task that waits for its own connection or for the disk, so that others may overtake it.
+    /// False for a task that waits for its own connection, so that others may overtake it.
     private func isReady(_ entry: Entry, _ resource: Resource) -> Bool {
-        if resource == .log, isLogPaused, entry.amount > 0 { return false }
         let memory = resource == .worker && entry.amount > 0 ? .answers : resource
         let passesEvents = memory == .answers && entry.share.holdsOnlyEvents && !entry.task.staysUnread
         return (passesEvents || entry.share.hasRoom(for: entry.amount, of: memory)) && entry.task.isReady
@@ -134,8 +131,7 @@ package final class Scheduler {
         switch resource {
         case .log:
             reservations[.log] < limits.proposalsMax
-                && (amount == 0
-                    ? !areSmallEntriesPaused : held[.log] < limits.proposedCostMax && !isLogPaused)
+                && (amount == 0 ? logPasses != 0 : held[.log] < limits.proposedCostMax && !isLogPaused)
         case .largeRequests: held[resource] == 0 || held[resource] + amount <= limits.room(for: resource)
         case .worker: reservations[.worker] == 0
         case .answers, .shortAnswers, .smallEvents, .time, .smallRequests, .waitingRequests: true

@@ -113,8 +113,7 @@ extension LoopServices {
     ///
     /// True when watchers or tasks have more to do: another pass must follow without sleeping.
     @discardableResult package func endOfPass() -> Bool {
-        if requests.scheduler.isLogPaused { requests.pace(isLarge: true) }
-        if requests.scheduler.areSmallEntriesPaused { requests.pace(isLarge: false) }
+        if requests.scheduler.isLogPaused { requests.endPauseIfDue() }
         kv.resumeLoadedReads()
         if !requests.walWaits.isEmpty { requests.reviewWALWaits(at: context.clock()) }
         responder.clients.endOfPass(clock: context.clock)

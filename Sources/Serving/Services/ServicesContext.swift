@@ -69,9 +69,9 @@ package struct ServicesContext: Sendable {
     package var clock: @Sendable () -> MonotonicTime
     /// Told of each call that ends and how long it took.
     package var observeHandling: (@Sendable (Method, Duration) -> Void)?
-    /// Told the bytes of the large or of the small entries that this event loop has proposed, or 0. Returns
-    /// how long the next one of that kind has to wait for the work in the background.
-    package var entryPause: @Sendable (_ proposedBytes: Int, _ isLarge: Bool) -> Duration = { _, _ in .zero }
+    /// Told the bytes of entries when this event loop has proposed its portion. Returns how long the next
+    /// ones wait for the work in the background, and the bytes of the next portion.
+    package var proposed: @Sendable (_ bytes: Int) -> (pause: Duration, portion: Int) = { _ in (.zero, .max) }
     /// Without it, compactions wait for slow clients as they do when it is full.
     package var spoolSpace: (any SpoolSpace)?
     package var log: CallLog?

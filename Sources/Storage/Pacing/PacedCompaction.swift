@@ -56,7 +56,9 @@ package struct PacedCompaction: Sendable {
     package init(_ pacer: Pacer) { self.pacer = pacer }
 
     /// Whether compactions are so far behind that the writes of clients are slowed.
-    package var isBehind: Bool { pacer.backlog(of: .compaction) >= pacer.limits.slope(of: .compaction).start }
+    package var isBehind: Bool {
+        pacer.backlog(of: .compaction) >= pacer.limits.slowingStart(of: .compaction)
+    }
 
     /// The share of a transaction that writes so much. Each record supersedes at most one other, so a page
     /// for each keeps compactions from falling behind under a light load.

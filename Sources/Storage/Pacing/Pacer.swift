@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// Each kind of work reports its backlog. As that grows, three things happen in turn:
 /// 1. The work gets a larger share of the machine (`PacedWork`, `PacedCompaction`).
-/// 2. The writes of the member's own clients are slowed.
+/// 2. The writes of clients are slowed, in a cluster as its leader decides (`ClusterPace`).
 /// 3. At its bound no entry is applied, whoever has written it. Raft then takes no more.
 ///
 /// The pacer only computes pauses, and its callers make them.
@@ -43,7 +43,7 @@ package final class Pacer: Sendable {
         var backlogs = Work.allCases.map { _ in Backlog() }
         var appliedBytes = 0
         var disk: DiskShare
-        var lanes = WriteLanes()
+        var gate = WriteGate()
     }
 
     /// `allCases` would allocate on the path of each write.
@@ -96,25 +96,38 @@ package final class Pacer: Sendable {
         }
     }
 
-    /// How long the entries of a lane wait after it has proposed so many bytes.
-    package func pause(afterProposing bytes: Int, in lane: WriteLane) -> Duration {
-        state.withLock { [now] state in
-            let rate = Self.works.reduce(Double.infinity) { rate, work in
-                let backlog = state.backlogs[work.rawValue].size(at: now)
-                return min(rate, limits.slope(of: work, isLarge: lane.isLarge).rate(at: backlog))
-            }
-            guard rate.isFinite else { return .zero }
-            return state.lanes.pause(after: bytes, in: lane, rate: max(rate, limits.rateMin), at: now)
+    /// The largest backlog, as a share of its bound.
+    package var backlog: Double { state.withLock { [now] in backlog(in: $0, at: now) } }
+
+    private func backlog(in state: State, at now: Duration) -> Double {
+        Self.works.reduce(0) {
+            max($0, Double(state.backlogs[$1.rawValue].size(at: now)) / Double(limits.bound(of: $1)))
         }
     }
 
+    /// Has to be called when an event loop has proposed its portion of entries. Returns how long the next
+    /// ones wait, and the bytes of the next portion.
+    package func proposed(bytes: Int) -> (pause: Duration, portion: Int) {
+        state.withLock { [now] state in
+            let rate = state.gate.toldRate ?? limits.writeRate(at: backlog(in: state, at: now))
+            let (pause, portion) = state.gate.pass(bytes, rate: rate, at: now)
+            return (pause, max(portion, limits.portionMin))
+        }
+    }
+
+    /// The sum of all portions so far.
+    package var proposedBytes: Int { state.withLock { $0.gate.passedBytes } }
+
+    /// Sets the rate that the leader allows this member's clients. With nil its own backlog decides.
+    package func follow(rate: Double?) { state.withLock { $0.gate.toldRate = rate } }
+
     /// Counts a pause before entries are applied towards `slowedShare`.
     package func entriesWait(for pause: Duration) {
-        state.withLock { [now] in $0.lanes.countPause(until: now + pause, at: now) }
+        state.withLock { [now] in $0.gate.countPause(until: now + pause, at: now) }
     }
 
     /// The share of about the last minute in which writes have waited.
-    package var slowedShare: Double { state.withLock { [now] in $0.lanes.slowedShare(at: now) } }
+    package var slowedShare: Double { state.withLock { [now] in $0.gate.slowedShare(at: now) } }
 
     /// Has to be called after each sync of the WAL, with the bytes and the time of its writes included.
     package func walSynced(bytes: Int, in time: Duration) {

@@ -2,20 +2,6 @@ import Glibc
 
 /// Every size and rate by which a member paces its work. Sizes are in bytes, and rates in bytes a second.
 package struct PacingLimits: Sendable {
-    /// How the rate of the clients' writes falls as a backlog grows. It falls steadily, and so finds the rate
-    /// that the machine can sustain.
-    package struct Slope: Sendable {
-        /// The backlog from which writes are slowed, and their rate there.
-        package let start: Int
-        let rate: Int
-        /// The further backlog that halves the rate.
-        let halving: Int
-
-        func rate(at backlog: Int) -> Double {
-            backlog < start ? .infinity : Double(rate) * exp2(Double(start - backlog) / Double(halving))
-        }
-    }
-
     /// All other limits are multiples of this. It is a MiB, except in the simulation.
     package let unit: Int
     /// The threads that one piece of work may have.
@@ -43,21 +29,22 @@ package struct PacingLimits: Sendable {
         }
     }
 
-    /// Each slope reaches `rateMin` before its bound, so that the member's own clients seldom meet that.
-    /// Large entries are slowed sooner by the flush, whose transactions they would make so large that every
-    /// sync of the WAL waits for them.
-    package func slope(of work: Pacer.Work, isLarge: Bool = true) -> Slope {
-        let step = bound(of: work) / 64
-        return switch work {
-        case .flush where isLarge: Slope(start: 16 * step, rate: 64 * unit, halving: 9 * step)
-        case .flush: Slope(start: 32 * step, rate: 256 * unit, halving: 5 * step)
-        case .snapshot, .compaction: Slope(start: 16 * step, rate: 512 * unit, halving: 6 * step)
-        }
+    /// The share of its bound from which a backlog slows the writes.
+    static let slowingShare = 0.25
+
+    /// The backlog from which writes are slowed.
+    package func slowingStart(of work: Pacer.Work) -> Int { Int(Double(bound(of: work)) * Self.slowingShare) }
+
+    /// The rate of the clients' writes when a backlog has this share of its bound. It falls steadily, and so
+    /// finds the rate that the machine can sustain. It reaches `rateMin` at three quarters, so that entries
+    /// seldom meet the bound.
+    func writeRate(at backlog: Double) -> Double {
+        backlog < Self.slowingShare ? .infinity : rateMin * max(1, exp2(12 * (0.75 - backlog)))
     }
 
     /// Work gets a second thread when one is not enough, and all of them before any write is slowed for it.
     package func threads(for work: Pacer.Work, behind backlog: Int) -> Int {
-        let quarter = max(slope(of: work).start / 4, 1)
+        let quarter = max(slowingStart(of: work) / 4, 1)
         if backlog < 3 * quarter { return 1 }
         return min(2 + threadsMax * (backlog - 3 * quarter) / quarter, threadsMax)
     }
@@ -82,6 +69,8 @@ package struct PacingLimits: Sendable {
 
     /// Neither the writes of clients nor the background work on a slow disk are slowed below this.
     var rateMin: Double { Double(4 * unit) }
+    /// An event loop reports its entries together when they have this size, because a report takes a lock.
+    var portionMin: Int { unit / 64 }
     /// A disk that gives background work more than this limits nothing.
     var diskRateMax: Double { Double(1024 * unit) }
     /// What a disk writes in the time of one small request.

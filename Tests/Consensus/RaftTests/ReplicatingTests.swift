@@ -152,18 +152,6 @@ import Testing
         #expect(cluster.committed(1) == 3)
     }
 
-    @Test func `proposals beyond the uncommitted limit are dropped until some commit`() {
-        var cluster = Cluster(voters: 2)
-        cluster.limits.uncommittedBytesMax = 100
-        cluster.start()
-        cluster.elect(1)
-        cluster.isolate(2)
-        #expect((1...5).map { cluster.propose(1, "\($0)") == .appended } == [true, true, true, false, false])
-        cluster.heal()
-        cluster.pass(2)
-        #expect(cluster.propose(1, "again") == .appended)
-    }
-
     @Test func `committed entries are handed out as far as the state machine keeps up`() {
         var cluster = Cluster(voters: 1)
         cluster.limits.applyingBytesMax = 100

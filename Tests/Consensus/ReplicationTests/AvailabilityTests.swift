@@ -51,6 +51,19 @@ import Testing
         }
     }
 
+    @Test mutating func `a backlog counts when it lasts, and is far above that of the majority`() {
+        for backlogs in [(0.74, 0.0), (1, 0.8)] {
+            member.backlogs = backlogs
+            #expect(pass(20) == [nil])
+        }
+        member.backlogs = (0.75, 0.5)
+        #expect(pass(4) + pass(1) == [nil, .behind])
+        member.backlogs = (0.5, 0.2)
+        #expect(pass(20) == [.behind])
+        member.backlogs = (0.49, 0.2)
+        #expect(pass(1) == [nil])
+    }
+
     @Test mutating func `the only voter has nobody to send its clients to`() {
         member.isDatabaseStalled = true
         #expect(pass(1) == [.disk])

@@ -5,12 +5,15 @@ import Testing
 
 /// What becomes of proposals that cannot enter the log now.
 @Suite struct BackpressureTests {
-    @Test func `proposals are refused while apply lags too far behind commit`() throws {
+    @Test func `proposals are refused while apply lags far behind, unless the member keeps up`() throws {
         var limits = Replica.Limits()
         limits.applyGapMax = 10
         var sole = try SoleReplica.elected(limits: limits)
         sole.propose(1...11)
         _ = sole.persist()
+        sole.propose(12...12)
+        _ = sole.persist()
+        sole.replica.remarks.isLeftBehind = true
         sole.propose(100...102)
         #expect(sole.refused == (100...102).map { Refusal(tag: $0, reason: .tooManyRequests) })
         _ = sole.apply()
@@ -43,7 +46,7 @@ import Testing
 
     @Test func `more than so many do not wait`() throws {
         var limits = Replica.Limits()
-        limits.backlogMax = 2
+        limits.backlogBytesMax = 128
         var pair = try Pair(limits: limits)
         pair.handle(.propose([ProposedEntry(tag: 1, data: []), ProposedEntry(tag: 2, data: [])]))
         pair.handle(.propose([ProposedEntry(tag: 3, data: [])]))

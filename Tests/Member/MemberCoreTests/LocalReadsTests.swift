@@ -31,7 +31,8 @@ import Testing
             MemberSettings(
                 replica: settings, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1)),
             replica: replica, journaler: Journaler(log: log, walsMax: 0, written: Gauge()),
-            lessor: Lessor(minimumTTL: 2), status: status, logger: LoggedLines().logger,
+            lessor: Lessor(minimumTTL: 2), status: status, pacer: ManualClock().makePacer(),
+            logger: LoggedLines().logger,
             lateHeartbeats: Counter(), at: now)
         var outbox = Outbox()
         try worker.begin(at: now, into: &outbox)

@@ -88,12 +88,14 @@ private final class Probe: ScheduledTask {
         #expect(Resource.allCases.map(limits.room).reduce(0, +) == limits.budgetBytes)
     }
 
-    @Test func `a paused log holds back the entries with a cost, and no others`() {
-        scheduler.isLogPaused = true
+    @Test func `a paused log lets only a few entries without a cost pass`() {
+        scheduler.logPasses = 1
         let large = Probe(many[0], needing: 50, of: .log)
         scheduler.run()
         #expect(large.turns == 0 && single.admits(0, of: .log) && !many[0].admits(0, of: .log))
-        scheduler.isLogPaused = false
+        scheduler.logPasses = 0
+        #expect(!single.admits(0, of: .log))
+        scheduler.logPasses = nil
         scheduler.run()
         #expect(large.turns == 1)
     }

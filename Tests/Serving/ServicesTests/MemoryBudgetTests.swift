@@ -187,29 +187,28 @@ import Testing
     }
 
     @Test func `slows large writes down while the database lags behind, and no small ones`() throws {
-        member.diskRoom.value.withLock { $0 = 1 }
+        member.portion.value.withLock { $0 = 200_000 }
         let connections = ["10.0.0.1:1", "10.0.0.2:1"].map { TestConnection(to: member, from: $0) }
         connections[0].put(bytes: 10_000, times: 50)
         member.serve(connections, passes: 20)
-        connections[1].put(bytes: 10, times: 50)
+        connections[1].put(bytes: 10, times: 15)
         member.serve(connections, passes: 20)
-        #expect(connections.map(\.answered) == [1, 50])
-        member.diskRoom.value.withLock { $0 = 200_000 }
+        #expect(connections.map(\.answered) == [1, 15])
         member.advance(.seconds(1))
         member.serve(connections, passes: 20)
         #expect(connections[0].answered == 21)
     }
 
     @Test func `slows small writes down while snapshots lag behind, and loses none`() {
-        member.smallEntryRoom.value.withLock { $0 = 1 }
+        member.portion.value.withLock { $0 = 1 }
         let connection = TestConnection(to: member, from: "10.0.0.1:1")
-        connection.put(bytes: 500, times: 100)
+        connection.put(bytes: 500, times: 400)
         member.serve([connection], passes: 20)
-        #expect((25...33).contains(connection.answered))
-        member.smallEntryRoom.value.withLock { $0 = .max }
+        #expect((2...257).contains(connection.answered))
+        member.portion.value.withLock { $0 = nil }
         member.advance(.seconds(1))
-        member.serve([connection], passes: 20)
-        #expect(connection.answered == 100)
+        member.serve([connection], passes: 60)
+        #expect(connection.answered == 400)
     }
 
     @Test func `refuses nothing of a read that has brought more writes than the budget holds`() {

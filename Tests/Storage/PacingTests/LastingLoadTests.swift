@@ -23,16 +23,16 @@ import Testing
 
     /// Clients offer `offered` a second for four minutes. With a whole core, snapshots read `speed` a second.
     /// The first snapshot has `storeSize` to read, and each later one what was written during the last.
-    private func run(offered: Double, speed: Double, storeSize: Int = 1, isLarge: Bool = true) -> Outcome {
+    private func run(offered: Double, speed: Double, storeSize: Int = 1) -> Outcome {
         var (outcome, snapshot) = (Outcome(), PacedSnapshot(pacer))
-        let (lane, step) = (WriteLane(loop: 0, of: 1, isLarge: isLarge), Duration.milliseconds(2))
+        let step = Duration.milliseconds(2)
         let (writeSize, readSize) = (Int(offered * 2097.152), Int(speed * 2097.152))
         var (left, written, second, steps) = (storeSize << 20, 0, 0, 0)
         var (writeDue, readDue) = (now, now)
         for tick in 1...120_000 {
             clock.now += step
             if now >= writeDue {
-                writeDue = now + pacer.pause(afterProposing: writeSize, in: lane)
+                writeDue = now + pacer.proposed(bytes: writeSize).pause
                 pacer.applied(bytes: writeSize)
                 (written, second) = (written + writeSize, second + writeSize)
             }
@@ -70,9 +70,8 @@ import Testing
         #expect(outcome.slowedShare < 0.001)
     }
 
-    @Test(arguments: [true, false])
-    func `faster writes are slowed evenly to what snapshots can do`(isLarge: Bool) {
-        let outcome = run(offered: 300, speed: 80, isLarge: isLarge)
+    @Test func `faster writes are slowed evenly to what snapshots can do`() {
+        let outcome = run(offered: 300, speed: 80)
         #expect(outcome.walMax < 400)
         #expect(outcome.rates.min >= 50 && outcome.rates.max <= 130)
         #expect(outcome.slowedShare > 0.5)
@@ -86,12 +85,11 @@ import Testing
     @Test(arguments: [8, 30, 60])
     func `writes are slowed to what a compaction can delete`(speed: Int) {
         var (compaction, due, lastSecond) = (PacedCompaction(pacer), now, 0)
-        let lane = WriteLane(loop: 0, of: 1, isLarge: false)
         for tick in 1...120_000 {
             clock.now += .milliseconds(1)
             let size = now >= due ? (60 << 20) / 1000 : 0
             if size > 0 {
-                due = now + pacer.pause(afterProposing: size, in: lane)
+                due = now + pacer.proposed(bytes: size).pause
             }
             _ = compaction.flushed((1, size), deleting: (1, (speed << 20) / 1000), onPages: 1, .onTime)
             if tick > 119_000 { lastSecond += size }

@@ -117,23 +117,29 @@ import Testing
         #expect(compaction.share(beside: (records, 0), .onTime).pages == pages)
     }
 
-    @Test(arguments: [(15, 0), (16, 250), (34, 1000), (200, 4000)])
-    func `large entries wait longer the more the database lags`(lag: Int, expected: Int) {
-        let lanes = (0..<2).map { WriteLane(loop: $0, of: 2, isLarge: true) }
+    @Test(arguments: [(15, 0), (16, 125), (32, 1000), (200, 8000)])
+    func `entries wait longer the more the database lags`(lag: Int, expected: Int) {
+        clock.now += .seconds(1)
         pacer.report(.flush) { $0.size = lag << 20 }
-        #expect(pacer.pause(afterProposing: 8 << 20, in: lanes[0]) == .milliseconds(expected))
-        #expect(pacer.pause(afterProposing: 0, in: lanes[1]) == .zero)
+        let first = pacer.proposed(bytes: 32 << 20).pause
+        #expect(pacer.proposed(bytes: 32 << 20).pause - first == .milliseconds(expected))
     }
 
-    @Test(arguments: Pacer.Work.allCases, [true, false])
+    @Test func `the pace of a leader replaces that of the own backlog`() {
+        pacer.report(.flush) { $0.size = 60 << 20 }
+        pacer.follow(rate: .infinity)
+        #expect(pacer.proposed(bytes: 4 << 20).pause == .zero)
+        pacer.follow(rate: nil)
+        #expect(pacer.proposed(bytes: 4 << 20).pause > .milliseconds(900))
+    }
+
+    @Test(arguments: Pacer.Work.allCases)
     func `clients have the lowest rate at a bound, and beyond it entries wait for work that goes on`(
-        work: Pacer.Work, isLarge: Bool
+        work: Pacer.Work
     ) {
         let bound = pacer.limits.bound(of: work)
         pacer.report(work) { $0 = Pacer.Backlog(size: bound, .growing, until: now + .seconds(1)) }
-        #expect(
-            pacer.pause(afterProposing: 4 << 20, in: WriteLane(loop: 0, of: 1, isLarge: isLarge))
-                == .seconds(1))
+        #expect((.milliseconds(980) ... .seconds(1)).contains(pacer.proposed(bytes: 4 << 20).pause))
         #expect(pacer.workAtBound == nil)
         pacer.applied(bytes: 1)
         #expect(pacer.workAtBound == work)

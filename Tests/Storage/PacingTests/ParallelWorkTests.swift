@@ -23,7 +23,7 @@ import Testing
 
     @Test func `work has one thread while it keeps up, and all before writes are slowed`() {
         let (limits, work) = (PacingLimits(processors: 16), Pacer.Work.snapshot)
-        let start = limits.slope(of: work).start
+        let start = limits.slowingStart(of: work)
         let backlogs = [0, start * 3 / 4 - 1, start * 3 / 4, start - 1, 9 * start]
         #expect(backlogs.map { limits.threads(for: work, behind: $0) } == [1, 1, 2, 8, 8])
         #expect(PacingLimits(processors: 1).threads(for: work, behind: start) == 1)

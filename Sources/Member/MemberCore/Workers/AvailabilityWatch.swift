@@ -14,14 +14,18 @@ struct AvailabilityWatch {
         (availability, self.status, self.logger) = (Availability(settings), status, logger)
     }
 
+    var verdict: Unavailability? { availability.verdict }
+    var lag: Double { availability.lag }
+
     /// Has to be called at each tick.
-    mutating func look(at replica: borrowing Replica) {
+    mutating func look(at replica: borrowing Replica, backlogs: (own: Double, majority: Double)?) {
         hasHadLeader = hasHadLeader || replica.status.leader != nil
         guard hasHadLeader else { return }
         var member = replica.observation
         (member.applied, member.isDatabaseStalled) = (
             max(member.applied, status.appliedIndex), status.isDatabaseStalled
         )
+        member.backlogs = backlogs
         let before = availability.verdict
         availability.tick(member)
         guard availability.verdict != before else { return }

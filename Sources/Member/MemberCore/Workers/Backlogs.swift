@@ -58,12 +58,6 @@ package final class Backlogs: Sendable {
         return Self.pollInterval
     }
 
-    /// What the services of this event loop ask for the pauses of their clients.
-    package func entryPause(loop: Int, of count: Int) -> @Sendable (_ bytes: Int, _ isLarge: Bool) -> Duration
-    {
-        { [pacer] in pacer.pause(afterProposing: $0, in: WriteLane(loop: loop, of: count, isLarge: $1)) }
-    }
-
     /// The urgency of work that holds records of the database (`HeldRecords`).
     package var urgencyOfHolds: PacedWork.Urgency {
         guard keyspace.environment.holds.isWaitedFor else { return .routine }

@@ -1,5 +1,6 @@
 import Invariants
 import Logging
+import Pacing
 import Raft
 import Replication
 import Store
@@ -34,6 +35,7 @@ package struct ReplicaWorker: ~Copyable {
     private var areClaimsDue = false
     private var stalls: StallWatch
     private var availability: AvailabilityWatch
+    private var pace: PaceExchange
     private var leadership: LeadershipLog
     /// The last entry sent to the apply thread.
     private var handedOn = LogIndex(0)
@@ -53,7 +55,7 @@ package struct ReplicaWorker: ~Copyable {
     /// `lateHeartbeats` counts the heartbeats that were sent too late.
     package init(
         _ settings: MemberSettings, replica: Replica, journaler: consuming Journaler, lessor: Lessor,
-        status: MemberStatus, logger: Logger, lateHeartbeats: Counter, at now: Instant
+        status: MemberStatus, pacer: Pacer, logger: Logger, lateHeartbeats: Counter, at now: Instant
     ) {
         self.replica = replica
         self.replica.remarks.priority = UInt64(settings.leaderPriority)
@@ -66,12 +68,13 @@ package struct ReplicaWorker: ~Copyable {
             electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
             logger: logger)
         availability = AvailabilityWatch(settings.replica.node, status: status, logger: logger)
+        pace = PaceExchange(settings, pacer: pacer)
         claims = SegmentClaims(settings.replica)
         etcdPeers = EtcdPeers(logger: logger)
-        let pace = LeadershipLog.Pace(
+        let timing = LeadershipLog.Pace(
             heartbeatInterval: settings.heartbeatInterval, electionTimeout: settings.electionTimeout)
         leadership = LeadershipLog(
-            localID: settings.localID, pace: pace, logger: logger, lateHeartbeats: lateHeartbeats, now: now)
+            localID: settings.localID, pace: timing, logger: logger, lateHeartbeats: lateHeartbeats, now: now)
     }
 
     /// Has to be called once, before the first turn.
@@ -103,12 +106,15 @@ package struct ReplicaWorker: ~Copyable {
         }
         let state = StallWatch.State(
             write: writing, decided: handedOn, applied: status.appliedIndex,
-            expiryPasses: status.expiryPasses, isLeading: isLeading, isApplyPaused: status.isApplyPaused)
+            expiryPasses: status.expiryPasses, isLeading: isLeading,
+            isApplyPaused: status.isApplyPaused || isLeading && availability.verdict != nil)
         if let impediment = stalls.look(state, at: now) {
             replica.handle(.impeded(impediment), into: &effects)
             status.isDiskStalled = impediment == .disk
         }
-        availability.look(at: replica)
+        availability.look(at: replica, backlogs: pace.backlogs)
+        replica.remarks.isLeftBehind = availability.verdict != nil
+        pace.tick(&replica, progress, lag: availability.lag)
         (replica.remarks.claim, replica.remarks.stallTicks) = (claims.announced, stalls.recentTicks)
         replica.remarks.isUnfit = stalls.told != nil || status.hasDiverged
         countReach()
@@ -271,6 +277,9 @@ package struct ReplicaWorker: ~Copyable {
         if case .timeoutNow = message.payload { status.countHandover() }
         let (committed, place) = (replica.status.committed, effects.node.messages.count)
         replica.handle(.message(message), into: &effects)
+        if case .heartbeat = message.payload, message.from == replica.status.leader {
+            pace.follow(message.remarks)
+        }
         if case .proposal = message.payload {
             notices.proposed(by: message.from, through: replica.status.last)
         } else if place < effects.node.messages.count,
@@ -368,7 +377,7 @@ package struct ReplicaWorker: ~Copyable {
         for message in messages {
             if case .snapshot(let named) = message.payload { askForFile(of: message, named, into: &outbox) }
         }
-        messages.removeAll(where: \.isSnapshot)
+        messages.removeAll { if case .snapshot = $0.payload { true } else { false } }
         notices.hold(from: &messages, at: now)
         if !messages.isEmpty { outbox.send(.messages(messages)) }
     }
@@ -381,11 +390,5 @@ package struct ReplicaWorker: ~Copyable {
         // status again.
         if isLeading, news.role != .leader { lessor.demote() }
         isLeading = news.role == .leader
-    }
-}
-
-extension Message {
-    fileprivate var isSnapshot: Bool {
-        if case .snapshot = payload { true } else { false }
     }
 }

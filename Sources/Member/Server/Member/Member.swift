@@ -137,7 +137,7 @@ final class Member: Sendable {
             ReplicaDriver(
                 ReplicaWorker(
                     settings, replica: replica, journaler: journaler, lessor: store.lessor,
-                    status: links.status, logger: telemetry.logger,
+                    status: links.status, pacer: links.backlogs.pacer, logger: telemetry.logger,
                     lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures, at: .now()),
                 switchboard: links.switchboard, fail: fail))
         try threads.start("journal") { [links] in
@@ -274,6 +274,7 @@ final class Member: Sendable {
             tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
         (limits.spareBytesMax, limits.openBytesMax) = (entryBytes, entryBytes)
+        limits.backlogBytesMax = entryBytes
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
         let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,

@@ -6,6 +6,7 @@ import MemberCore
 import Pacing
 import Raft
 import Replication
+import Scheduling
 
 /// Checks that database, WAL and memory keep their bounds under a `LastingLoad`, and that writes wait only
 /// when something other than the archive is behind.
@@ -27,6 +28,8 @@ struct BacklogChecker {
     /// When each member last kept segments for another, and when it last wrote a snapshot.
     private var lastClaim: [Int: Moment] = [:]
     private var lastDraft: [Int: Moment] = [:]
+    /// When any member was last behind with its work. A pause that began then may still last.
+    private var lastBacklog = Moment.start
 
     init(_ scenario: LastingScenario, in cluster: Cluster) {
         (self.scenario, self.cluster) = (scenario, cluster)
@@ -61,7 +64,7 @@ struct BacklogChecker {
     /// or if only archives lag. Leaders must not have changed more often than that takes.
     func checkProgress() {
         let lately = (revisions.last ?? 0) - (revisions.suffix(50).first ?? 0)
-        let isSlowed = scenario.victims == .all && !scenario.hasArchive
+        let isSlowed = scenario.victims == .all && !scenario.hasArchive || scenario.bottleneck == .thinDisk
         // The slow compressor reads 11 values in that time. Writes get half of that, in uneven steps.
         cluster.referee.expect(
             lately >= (isSlowed ? 2 : 400), "only \(lately) writes are made in five seconds")
@@ -89,10 +92,12 @@ struct BacklogChecker {
         let isBehind =
             waiting >= 16 * LastingScenario.unit || keyspace.deletedRevision < keyspace.compactedRevision
             || cluster.now - (lastDraft[member.place] ?? .start) < 2_200_000
-        let isSlowed = running.backlogs.entryPause(loop: 0, of: 1)(0, true) > .zero
+        if isBehind || running.published + 16 < running.replica.status.committed { lastBacklog = cluster.now }
+        let isSlowed = running.loop.scheduler.isLogPaused
         if isSlowed { cluster.count(.writesAreSlowed) }
         cluster.referee.expect(
-            isBehind || (!isSlowed && running.backlogs.awaited == nil),
+            (isBehind || running.backlogs.awaited == nil)
+                && (!isSlowed || cluster.now - lastBacklog < 1_500_000),
             "member \(member.place) holds writes back while nothing is behind")
     }
 

@@ -77,6 +77,9 @@ struct Client {
         if let verdict = cluster.progress.verdict(on: answer, begunAt: call.began, in: cluster) {
             cluster.referee.fail("client \(number) \(verdict), for \(call.operation)")
         }
+        if scenario.lasting?.isLight(number) == true {
+            cluster.lasting?.pace.lightCallEnded(after: cluster.now - call.began, at: member)
+        }
         workload.finished(call.operation, answer)
         if [.unknown, .dropped, .unsent].contains(answer) || chance.happens(20) {
             changeMember(in: cluster)
@@ -84,7 +87,8 @@ struct Client {
             answeredInCalm += 1
         }
         // The calm only has to show that every client is answered. Faults are found before it.
-        let rest = cluster.phase.isCalm ? max(400_000, scenario.thinkTime) : scenario.thinkTime
+        let isSeldom = cluster.phase.isCalm || scenario.lasting?.isLight(number) == true
+        let rest = isSeldom ? max(400_000, scenario.thinkTime) : scenario.thinkTime
         let pause = answer == .dropped ? 50_000 : chance.skewed(100, rest)
         cluster.queue.add(.clientActs(number), at: cluster.now + pause)
     }

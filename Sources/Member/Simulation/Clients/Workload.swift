@@ -30,6 +30,9 @@ struct Workload {
     }
 
     mutating func next(in cluster: Cluster) -> Operation {
+        if scenario.lasting?.isLight(client) == true {
+            return .put(Operation.Put(key: 0, value: Array(value().prefix(12))))
+        }
         if let lasting = cluster.lasting { return lasting.nextCompaction() ?? lastingPut() }
         var draw = chance.below(weights.reduce(0, +))
         var kind = 0

@@ -28,8 +28,7 @@ extension Member {
                 try running.flushWorker.defragment()
             }
             if case .flushed(let report) = try running.flushWorker.step() {
-                let isSlow = cluster.lasting?.suffers(self, from: .disk) == true
-                let time = UInt64(isSlow ? 40 * report.bytes : report.bytes / 2)
+                let time = UInt64(cluster.lasting?.flushTime(of: report.bytes, at: self) ?? report.bytes / 2)
                 running.flushEnds = max(running.flushEnds, cluster.now) + time + cluster.scenario.syncTime
                 checkCompaction(after: report, running)
                 cluster.referee.expect(

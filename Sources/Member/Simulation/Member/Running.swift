@@ -142,7 +142,8 @@ final class Running {
         }
         replicaWorker = ReplicaWorker(
             settings, replica: replica, journaler: journaler,
-            lessor: store.lessor, status: status, logger: Member.logger, lateHeartbeats: Counter(),
+            lessor: store.lessor, status: status, pacer: pacer, logger: Member.logger,
+            lateHeartbeats: Counter(),
             at: member.now)
         flushDemand = FlushDemand(keyspace: store.keyspace, policy: scenario.flushPolicy)
         flushWorker = FlushWorker(

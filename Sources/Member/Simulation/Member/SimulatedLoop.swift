@@ -2,6 +2,7 @@ import HTTP
 import MVCC
 import MemberCore
 import Net
+import Pacing
 import Raft
 import Replication
 import Scheduling
@@ -48,7 +49,7 @@ final class SimulatedLoop {
             clock: { engine.now })
         spool = SimulatedSpoolSpace(capacity: member.cluster.serving.spoolBytes, status: backlogs.status)
         context.spoolSpace = spool
-        context.entryPause = backlogs.entryPause(loop: 0, of: 1)
+        context.proposed = backlogs.pacer.proposed
         records = SimulatedRecordCache(member, boot)
         services = LoopServices(context: context, index: 0, reader: store.keyspace.makeReader(cache: records))
         guard let clients = services.clients else { fatalError("The services count no clients.") }
@@ -99,7 +100,7 @@ final class SimulatedLoop {
         countLongPaths()
         if hasMore { wake() }
         // The daemon's loop has a timer for the end of a pause.
-        if scheduler.isLogPaused || scheduler.areSmallEntriesPaused { wake(at: now + .milliseconds(5)) }
+        if scheduler.isLogPaused { wake(at: now + .milliseconds(5)) }
         for connection in connections where connection.isServed {
             connection.serveOutput()
             if connection.needsPass { wake() }

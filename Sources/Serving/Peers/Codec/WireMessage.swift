@@ -113,6 +113,9 @@ extension [UInt8] {
         appendField(110, message.remarks.received?.rawValue ?? 0)
         appendField(111, UInt64(message.remarks.isDiskStalled ? 1 : 0))
         appendField(112, UInt64(message.remarks.isSendingSnapshot ? 1 : 0))
+        if let backlog = message.remarks.backlog { appendField(113, always: UInt64(backlog)) }
+        appendField(114, UInt64(message.remarks.writeRate))
+        appendField(115, UInt64(message.remarks.isLeftBehind ? 1 : 0))
     }
 
     /// Field 9 of a message without a snapshot: empty metadata with an empty configuration, zeros included.
@@ -155,6 +158,9 @@ extension WireMessage {
             case 110: message.remarks.received = LogIndex(try field.number(110))
             case 111: message.remarks.isDiskStalled = try field.number(111) != 0
             case 112: message.remarks.isSendingSnapshot = try field.number(112) != 0
+            case 113: message.remarks.backlog = UInt32(clamping: try field.number(113))
+            case 114: message.remarks.writeRate = UInt32(clamping: try field.number(114))
+            case 115: message.remarks.isLeftBehind = try field.number(115) != 0
             default: break
             }
         }

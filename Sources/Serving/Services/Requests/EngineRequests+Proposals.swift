@@ -63,30 +63,24 @@ extension EngineRequests {
     }
 
     fileprivate func submit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
-        if data.count > scheduler.limits.uncountedEntryCostMax {
-            pace(after: data.count, isLarge: true)
-        } else {
-            unpacedBytes += data.count
-            if unpacedBytes >= Self.unpacedBytesMax {
-                pace(after: unpacedBytes, isLarge: false)
-                unpacedBytes = 0
-            }
-        }
         context.engine.propose(id, data, hasFewKeys: hasFewKeys)
+        portion.bytes += data.count
+        if let passes = scheduler.logPasses { return scheduler.logPasses = passes - 1 }
+        portion.left -= data.count
+        guard portion.left <= 0 else { return }
+        let (pause, next) = context.proposed(portion.bytes)
+        (portion.bytes, portion.left) = (0, next)
+        guard pause > .zero else { return }
+        portion.start = context.clock() + pause
+        // Light writers need no more. A flood uses them up, and then has to take turns.
+        scheduler.logPasses = min(16 + Int(pause / .milliseconds(1)), 256)
+        responder.clients.loop?.beginPass(by: portion.start)
     }
 
-    /// Small entries are reported together when they have so many bytes, because a report takes a lock.
-    private static let unpacedBytesMax = 16 << 10
-
-    /// Holds entries back while background work lags behind, and lets them go on afterwards.
-    func pace(after proposedBytes: Int = 0, isLarge: Bool) {
-        let pause = context.entryPause(proposedBytes, isLarge)
-        if isLarge {
-            scheduler.isLogPaused = pause > .zero
-        } else {
-            scheduler.areSmallEntriesPaused = pause > .zero
-        }
-        if pause > .zero { responder.clients.loop?.beginPass(by: context.clock() + pause) }
+    /// Has to be called in each pass while the log is paused.
+    func endPauseIfDue() {
+        guard context.clock() < portion.start else { return scheduler.logPasses = nil }
+        responder.clients.loop?.beginPass(by: portion.start)
     }
 
     /// As `propose`, but a refusal is sent to the client.

@@ -23,8 +23,8 @@ final class EngineRequests {
     var reads: ReadRounds
     var walWaits = WALWaits()
     var leaderWaiters: [UInt64: LeaderWaiter] = [:]
-    /// The bytes of small entries that `pace` has not been told of.
-    var unpacedBytes = 0
+    /// The bytes of entries since the last portion, what is left of the present one, and when it may begin.
+    var portion = (bytes: 0, left: 0, start: MonotonicTime(nanoseconds: 0))
     /// The time of the last tick.
     var now: MonotonicTime {
         didSet { deadline = now + context.limits.requestTimeout }

@@ -25,8 +25,8 @@ package final class PageCache: Sendable {
 
     var mayLackPages: Bool { cold.load(ordering: .relaxed) }
 
-    /// A warm database makes one reader wait after an eviction. On a disk that stalls that wait has no end, so
-    /// the database counts as cold whatever a `Warming` has found.
+    /// A warm database makes one reader wait after an eviction. On a disk that stalls that wait has no end,
+    /// so the database counts as cold whatever a `Warming` has found.
     package var isDiskStalled: Bool {
         get { stalled.load(ordering: .relaxed) }
         set { if stalled.exchange(newValue, ordering: .relaxed) != newValue { observer.withLock { $0 }?() } }
@@ -37,7 +37,8 @@ package final class PageCache: Sendable {
         (reads.load(ordering: .relaxed), bytes.load(ordering: .relaxed))
     }
 
-    /// Has `body` called whenever the database becomes cold or a stall ends, on a thread that may hold any lock.
+    /// Has `body` called whenever the database becomes cold or a stall ends, on a thread that may hold any
+    /// lock.
     func onCold(_ body: @escaping @Sendable () -> Void) { observer.withLock { $0 = body } }
 
     package func markCold() {

@@ -124,7 +124,6 @@ struct Script {
         cluster.isPreVoting = !words.contains("no-prevote")
         if words.contains("small-window") { cluster.limits.inflightMessagesMax = 2 }
         if words.contains("small-messages") { cluster.limits.messageBytesMax = 40 }
-        if words.contains("small-uncommitted") { cluster.limits.uncommittedBytesMax = 70 }
         cluster.trace = []
         cluster.start()
     }

@@ -43,10 +43,8 @@ final class TestMember: SessionHost {
     private let workTime = Mutex<Duration>.Box(.zero)
     /// The stages of the calls that have ended.
     private let ended = Mutex<[[CallStage]]>.Box([])
-    /// The bytes of large entries after which further ones have to wait.
-    let diskRoom = Mutex<Int>.Box(.max)
-    /// The same for small entries.
-    let smallEntryRoom = Mutex<Int>.Box(.max)
+    /// The bytes of entries after which further ones wait for a second; nil if none waits.
+    let portion = Mutex<Int?>.Box(nil)
     /// Work with passwords waits while true.
     var holdsPasswords = false
 
@@ -82,11 +80,8 @@ final class TestMember: SessionHost {
                 }
             })
         context.spoolSpace = spool
-        context.entryPause = { [diskRoom, smallEntryRoom] bytes, isLarge in
-            (isLarge ? diskRoom : smallEntryRoom).value.withLock { room in
-                room -= bytes
-                return room > 0 ? .zero : .seconds(1)
-            }
+        context.proposed = { [portion] _ in
+            portion.value.withLock { $0 }.map { (.seconds(1), $0) } ?? (.zero, 0)
         }
         context.trace = { [ended] report in ended.value.withLock { $0.append(report.stages) } }
         services = LoopServices(context: context, index: 0, reader: keyspace.makeReader())
