@@ -4,7 +4,7 @@ import Raft
 import Synchronization
 
 /// A `.snap` file that another member sends, and the database that is made of it meanwhile. Each block is
-/// loaded as soon as it has come and is verified, so that the file is not read a second time.
+/// loaded when it is verified, so that the file is not read a second time.
 ///
 /// The database is only a head start. If it cannot be made, the apply thread loads the file.
 package final class IncomingSnapshot {
@@ -25,19 +25,19 @@ package final class IncomingSnapshot {
     }
 
     package func append(_ bytes: [UInt8]) throws(JournalError) {
-        try file?.append(bytes) { name, key, value in
-            recordCount += 1
-            guard let bucket = Bucket(name: name), (try? load?.add(bucket, key: key, value: value)) != nil
-            else {
-                load = nil
-                return
-            }
-        }
+        try file?.append(bytes, visit: add)
+    }
+
+    private func add(to name: String, key: borrowing RawSpan, value: borrowing RawSpan) {
+        recordCount += 1
+        if let bucket = Bucket(name: name), (try? load?.add(bucket, key: key, value: value)) != nil { return }
+        load = nil
     }
 
     /// As `ReceivedSnapshot.finish`. The database goes to `loaded`.
     package func finish(position: EntryID) throws(JournalError) {
-        guard let summary = try file.take()?.finish(position: position), summary.recordCount == recordCount,
+        guard let summary = try file.take()?.finish(position: position, visit: add),
+            summary.recordCount == recordCount,
             let load = load.take()
         else { return }
         do { try load.finish() } catch { return LoadedSnapshot.remove(database) }

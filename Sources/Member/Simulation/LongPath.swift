@@ -5,6 +5,7 @@ package enum LongPath: CaseIterable, Sendable {
     case entriesAreAppliedAheadOfTheWAL
     case powerFailsAheadOfTheWAL
     case callIsSentOn
+    case snapshotIsSentWithItsParts
     case writesAreSlowed
     case entriesWaitForBacklog
     case snapshotIsDeferred

@@ -45,6 +45,9 @@ final class ArrivingBlocks {
         }
     }
 
+    /// Whether it has not shown any record.
+    var isEmpty: Bool { seen.recordCount == 0 }
+
     /// Whether the file ends with the footer of the verified blocks. It can be asked once.
     func endsWithTheirFooter() throws(JournalError) -> Bool {
         seen.digest = digest.finish()
@@ -54,6 +57,7 @@ final class ArrivingBlocks {
     }
 
     private func readHeader(upTo size: UInt64) throws(JournalError) {
+        guard try length(at: 8) == Int(SnapshotFormat.Version.whole.rawValue) else { return }
         guard let metadataSize = try length(at: 12), metadataSize <= SnapshotFormat.metadataSizeMax else {
             return
         }

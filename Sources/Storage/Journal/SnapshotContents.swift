@@ -64,6 +64,18 @@ package final class SnapshotContents {
         return true
     }
 
+    /// The first `size` bytes of the file, with `head` in place of their beginning, are a file whose newest
+    /// snapshot is this one. Unlike `join`, sending that inflates and hashes nothing. Nil if more than half
+    /// of it would be dead records.
+    package var copyForPeer: (head: [UInt8], size: Int)? {
+        let list =
+            ends.blocks.lowerBound - UInt64(ends.header.count)..<ends.blocks.upperBound
+            + UInt64(SnapshotFormat.footerSize)
+        guard version == .parts, list.upperBound / 2 <= summary.joinedSize else { return nil }
+        let label = SnapshotSection(id: summary.metadata.id, list: list).label
+        return (SnapshotFormat.beginning(of: .parts) + label, Int(list.upperBound))
+    }
+
     /// Makes the bytes of a `.snap` file of version 1 that has the same records, and gives them to `sink` in
     /// pieces of at least `pieceSize` bytes, but for the last. Only blocks that have lost records are
     /// compressed again. The footer comes after everything was verified.

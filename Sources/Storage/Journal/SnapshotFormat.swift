@@ -149,14 +149,14 @@ package struct SnapshotSummary: Equatable, Sendable {
         digest = footer.digest
     }
 
-    /// About the size of a file of version 1 with the same records, which is what a member is sent.
+    /// About the size of a file of version 1 with the same records.
     package var joinedSize: Int {
         parts.reduce(Int(clamping: fileSize)) { $0 - $1.outlineSize - $1.storedSize + Int($1.usefulSize) }
     }
 }
 
 extension Disk {
-    /// Whether the `.snap` file has parts, so that its bytes are not what a member is sent.
+    /// Whether the `.snap` file has parts.
     package func hasParts(at path: String) throws(JournalError) -> Bool {
         let file = try onDisk { () throws(DiskError) in try open(path, .read) }
         defer { close(file) }

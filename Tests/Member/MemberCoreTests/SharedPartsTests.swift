@@ -88,6 +88,20 @@ import Testing
         #expect((10..<38).contains(appended))
     }
 
+    @Test func `a snapshot is sent as it is, without the later ones of its file`() throws {
+        let (store, rig, first) = try filled()
+        let expected = try store.records
+        _ = try next(store, rig)
+        let (head, size) = try #require(try SnapshotContents(path: first.path, disk: rig.disk).copyForPeer)
+        let (bytes, other) = (try rig.bytes(of: first.path), try SnapshotRig(partSizes: Self.tiny))
+        #expect(size < bytes.count)
+        var received = try ReceivedSnapshot(in: other.worker.directory, number: 1)
+        var shown = 0
+        try received.append(head + bytes[head.count..<size]) { _, _, _ in shown += 1 }
+        let path = try received.finish(position: first.metadata.id) { _, _, _ in shown += 1 }.path
+        #expect(try other.records(in: path) == expected && shown == expected.count)
+    }
+
     @Test func `a small state is a file of version 1 each time`() throws {
         let (store, _, _) = try filled()
         let rig = try SnapshotRig(partSizes: SnapshotDirectory("/").partSizes)

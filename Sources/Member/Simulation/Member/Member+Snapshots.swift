@@ -159,8 +159,13 @@ extension Member {
         }
         let file = try disk.open(path, .read)
         defer { disk.close(file) }
-        if try disk.hasParts(at: path) {
-            try SnapshotContents(path: path, disk: disk).join(pieceSize: 1) { bytes += $0 }
+        let contents = try disk.hasParts(at: path) ? SnapshotContents(path: path, disk: disk) : nil
+        if let (head, size) = contents?.copyForPeer {
+            cluster.count(.snapshotIsSentWithItsParts)
+            disk.read(file, at: 0, count: size, into: &bytes)
+            bytes.replaceSubrange(head.indices, with: head)
+        } else if let contents {
+            try contents.join(pieceSize: 1) { bytes += $0 }
         } else {
             disk.read(file, at: 0, count: Int(disk.size(file)), into: &bytes)
         }

@@ -21,6 +21,8 @@ enum PeerHeaders {
     /// bbolt file.
     static let snapshotFormat = "X-Snapshot-Format"
     static let ownSnapshotFormat = "swift-etcd.snap"
+    /// In the answer to `programPath`: the member takes `.snap` files of version 3.
+    static let snapshotParts = "X-Snapshot-Parts"
     /// Says that the member appends a proposal that names a term in that term or never. etcd does not have
     /// this header.
     static let respectsTerms = WebHeader("X-Proposal-Terms", "respected")
@@ -35,7 +37,7 @@ enum PeerHeaders {
             return answer.status == 404 ? .etcd : nil
         }
         return [200, 404].contains(answer.status) && named.value == String(identity.cluster, radix: 16)
-            ? .own : nil
+            ? .own(takesParts: answer.headers.contains { $0.isNamed(snapshotParts) }) : nil
     }
 
     /// What the sender of a request runs. Go's HTTP client names itself, and no release of this server does.

@@ -29,7 +29,10 @@ final class RaftPages: WebApplication {
         case "/raft": responder.respond(takeMessage(request))
         case "/raft/snapshot": responder.respond(snapshots.refusal(ofEmpty: request))
         case "/raft/probing": responder.respond(probing())
-        case PeerHeaders.programPath: responder.respond(text(200, "swift-etcd"))
+        case PeerHeaders.programPath:
+            var answer = text(200, "swift-etcd")
+            answer.headers.append(WebHeader(PeerHeaders.snapshotParts, "1"))
+            responder.respond(answer)
         case let path where path.hasPrefix("/raft/stream/"): openStream(request, responder)
         case let path where path.hasPrefix("/raft/"):
             responder.respond(text(404, "404 page not found"))

@@ -2,9 +2,9 @@ import Journal
 import Raft
 
 /// What follows the envelope of a snapshot.
-enum SnapshotForm {
-    /// A `.snap` file.
-    case own
+enum SnapshotForm: Equatable {
+    /// A `.snap` file. Its version is 1, unless the receiver has said that it takes parts.
+    case own(takesParts: Bool)
     /// A bbolt file. The envelope holds a v2 tree.
     case etcd
 }

@@ -7,7 +7,8 @@ import Transfer
 /// A `.snap` file that is being sent. Both making and reading it wait for the disk, and need a thread.
 struct SnapshotFileSource: Sendable {
     private enum Content: Sendable {
-        case file
+        /// The file as it is, except that it begins with these bytes.
+        case file(head: [UInt8])
         /// A snapshot with parts, as a file of version 1.
         case joined
         case forEtcd(SnapshotForEtcd)
@@ -17,26 +18,29 @@ struct SnapshotFileSource: Sendable {
 
     /// The bytes that are sent. It is an estimate unless `isSizeExact`.
     let size: Int
+    let form: SnapshotForm
     private let path: String
     private let disk: any Disk
     private let content: Content
 
     /// For etcd this reads the whole file, for as long as `goesOn` says so.
     init(_ path: String, as form: SnapshotForm, on disk: any Disk, goesOn: () -> Bool) throws {
-        (self.path, self.disk) = (path, disk)
+        (self.path, self.form, self.disk) = (path, form, disk)
         if form == .etcd {
             let snapshot = try SnapshotForEtcd(path, on: disk, goesOn: goesOn)
             (content, size) = (.forEtcd(snapshot), Int(snapshot.size))
         } else if try disk.hasParts(at: path) {
-            (content, size) = (.joined, try SnapshotContents(path: path, disk: disk).summary.joinedSize)
+            let contents = try SnapshotContents(path: path, disk: disk)
+            let copy = form == .own(takesParts: true) ? contents.copyForPeer : nil
+            (content, size) =
+                copy.map { (.file(head: $0.head), $0.size) } ?? (.joined, contents.summary.joinedSize)
         } else {
             let file = try disk.open(path, .read)
             defer { disk.close(file) }
-            (content, size) = (.file, Int(try disk.size(file)))
+            (content, size) = (.file(head: []), Int(try disk.size(file)))
         }
     }
 
-    var form: SnapshotForm { if case .forEtcd = content { .etcd } else { .own } }
     var isSizeExact: Bool { if case .joined = content { false } else { true } }
     /// The v2 tree that etcd wants in the envelope.
     var tree: [UInt8] { if case .forEtcd(let snapshot) = content { snapshot.tree } else { [] } }
@@ -68,7 +72,7 @@ struct SnapshotFileSource: Sendable {
         case .joined:
             try SnapshotContents(path: path, disk: disk, isAwaited: true).join(
                 pieceSize: Self.pieceBytes, to: pass)
-        case .file:
+        case .file(let head):
             let file = try disk.open(path, .read)
             defer { disk.close(file) }
             for offset in stride(from: 0, to: size, by: Self.pieceBytes) {
@@ -79,6 +83,7 @@ struct SnapshotFileSource: Sendable {
                     throw Cut(
                         description: "\(path) was cut at offset \(offset + piece.count) while it was sent")
                 }
+                if offset == 0 { piece.replaceSubrange(head.indices, with: head) }
                 try pass(piece)
             }
         }

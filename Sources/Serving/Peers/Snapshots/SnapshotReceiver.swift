@@ -49,7 +49,8 @@ final class SnapshotReceiver {
                 PeerHeaders.text(503, "too many snapshots are being received", context.identity))
             return nil
         }
-        let form: SnapshotForm = request.header(PeerHeaders.snapshotFormat) == nil ? .etcd : .own
+        let form: SnapshotForm =
+            request.header(PeerHeaders.snapshotFormat) == nil ? .etcd : .own(takesParts: true)
         let download = SnapshotDownload(form, from: sender, responder, context, events, directory, loaded) {
             [weak self] download, refusal in
             self?.downloads[download.number] = nil
@@ -279,7 +280,7 @@ final class SnapshotDownload: WebBodyReceiver {
         isBodyWhole = true
         pipe?.endFromLoop()
         // etcd waits without a limit, and Go before 1.24 gives up after five interim answers.
-        if form == .own { askForPatience() }
+        if form != .etcd { askForPatience() }
     }
 
     private func askForPatience() {

@@ -193,7 +193,7 @@ final class SnapshotUpload: HTTPExchange {
         guard let connection, connection.isIdle else { return fail("connection lost") }
         progress.total = source.size
         left = SnapshotEnvelope.encode(
-            message, tree: source.tree, size: source.form == .own ? source.size : 0)
+            message, tree: source.tree, size: source.form == .etcd ? 0 : source.size)
         run { [rate = context.settings.snapshotBytesPerSecond] in
             try source.read(into: $0, bytesPerSecond: rate)
         } succeeded: { [weak self] in
@@ -203,7 +203,7 @@ final class SnapshotUpload: HTTPExchange {
         guard over != nil else { return }
         var headers = PeerHeaders.ofRequest(context.identity)
         headers.append(WebHeader("Content-Type", "application/octet-stream"))
-        if source.form == .own {
+        if source.form != .etcd {
             headers.append(WebHeader(PeerHeaders.snapshotFormat, PeerHeaders.ownSnapshotFormat))
         }
         // etcd verifies nothing. Only by the announced length does it notice a body that was cut.
