@@ -40,7 +40,8 @@ package struct Availability: Sendable {
     private var awaited: (index: LogIndex, ticks: UInt64)?
     /// The ticks that the entry before it has taken.
     private var lastLag: UInt64 = 0
-    private var ticksOutrun: UInt64 = 0
+    /// For how long it has been outrun, and for how long that still counts. A backlog falls with each flush.
+    private var outrun: (ticks: UInt64, ticksLeft: UInt64) = (0, 0)
 
     /// How long after the leader the member applies entries, in election timeouts.
     package var lag: Double { Double(max(lastLag, awaited?.ticks ?? 0, 1) - 1) / Double(electionTicks) }
@@ -57,13 +58,14 @@ package struct Availability: Sendable {
             return
         }
         let lag = measureLag(of: member)
-        ticksOutrun = isOutrun(member) ? ticksOutrun + 1 : 0
+        outrun = (isOutrun(member) ? outrun.ticks + 1 : 0, max(outrun.ticksLeft, 1) - 1)
+        if 2 * outrun.ticks >= electionTicks { outrun.ticksLeft = 2 * electionTicks }
         let bytesMax = verdict == nil ? aheadBytesMax : aheadBytesMax / 2
         if member.isSoleVoter {
             verdict = nil
         } else if member.bytesAheadOfDisk > bytesMax || member.isDatabaseStalled {
             verdict = .disk
-        } else if lag.ticks >= electionTicks || 2 * ticksOutrun >= electionTicks {
+        } else if lag.ticks >= electionTicks || outrun.ticksLeft > 0 {
             verdict = .behind
         } else if lag.isOver, lag.ticks <= max(1, electionTicks / 4) {
             verdict = nil
@@ -74,7 +76,7 @@ package struct Availability: Sendable {
     /// before that, because a write that is proposed by then may wait for seconds.
     private func isOutrun(_ member: Observation) -> Bool {
         guard let (own, majority) = member.backlogs else { return false }
-        return verdict == nil ? own >= max(0.75, majority + 0.25) : own >= max(0.5, majority)
+        return verdict == nil ? own >= max(0.75, majority + 0.25) : own > max(0.5, majority)
     }
 
     /// Follows one entry at a time until it is applied.

@@ -46,7 +46,7 @@ final class LastingLoad: ScriptedClient {
 
     /// The compaction that the next client has to ask for, if one is due.
     func nextCompaction() -> Operation? {
-        guard cluster.referee.model.revision >= lastCompaction + LastingScenario.stride else { return nil }
+        guard cluster.referee.model.revision >= lastCompaction + scenario.stride else { return nil }
         lastCompaction = cluster.referee.model.revision
         return .compact(revision: lastCompaction)
     }

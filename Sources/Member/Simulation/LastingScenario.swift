@@ -32,7 +32,7 @@ struct LastingScenario {
     static let unit = 1 << 10
     static let valueSize = 1_100
     /// The revisions between two compactions.
-    static let stride: Int64 = 40
+    var stride: Int64 { bottleneck == .thinDisk ? 400 : 40 }
 
     let bottleneck: Bottleneck
     let victims: Victims

@@ -23,6 +23,8 @@ struct DiskShare {
     private let limits: PacingLimits
     /// The bytes a second of the WAL in the last window.
     private var walRate = 0.0
+    /// The mean time of its syncs in the last window that had one.
+    private(set) var syncTime = Duration.zero
     /// The bytes a second for all other work; nil while the disk has time left.
     private var rate: Double?
     /// The time of a sync of the WAL without other work.
@@ -90,6 +92,7 @@ struct DiskShare {
             rate = grown < limits.diskRateMax ? grown : nil
         }
         guard window.syncCount > 0 else { return }
+        syncTime = time
         if !window.hasWork || time <= usual {
             usualSyncTime = usual + (time - usual) / 4
         } else if isSlow, rate == floor {

@@ -129,6 +129,11 @@ package final class Pacer: Sendable {
     /// The share of about the last minute in which writes have waited.
     package var slowedShare: Double { state.withLock { [now] in $0.gate.slowedShare(at: now) } }
 
+    /// Whether writes are throttled, or queue at the disk. Any further work would slow them down.
+    package var isStrained: Bool {
+        slowedShare >= 0.02 || state.withLock { $0.disk.syncTime } >= .milliseconds(20)
+    }
+
     /// Has to be called after each sync of the WAL, with the bytes and the time of its writes included.
     package func walSynced(bytes: Int, in time: Duration) {
         state.withLock { [now] in $0.disk.walSynced(bytes: bytes, in: time, at: now) }

@@ -38,15 +38,18 @@ struct VoterHelp {
         (ticksSinceTrial, ticksSinceHelp) = (
             ticksLeft.ofNeed > 0 ? ticksSinceTrial + 1 : 0, ticksSinceHelp + 1
         )
-        if ticksLeft.ofNeed == 0 { return .infinity }
+        // The leader hears of a backlog two ticks late. Clients that were let go at once would fill it by
+        // then.
+        let rateMax = 1.5 * max(limits.rateMin, free.rate)
+        if ticksLeft.ofNeed == 0 { return ticksLeft.atLimit > 0 ? rateMax : .infinity }
         if ticksSinceTrial >= 4 * electionTicks {
             // A trial must not be what leaves the voter behind.
             let goesOn = ticksSinceTrial < 5 * electionTicks && slowest < 0.5
-            if goesOn { return 1.5 * max(limits.rateMin, free.rate) }
+            if goesOn { return rateMax }
             ticksSinceTrial = 0
         }
         ticksSinceHelp = 0
-        return max(limits.rateMin, free.rate * exp2(max(-1, -excess / Self.step)))
+        return min(max(limits.rateMin, free.rate * exp2(max(-1, -excess / Self.step))), rateMax)
     }
 
     private mutating func measure(_ rate: Double, majority: Double) {

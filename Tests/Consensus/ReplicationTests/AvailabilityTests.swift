@@ -58,10 +58,10 @@ import Testing
         }
         member.backlogs = (0.75, 0.5)
         #expect(pass(4) + pass(1) == [nil, .behind])
-        member.backlogs = (0.5, 0.2)
+        member.backlogs = (0.51, 0.2)
         #expect(pass(20) == [.behind])
-        member.backlogs = (0.49, 0.2)
-        #expect(pass(1) == [nil])
+        member.backlogs = (0.5, 0.2)
+        #expect(pass(19) + pass(1) == [.behind, nil])
     }
 
     @Test mutating func `the only voter has nobody to send its clients to`() {

@@ -92,10 +92,10 @@ private final class SmallMember {
     }
 
     @Test func `a lower rate is heavy for a member that slows its writes`() {
-        for (share, isHeavy) in [(0, false), (0.1, true)] {
+        for isStrained in [false, true] {
             var load = WriteLoad(PacingLimits(), at: .zero)
-            load.note(appliedBytes: 16 << 20, slowedShare: share, at: .seconds(2))
-            #expect(load.isHeavy == isHeavy)
+            load.note(appliedBytes: 16 << 20, isStrained: isStrained, at: .seconds(2))
+            #expect(load.isHeavy == isStrained)
         }
     }
 

@@ -70,7 +70,7 @@ package struct VolumeWatch {
     private mutating func measureLoad() {
         let pacer = backlogs.pacer
         let before = exchange(&appliedBytes, with: pacer.appliedBytes)
-        load.note(appliedBytes: appliedBytes, slowedShare: pacer.slowedShare, at: pacer.now)
+        load.note(appliedBytes: appliedBytes, isStrained: pacer.isStrained, at: pacer.now)
         interval = appliedBytes - before >= pacer.limits.unit ? Self.busyInterval : Self.quietInterval
     }
 

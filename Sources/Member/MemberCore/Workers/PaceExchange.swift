@@ -48,7 +48,7 @@ struct PaceExchange {
             let told = $0.id == settings.localID ? own : $0.remarks
             return ClusterPace.Report(
                 id: $0.id.rawValue, backlog: told.backlogShare ?? 0, rate: Double(told.writeRate),
-                isLeftBehind: told.isLeftBehind || told.isDiskStalled)
+                isLeftBehind: told.isLeftBehind)
         }
         var pace =
             pace.take()

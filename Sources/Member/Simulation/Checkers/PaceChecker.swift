@@ -28,7 +28,10 @@ struct PaceChecker {
 
     mutating func lightCallEnded(after time: UInt64, at place: Int) {
         lightCalls += 1
-        guard hasSettled else { return }
+        // The majority needs its leader until that has handed over.
+        let isHandingOver =
+            isHopeless && scenario.victims == .leader && counts.count < Self.soundTurns + Self.span
+        guard hasSettled, !isHandingOver else { return }
         cluster.referee.expect(time <= Self.lightCallMax, "a light write at member \(place) takes \(time) us")
     }
 
