@@ -66,7 +66,8 @@ package struct Availability: Sendable {
         } else if member.bytesAheadOfDisk > bytesMax || member.isDatabaseStalled {
             verdict = .disk
         } else if lag.ticks >= electionTicks || outrun.ticksLeft > 0 {
-            verdict = .behind
+            // A slow disk is the reason for both, and would otherwise change it with each sync.
+            if verdict != .disk { verdict = .behind }
         } else if lag.isOver, lag.ticks <= max(1, electionTicks / 4) {
             verdict = nil
         }

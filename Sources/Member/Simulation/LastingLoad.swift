@@ -35,8 +35,9 @@ final class LastingLoad: ScriptedClient {
     func flushTime(of bytes: Int, at member: Member) -> Int? {
         if suffers(member, from: .disk) { return 40 * bytes }
         guard scenario.bottleneck == .thinDisk, cluster.phase == .wild else { return nil }
-        let isThin = turn >= PaceChecker.soundTurns && victims == [member.place]
-        return min(bytes * 3000 / (isThin ? scenario.thinPercent : 100), 6_000_000)
+        if scenario.victims == .all { return 30 * bytes }
+        guard victims == [member.place], let rate = pace.soundRate else { return nil }
+        return min(bytes * 1_000_000 / (rate * scenario.thinPercent / 100), 6_000_000)
     }
 
     /// Clients write through the others, so that slowing the victim's own clients does not help.

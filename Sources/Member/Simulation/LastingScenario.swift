@@ -19,7 +19,7 @@ struct LastingScenario {
         case replay
         /// Whoever leads stalls now and then, and has long recovered when its turn would come again.
         case stalls
-        /// All databases are slower than the flood, and after a while those of the victims get slower still.
+        /// After a while the database of one member gets slower than the flood. Or all are so from the start.
         case thinDisk
 
         var needsSnapshot: Bool { self == .transfer || self == .replay }
@@ -36,7 +36,7 @@ struct LastingScenario {
 
     let bottleneck: Bottleneck
     let victims: Victims
-    /// The speed of a thin disk, in percent of the others.
+    /// The speed of a thin disk, in percent of the flood.
     let thinPercent: Int
 
     /// Whether this client writes only small values, and seldom.
@@ -59,7 +59,7 @@ extension Scenario {
         (wildTime, calmTime, thinkTime) = (all[place].time, 10_000_000, 100_000)
         (delayMax, syncTime, applyTime, turnTime) = (chance.pick([500, 2_000]), 1_000, 200, 100)
         (flushInterval, snapshotTime, snapshotCounts, isPreVoting) = (20_000, 20_000, [100], true)
-        if all[place] == .thinDisk { clients = 7 }
+        if all[place] == .thinDisk { (clients, thinkTime) = (7, 500_000) }
         let unit = LastingScenario.unit
         pacing = PacingLimits(unit: unit)
         (segmentSize, walsMax) = (UInt64(64 * unit), all[place] == .absence ? 1_000 : 5)

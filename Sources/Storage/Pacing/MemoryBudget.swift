@@ -14,6 +14,8 @@ package struct MemoryBudget: Sendable {
         /// Raft's entries, be they unapplied, applied ahead of the WAL, or kept for other members. A follower
         /// takes one and a half times as many, and a write of the WAL copies them.
         case entries
+        /// The part of them up to which applied ones stay. Members that lag further are served from the WAL.
+        case appliedEntries
         /// The tail: changes that are applied and not in the database, also while they wait for the WAL. A
         /// flush copies them into its transaction.
         case unflushed
@@ -39,6 +41,7 @@ package struct MemoryBudget: Sendable {
             case .calls: (16, 1...64)
             case .clientExcess: (8, 16...64)
             case .entries: (16, 4...64)
+            case .appliedEntries: (16, 4...16)
             case .unflushed: (16, 4...64)
             case .compaction: (32, 1...64)
             case .history: (2, 32...512)

@@ -98,6 +98,6 @@ package struct PacedCompaction: Sendable {
     private func steady(_ written: Amount) -> Int { min(written.records, 2 * lastRecords) }
 
     private func deletionsDue(beside written: Amount) -> Int {
-        written.bytes >= pacer.limits.flushWorthwhile ? 2 * steady(written) : 0
+        pacer.limits.historySize(of: written) >= pacer.limits.flushWorthwhile ? 2 * steady(written) : 0
     }
 }

@@ -273,8 +273,8 @@ final class Member: Sendable {
         var limits = Replica.Limits(
             tick: consensus.heartbeatInterval, requestTimeout: configuration.requestTimeout)
         limits.catchUpEntries = UInt64(consensus.snapshotCatchUpEntries)
-        (limits.spareBytesMax, limits.openBytesMax) = (entryBytes, entryBytes)
-        limits.backlogBytesMax = entryBytes
+        limits.spareBytesMax = MemoryBudget.own[.appliedEntries]
+        (limits.openBytesMax, limits.backlogBytesMax) = (entryBytes, entryBytes)
         limits.isLeaderFirst = configuration.features.isEnabled(.priorityRequest)
         let replica = Replica.Settings(
             node: node, snapshotCount: UInt64(consensus.snapshotCount), lastSnapshot: lastSnapshot,

@@ -6,7 +6,7 @@ import Replication
 /// behind.
 struct PaceChecker {
     /// The tenths of a second for which all disks are equal.
-    static let soundTurns = 120
+    private static let soundTurns = 120
     /// The tenths of a second over which a rate is taken. They span several flushes.
     private static let span = 80
     /// In microseconds: the longest call that has waited for no pause.
@@ -26,6 +26,11 @@ struct PaceChecker {
     private var hasSettled: Bool { counts.count > Self.soundTurns && cluster.phase == .wild }
     private var isHopeless: Bool { scenario.victims != .all && scenario.thinPercent < 50 }
 
+    /// The bytes a second of the flood while all disks were equal. Nil until that time is over.
+    var soundRate: Int? {
+        hasSettled ? Int(writes(until: Self.soundTurns)) * LastingScenario.valueSize * 10 / Self.span : nil
+    }
+
     mutating func lightCallEnded(after time: UInt64, at place: Int) {
         lightCalls += 1
         // The majority needs its leader until that has handed over.
@@ -43,7 +48,7 @@ struct PaceChecker {
         let isLeftBehind = isHopeless && counts.count > Self.soundTurns + 3 * Self.span
         // A span has a flush more or less than another.
         cluster.referee.expect(
-            100 * present >= (isLeftBehind ? 80 : 45) * sound,
+            100 * present >= (isLeftBehind ? 70 : 45) * sound,
             "a disk with \(scenario.thinPercent) % of the speed leaves \(present) of \(sound) heavy writes")
         let sendingOn = cluster.members.filter { $0.running?.status.standing.unavailability != nil }.map(
             \.place)
