@@ -11,6 +11,7 @@ from framework.clients.rpc import Client, message
 from framework.commands.tools import run
 from framework.faults.hanging_disks import HangingCluster, shim
 from framework.host.control_groups import memory_cap
+from framework.host.page_cache import database
 from framework.members.clusters import Cluster
 from framework.members.memory import anonymous_peaks
 from framework.members.servers import OURS, Server, eventually
@@ -104,6 +105,15 @@ def test_what_a_member_applies_ahead_of_its_hung_disk_stays_within_its_limit(shi
         follower.wait_until_healthy()
         cluster.assert_equal_hashes()
     assert peaks[follower.name] < 96
+
+
+def test_a_database_is_rebuilt_from_a_wal_that_is_larger_than_the_limit():
+    with memory_cap(128) as prefix, Server(OURS) as server:
+        load(server.start(prefix=prefix).endpoint, 1700, 100_000, clients=10)
+        server.stop()
+        database(server).unlink()
+        assert Client(server.start(prefix=prefix).endpoint).maintenance(
+            "Status", message("StatusRequest")()).header.revision == 1701
 
 
 def test_with_locked_memory_what_a_burst_has_taken_is_given_back():

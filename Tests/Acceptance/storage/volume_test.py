@@ -66,6 +66,16 @@ def test_a_lasting_load_does_not_fill_the_volume(tmp_path, megabytes, keys, size
         assert_is_rebuilt(server)
 
 
+@needs_namespaces
+@pytest.mark.slow
+def test_a_wal_on_a_small_volume_of_its_own_does_not_fill_it(tmp_path):
+    with on_small_disk(tmp_path, 280) as small, Server(OURS, f"--wal-dir={small.data}/wal") as server:
+        overwrite(server.start(), 200, 100_000, 20)
+        put(Client(server.endpoint), b"last")
+        assert "o space left" not in server.log_text() and server.logged(PURGED)
+        assert_is_rebuilt(server)
+
+
 def with_older_files(server):
     client = Client(server.start().endpoint)
     fill_segment(server, client)

@@ -10,7 +10,8 @@ import Transfer
 /// Raft begins with all entries in memory that the database lacks. After a rebuild those are all since the
 /// newest snapshot, which a heavy load may have deferred for gigabytes.
 extension DirectoryRecovery {
-    /// The newest segments that are left to Raft. A crash seldom leaves the database further behind.
+    /// The newest segments that are left to Raft, if its memory allows. A crash seldom leaves the database
+    /// further behind.
     private static let segmentsLeft = 2
 
     /// The entry up to which the WAL is applied beforehand. Nil if the database is not far behind.
@@ -20,8 +21,13 @@ extension DirectoryRecovery {
         else { return nil }
         let applied = survey.state(after: plan.database).consistentIndex
         let behind = names.filter { $0.firstIndex > applied }
-        guard behind.count > Self.segmentsLeft else { return nil }
-        let end = min(behind[behind.count - Self.segmentsLeft].firstIndex, log.state.commit)
+        let isRebuilt = if case .keep = plan.database { false } else { true }
+        let holdsNoSegment = MemoryBudget.own[.entries] < logOptions.segmentSize
+        var end = log.state.commit
+        if !(isRebuilt && holdsNoSegment) {
+            guard behind.count > Self.segmentsLeft else { return nil }
+            end = min(end, behind[behind.count - Self.segmentsLeft].firstIndex)
+        }
         return log.term(at: end).flatMap { end > applied + 1 ? EntryID(term: $0, index: end) : nil }
     }
 
