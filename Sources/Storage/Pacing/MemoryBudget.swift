@@ -41,7 +41,7 @@ package struct MemoryBudget: Sendable {
             case .calls: (16, 1...64)
             case .clientExcess: (8, 16...64)
             case .entries: (16, 4...64)
-            case .appliedEntries: (16, 4...16)
+            case .appliedEntries: (32, 2...16)
             case .unflushed: (16, 4...64)
             case .compaction: (32, 1...64)
             case .history: (2, 32...512)

@@ -43,9 +43,9 @@ struct VoterHelp {
         let rateMax = 1.5 * max(limits.rateMin, free.rate)
         if ticksLeft.ofNeed == 0 { return ticksLeft.atLimit > 0 ? rateMax : .infinity }
         if ticksSinceTrial >= 4 * electionTicks {
-            // A trial must not be what leaves the voter behind.
-            let goesOn = ticksSinceTrial < 5 * electionTicks && slowest < 0.5
-            if goesOn { return rateMax }
+            // A whole trial would leave a voter behind that has much of a backlog already.
+            let length = slowest < 0.5 ? electionTicks : 2 * Self.delayTicks
+            if ticksSinceTrial < 4 * electionTicks + length { return rateMax }
             ticksSinceTrial = 0
         }
         ticksSinceHelp = 0

@@ -39,8 +39,8 @@ import Testing
     @Test func `the runs take every long path of the services`() throws {
         var missing = Set(LongPath.allCases)
         // Seed 22 has a slow archive.
-        // Seeds 102 and 166 have a lasting load, and a slow disk on the leader or on all members.
-        for seed in [22, 102, 166] + (4...400 as ClosedRange<UInt64>).filter({ $0 % 4 < 2 })
+        // Seeds 110 and 182 have a lasting load, and a slow disk on the leader or on all members.
+        for seed in [22, 110, 182] + (4...400 as ClosedRange<UInt64>).filter({ $0 % 4 < 2 })
         where !missing.isEmpty {
             missing.subtract(try Runs.run(seed: seed).longPaths)
         }

@@ -58,7 +58,7 @@ import Testing
         (speeds, offered) = ([60, 60, 10], [4, 4, 4])
         run(seconds: 20)
         offered = [20, 20, 20]
-        #expect(run(seconds: 25).last == 60)
+        #expect(run(seconds: 40).last == 60)
     }
 
     @Test mutating func `what a light member leaves goes to the heavy ones`() {

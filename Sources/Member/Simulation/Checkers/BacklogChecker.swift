@@ -28,7 +28,7 @@ struct BacklogChecker {
     /// When each member last kept segments for another, and when it last wrote a snapshot.
     private var lastClaim: [Int: Moment] = [:]
     private var lastDraft: [Int: Moment] = [:]
-    /// When any member was last behind with its work. A pause that began then may still last.
+    /// When any member was last behind with its work. The pace stays limited for two election timeouts.
     private var lastBacklog = Moment.start
 
     init(_ scenario: LastingScenario, in cluster: Cluster) {
@@ -97,7 +97,7 @@ struct BacklogChecker {
         if isSlowed { cluster.count(.writesAreSlowed) }
         cluster.referee.expect(
             (isBehind || running.backlogs.awaited == nil)
-                && (!isSlowed || cluster.now - lastBacklog < 1_500_000),
+                && (!isSlowed || cluster.now - lastBacklog < 3_500_000),
             "member \(member.place) holds writes back while nothing is behind")
     }
 

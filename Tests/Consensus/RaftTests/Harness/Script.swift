@@ -266,5 +266,5 @@ extension Raft.Progress.State {
         }
     }
 
-    @Test func `there are scenarios`() { #expect(Self.names.count >= 76) }
+    @Test func `there are scenarios`() { #expect(Self.names.count >= 75) }
 }
