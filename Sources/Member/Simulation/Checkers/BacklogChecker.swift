@@ -45,6 +45,7 @@ struct BacklogChecker {
             ? max(8, keyspace.environment.totalSize.bytes / 8 / LastingScenario.unit) : 512 + 64
         expect(
             (records - recordsPeak) * LastingScenario.valueSize, within: margin, "compacted history", member)
+        if keyspace.unflushedBytes >= 16 * LastingScenario.unit { lastBacklog = cluster.now }
         expect(keyspace.unflushedBytes, within: 64, "unflushed records", member)
         let held = Int(running.replica.status.last.rawValue) - Int(running.replica.status.first.rawValue)
         expect(held * LastingScenario.valueSize, within: 64 + 96, "entries in memory", member)

@@ -47,14 +47,21 @@ extension Member {
         cluster.startLater(self)
     }
 
-    /// Takes the member down and removes its database, if its log has everything since a snapshot file.
+    /// Takes the member down and removes its database, if its log has everything since a sound snapshot.
     func loseDatabase() {
         die(.powerless)
         guard let base = (try? LogOutline(of: directory.wal, disk: disk))?.snapshots.last?.id,
-            base == .zero || (try? snapshots.snapshots())?.contains(base) == true
+            base == .zero || isSound(snapshot: base)
         else { return }
         cluster.note("member \(place) loses its database")
         try? SystemDisk().remove(directory.database)
+    }
+
+    private func isSound(snapshot id: EntryID) -> Bool {
+        guard (try? snapshots.snapshots())?.contains(id) == true else { return false }
+        guard wasDamaged else { return true }
+        var reader = try? SnapshotReader(path: snapshots.path(of: id), disk: disk)
+        return (try? reader?.verify()) != nil
     }
 
     /// Finishes the work of each thread, from the first one to the last, as the daemon does.
