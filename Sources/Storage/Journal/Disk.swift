@@ -43,6 +43,9 @@ package protocol Disk: AnyObject, Sendable {
     func sync(_ file: OpenFile) throws(DiskError)
     /// Starts to write a range to the disk and does not wait. The disk may ignore this.
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64)
+    /// Says that a pass through the file has done this range, so that what lies before it may leave the page
+    /// cache.
+    func evictBehind(_ file: OpenFile, offset: UInt64, size: UInt64)
     /// The pacer of the member whose files these are. Nil where no WAL needs the disk, as in a tool.
     var pacer: Pacer? { get }
     /// The bytes that this process may still write to the file system of `path`, or nil if that is unknown.
@@ -75,6 +78,8 @@ extension Disk {
 
     package func writeUnit(of file: OpenFile) -> Int { Limits.blockSize }
 
+    package func evictBehind(_ file: OpenFile, offset: UInt64, size: UInt64) {}
+
     /// Whether `size` bytes may go to something that a member can do without, such as a reserve or a copy.
     /// That is so if as many bytes stay free for the log and the database.
     package func canSpare(_ size: UInt64, at path: String) -> Bool {
@@ -85,6 +90,7 @@ extension Disk {
     /// it, the file is synced, so that the next sync of the log does not have to wait for much of it.
     package func writeBack(_ file: OpenFile, offset: UInt64, size: UInt64) throws(DiskError) {
         startWriteback(file, offset: offset, size: size)
+        evictBehind(file, offset: offset, size: size)
         if pacer?.wrote(Int(size)) == true { try sync(file) }
     }
 }

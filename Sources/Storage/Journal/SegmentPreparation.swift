@@ -149,6 +149,7 @@ final class SegmentPreparation: Sendable {
             try unsafe disk.write(file, at: position, RawSpan(_unsafeBytes: zeros.bytes[..<Int(count)]))
             // Has nothing to do where the write went past the page cache.
             disk.startWriteback(file, offset: position, size: count)
+            disk.evictBehind(file, offset: position, size: count)
             position += count
             guard try goesOn(file) else { return }
         }

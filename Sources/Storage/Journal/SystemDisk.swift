@@ -32,7 +32,7 @@ package final class SystemDisk: Disk {
         if sparesCache { _ = posix_fadvise(file.descriptor, 0, off_t(size), POSIX_FADV_DONTNEED) }
     }
 
-    private func evictBehind(_ file: OpenFile, offset: UInt64, size: UInt64) {
+    package func evictBehind(_ file: OpenFile, offset: UInt64, size: UInt64) {
         let (first, last) = (offset / Self.evictionStep, (offset + size) / Self.evictionStep)
         if first < last, last > 1 { evict(file, size: (last - 1) * Self.evictionStep) }
     }
@@ -160,7 +160,6 @@ package final class SystemDisk: Disk {
 
     package func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {
         _ = platform_start_writeback(file.descriptor, offset, size)
-        evictBehind(file, offset: offset, size: size)
     }
 
     package func freeBytes(at path: String) -> UInt64? {

@@ -12,7 +12,8 @@ final class UnfinishedFile {
     private var formerSize: UInt64?
     private var writebackFrom: UInt64 = 0
 
-    /// False if `append` must not wait for the disk.
+    /// False if `append` must not wait for the disk. The bytes then stay in the page cache until they are
+    /// read or synced, because a read from the disk would queue behind all writes.
     var isPaced = true
 
     var path: String { file.path }

@@ -32,6 +32,9 @@ package struct PacedSnapshot: Sendable {
         pacer.report(.snapshot) { $0.size = max($0.size, least) }
     }
 
+    /// Gives the snapshot further threads, as a backlog would that does not slow writes yet.
+    package func hurry() { press(PacingLimits.slowingShare) }
+
     /// Has to be called when the snapshot is complete or has failed. Slower writes would not help one that
     /// fails, so it leaves no more backlog than a complete one.
     package func end() {

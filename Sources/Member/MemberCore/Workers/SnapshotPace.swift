@@ -36,6 +36,7 @@ package struct SnapshotPace {
         }
         let budget = backlogs.status.volume?.wal
         if let budget, budget.pressure > 0 { paced.press(budget.pressure) }
+        if isAwaited { paced.hurry() }
         let isUrgent = isAwaited || budget?.isSnapshotUrgent == true
         return paced.pause(afterReading: bytes, isUrgent ? .awaited : urgency, processorTime: processorTime)
     }

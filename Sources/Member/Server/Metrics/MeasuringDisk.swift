@@ -114,6 +114,10 @@ final class MeasuringDisk: Disk {
 
     func bypassCache(_ file: OpenFile) { disk.bypassCache(file) }
 
+    func evictBehind(_ file: OpenFile, offset: UInt64, size: UInt64) {
+        disk.evictBehind(file, offset: offset, size: size)
+    }
+
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {
         disk.startWriteback(file, offset: offset, size: size)
     }
