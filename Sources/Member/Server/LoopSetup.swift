@@ -57,6 +57,7 @@ struct LoopSetup: Sendable {
     func runLoop(_ index: Int) {
         do throws(NetError) {
             let loop = try EventLoop(doorbell: links.switchboard.loopBells[index])
+            loop.sockets = links.loopSockets[index]
             let services = makeServices(index)
             let listeners = LoopListeners()
             let health = LoopHealth(

@@ -1,10 +1,13 @@
 """One of three members has a slow or hung disk, or is cut from its peers, and etcd's Go client does not notice."""
 
+import base64
 import collections
 import contextlib
 import json
 import math
 import os
+import platform
+import sys
 import time
 import urllib.request
 
@@ -20,7 +23,7 @@ from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.host.page_cache import major_faults, unmap_database
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
 from framework.members.metrics import Metrics
-from framework.members.servers import eventually
+from framework.members.servers import TEST_PROGRAMS, eventually
 from framework.security.certificates import SecureCluster, SecureNamespaceCluster
 
 __all__ = ["shim"]
@@ -158,6 +161,52 @@ def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
             assert_served(clients.of_all, clients.of_sound, since=began)
             assert 'etcd_server_sends_clients_on{reason="disk"} 1' in sick.get("/metrics")[1]
             assert major_faults(sick, "loop") == faults
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_the_clients_of_a_loop_that_has_met_an_evicted_page_before_the_hang_was_known_go_on(program, role):
+    with on_cloud_volumes() as cluster:
+        sick = member_in(role, cluster)
+        run(sick, "put", "old", "x" * 20_000)
+        write_mebibytes(sick, 10)
+        with steady_clients(program, cluster, sick) as clients:
+            with delayed(sick.data.parent, math.inf):
+                unmap_database(sick)
+                assert block_loops_by_reading(sick, b"old")
+                time.sleep(NOTICE_SECONDS)
+                assert_served(clients.of_all, clients.of_sound, since=time.time())
+            sick.wait_until_healthy()
+            eventually(lambda: sick.logged("an event loop waits for a disk that hangs; its clients were disconnected"))
+            assert_one_history(cluster, clients)
+        cluster.assert_equal_hashes()
+
+
+def block_loops_by_reading(member, key):
+    """Returns whether a read has got no answer. A loop that is blocked leaves the next connection to another."""
+    body = json.dumps({"key": base64.b64encode(key).decode(), "serializable": True}).encode()
+    is_unanswered = False
+    for _ in member.threads("loop"):
+        try:
+            urllib.request.urlopen(f"{member.client_url}/v3/kv/range", body, timeout=0.1).close()
+        except OSError:
+            is_unanswered = True
+    return is_unanswered
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(platform.machine() != "x86_64", reason="the filter has the number of amd64")
+def test_without_mincore_a_member_whose_disk_hangs_sends_its_clients_on(program, shim):
+    cluster = HangingCluster(shim)
+    for each in cluster.members:
+        each.prefix = [sys.executable, TEST_PROGRAMS / "old_host.py", "27:EPERM"]
+    with cluster:
+        sick, sent_on = cluster.followers()[0], 'etcd_server_sends_clients_on{reason="disk"} 1'
+        with steady_clients(program, cluster, sick) as clients, cluster.delayed(sick, math.inf):
+            began = time.time()
+            eventually(lambda: sent_on in sick.get("/metrics")[1])
+            assert_served(*clients, since=began)
+        eventually(lambda: sent_on not in sick.get("/metrics")[1])
 
 
 @pytest.mark.slow

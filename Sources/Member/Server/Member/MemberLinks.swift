@@ -2,6 +2,7 @@ import Backend
 import Journal
 import MVCC
 import MemberCore
+import Net
 import Pacing
 import Raft
 import Store
@@ -18,6 +19,7 @@ struct MemberLinks: Sendable {
     /// The same for files that an event loop reads, which has to find them in memory.
     let cachedDisk: SystemDisk
     let paging: PagingThread
+    let loopSockets: [LoopSockets]
     let sizes: BackendSizes
     let loadedSnapshot: LoadedSnapshot
     let engine: EngineLink
@@ -34,6 +36,7 @@ struct MemberLinks: Sendable {
         (disk, cachedDisk) = (SystemDisk(pacer: pacer, sparesCache: true), SystemDisk(pacer: pacer))
         loadedSnapshot = LoadedSnapshot(compression: store.keyspace.environment.compression)
         paging = try PagingThread()
+        loopSockets = (0..<loopCount).map { _ in LoopSockets() }
         sizes = BackendSizes(backlogs)
         boot = RequestIDs.Boot(member: store.membership.localID, microseconds: WallTime.microseconds())
         guests = GuestTurns(switchboard: switchboard, backlogs: backlogs, boot: boot)

@@ -42,6 +42,7 @@ final class SupervisorDriver {
     private let electionTimeout: Duration
     private let caller: [WebHeader]
     private var waits: WaitReporter
+    private var disks: HungDiskWatch
     /// The id under which the flush thread responds to a defragmentation.
     private var defragmentation: UInt64?
     /// The reason for which each learner was not promoted, as it was logged.
@@ -55,6 +56,7 @@ final class SupervisorDriver {
             start, store, links, port, telemetry
         )
         electionTimeout = configuration.consensus.electionTimeout
+        disks = HungDiskWatch(store, links, telemetry, electionTimeout: electionTimeout)
         caller = PeerReport.headers(
             ofCaller: NamedPeer(configuration).urls, cluster: store.membership.clusterID)
         requests = OwnRequests(
@@ -83,22 +85,13 @@ final class SupervisorDriver {
         waits.report(absent: supervisor.absentPeers)
         store.keyspace.needed.setSpaceShort(!start.disk.space.hasRoom)
         links.status.hasDiverged = supervisor.hasDiverged
-        watchDisks()
+        disks.tick(at: port.loop.now)
         if supervisor.toReplace != replaced {
             let metric = telemetry.metrics.member.toReplace
             metric.removeAll()
             for (id, reason) in supervisor.toReplace { metric.with(id.hex, reason.rawValue).set(1) }
         }
         port.loop.schedule(after: supervisor.pause(at: .now())) { [weak self] in self?.tick() }
-    }
-
-    /// Where the kernel does not tell which pages it has, any read may be the one that waits for the disk.
-    private func watchDisks() {
-        let cache = store.keyspace.environment.cache
-        cache.isDiskStalled = links.status.isDiskStalled
-        links.status.isDatabaseStalled =
-            cache.isDiskStalled && !cache.isVisible
-            || links.paging.step.duration(at: port.loop.now.nanoseconds) >= electionTimeout
     }
 
     func handle(_ input: Supervisor.Input) {

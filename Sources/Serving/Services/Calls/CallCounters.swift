@@ -100,7 +100,7 @@ package final class CallMetrics: Sendable {
     /// Protects the last published copy of each loop's counters.
     private let published: Mutex<[CallCounters]>
     private let scrapes = Atomic<UInt64>(0)
-    let pulses: LoopPulses
+    package let pulses: LoopPulses
 
     package init(loops: Int) {
         pulses = LoopPulses(loops: loops)

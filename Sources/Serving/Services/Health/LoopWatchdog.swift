@@ -1,10 +1,12 @@
 import Synchronization
 
 /// The number of ticks that each event loop has had.
-final class LoopPulses: Sendable {
+package final class LoopPulses: Sendable {
     private let counts: Mutex<[UInt64]>
 
     init(loops: Int) { counts = Mutex(Array(repeating: 0, count: loops)) }
+
+    package var all: [UInt64] { counts.withLock { $0 } }
 
     /// Counts a tick of this loop, and returns the counts of all.
     func beat(loop: Int) -> [UInt64] {
@@ -13,6 +15,21 @@ final class LoopPulses: Sendable {
             return counts
         }
     }
+}
+
+/// For how long each event loop has not ticked, counted in looks at `LoopPulses`.
+package struct LoopStandstills {
+    private var seen: [(count: UInt64, looks: Int)] = []
+
+    package init() {}
+
+    package mutating func look(at counts: [UInt64]) {
+        seen = counts.enumerated().map { loop, count in
+            (count, loop < seen.count && seen[loop].count == count ? seen[loop].looks + 1 : 0)
+        }
+    }
+
+    package func loops(lasting looks: Int) -> [Int] { seen.indices.filter { seen[$0].looks >= looks } }
 }
 
 /// Tells one event loop whether another one hangs. A probe is answered by any loop that runs, so it would
@@ -26,8 +43,7 @@ final class LoopWatchdog {
 
     private let pulses: LoopPulses
     private let loop: Int
-    /// For each loop its last count, and the ticks since that has changed.
-    private var seen: [(count: UInt64, ticks: Int)] = []
+    private var standstills = LoopStandstills()
 
     init(_ pulses: LoopPulses, loop: Int) {
         self.pulses = pulses
@@ -35,11 +51,7 @@ final class LoopWatchdog {
     }
 
     /// The number of a loop that hangs.
-    var hanging: Int? { seen.firstIndex { $0.ticks >= Self.ticksMax } }
+    var hanging: Int? { standstills.loops(lasting: Self.ticksMax).first }
 
-    func tick() {
-        seen = pulses.beat(loop: loop).enumerated().map { other, count in
-            (count, other < seen.count && seen[other].count == count ? seen[other].ticks + 1 : 0)
-        }
-    }
+    func tick() { standstills.look(at: pulses.beat(loop: loop)) }
 }
