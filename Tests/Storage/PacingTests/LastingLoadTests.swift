@@ -98,6 +98,17 @@ import Testing
         #expect((pacer.slowedShare == 0) == (speed == 60))
     }
 
+    @Test func `a snapshot that is hurried gets further threads, and slows no write`() {
+        let pacer = Pacer(PacingLimits(processors: 4)) { .zero }
+        let (snapshot, work) = (PacedSnapshot(pacer), PacedWork(pacer, reducing: .snapshot))
+        #expect(work.threads == 1)
+        snapshot.hurry()
+        #expect(work.threads == 4)
+        #expect(pacer.proposed(bytes: 100 << 20).pause == .zero)
+        snapshot.end()
+        #expect(pacer.backlog(of: .snapshot) == 0)
+    }
+
     @Test func `the backlog ends when no snapshot follows`() {
         var snapshot = PacedSnapshot(pacer)
         pacer.applied(bytes: 1000)
