@@ -17,10 +17,11 @@ from framework.clients.go_clients import build
 from framework.clients.rpc import message
 from framework.clients.steady import steady_clients
 from framework.commands.doctor import findings
+from framework.faults.damage import flush
 from framework.faults.hanging_disks import HangingCluster, shim
 from framework.faults.relays import run
 from framework.host.cloud_volumes import cloud_volume, delayed
-from framework.host.page_cache import major_faults, unmap_database
+from framework.host.page_cache import database, major_faults, unmap_database
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
 from framework.members.metrics import Metrics
 from framework.members.servers import TEST_PROGRAMS, eventually
@@ -168,11 +169,17 @@ def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
 def test_the_clients_of_a_loop_that_has_met_an_evicted_page_before_the_hang_was_known_go_on(program, role):
     with on_cloud_volumes() as cluster:
         sick = member_in(role, cluster)
+        # The kernel evicts neighbouring pages together, and those at both ends of the file are being written.
+        write_mebibytes(sick, 10)
         run(sick, "put", "old", "x" * 20_000)
         write_mebibytes(sick, 10)
+        flush(sick)
         with steady_clients(program, cluster, sick) as clients:
+            eventually(lambda: Metrics(sick)["etcd_disk_backend_cold"] == 0)
             with delayed(sick.data.parent, math.inf):
                 unmap_database(sick)
+                with database(sick).open("rb") as file:
+                    os.posix_fadvise(file.fileno(), 5 << 20, 10 << 20, os.POSIX_FADV_DONTNEED)
                 assert block_loops_by_reading(sick, b"old")
                 time.sleep(NOTICE_SECONDS)
                 assert_served(clients.of_all, clients.of_sound, since=time.time())

@@ -3,6 +3,7 @@
 import concurrent.futures
 import itertools
 import os
+import pathlib
 import random
 import sys
 
@@ -249,6 +250,20 @@ def test_snapshots_and_segments_leave_the_cache():
         eventually(lambda: snapshots(server))
         eventually(lambda: Metrics(server)['etcd_disk_scrub_last_completed_timestamp_seconds{files="log"}'])
         eventually(lambda: cached_bytes(*snapshots(server), *segments(server)) < 100_000, 5)
+
+
+@pytest.mark.slow
+def test_a_new_member_does_not_read_its_snapshot_back_from_the_disk():
+    with Cluster("--snapshot-count=100", "--snapshot-catchup-entries=1", size=1) as cluster:
+        client = cluster.leader().client()
+        for number in range(110):
+            client.kv("Put", PUT(key=b"%d" % number, value=os.urandom(MIB)))
+        eventually(lambda: snapshots(cluster.leader()))
+        new = cluster.add("new", learner=True).start(wait=False)
+        eventually(lambda: new.logged("applied snapshot"))
+        counts = pathlib.Path(f"/proc/{new.process.pid}/io").read_text().split()
+        assert int(counts[counts.index("read_bytes:") + 1]) < 40 * MIB
+        eventually(lambda: cached_bytes(*snapshots(new)) < MIB)
 
 
 def test_a_read_that_fails_is_damage():

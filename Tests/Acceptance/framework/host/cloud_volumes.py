@@ -4,6 +4,7 @@ import contextlib
 import pathlib
 import subprocess
 import tempfile
+import time
 from collections.abc import Iterator
 
 from framework.host.devices import device_of
@@ -49,6 +50,8 @@ def delayed(volume: pathlib.Path, seconds: float) -> Iterator[None]:
     order = volume.with_name("paced.delay")
     try:
         order.write_text(str(seconds))
+        # The volume looks at that file every 50 ms.
+        time.sleep(0.15)
         yield
     finally:
         order.unlink()
