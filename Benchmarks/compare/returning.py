@@ -93,12 +93,14 @@ def away(options: Options, sheet: Sheet) -> None:
 
 
 def new_member(options: Options, sheet: Sheet) -> None:
-    load = Load(0, 10_000, 30_000, 0, members=3, mebibytes=MEBIBYTES).scaled(options)
+    # Without any write, a new member of etcd 3.7.1 can try for ever to publish its attributes.
+    load = Load(10, 10_000, 30_000, 0, members=3, mebibytes=MEBIBYTES).scaled(options)
 
     def seconds(binary: str) -> float:
         with running(binary, load) as cluster:
             load.fill(cluster.leader())
-            return replace(cluster.followers()[0], cluster.leader(), rate=1)
+            with started(cluster.leader(), *load.lasting(LOAD_SECONDS)):
+                return replace(cluster.followers()[0], cluster.leader(), load.rate)
 
     sheet.add("a new member with 300 MB: serves after", "s", options.samples(options.binaries(), seconds), float,
-              "member remove, member add; from its start until it serves the newest revision", at_most(1))
+              "member remove, member add; from its start until it serves and is less than a second behind", at_most(1))
