@@ -11,7 +11,8 @@ from run import Options, check_calls, wait_until_idle, warm_flags
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
 from framework.host.devices import device_counts
-from framework.members.clusters import Cluster
+from framework.members.clusters import Cluster, Member
+from framework.members.servers import eventually
 
 KEYS, VALUE_SIZE, RATE, SECONDS = 60_000, 4100, 1000, 40
 # As kubeadm sets it.
@@ -75,6 +76,7 @@ def compare(options: Options, sheet: Sheet) -> None:
 def measure(cluster: Cluster, fill: list[object], load: list[object]) -> Round:
     every_member = AllMembers(cluster)
     benchmark(every_member, *fill)
+    eventually(lambda: not any(map(owes_snapshot, cluster.members)), 300)
     wait_until_idle(cluster.members)
     before = used(cluster)
     report = benchmark(every_member, *load)
@@ -82,6 +84,12 @@ def measure(cluster: Cluster, fill: list[object], load: list[object]) -> Round:
     for member in cluster.members:
         check_calls(member)
     return Round(report, use, max(member.status().dbSizeInUse for member in cluster.members))
+
+
+def owes_snapshot(member: Member) -> bool:
+    """Ours puts off the snapshots of a fill until some seconds after its end."""
+    indexes = [int(each.stem.partition("-")[2], 16) for each in member.data.glob("d/member/snap/*.snap")]
+    return bool(member.threads("loop")) and int(member.status().raftIndex) > max(indexes, default=0) + SNAPSHOT_COUNT
 
 
 def used(cluster: Cluster) -> Use:
