@@ -88,7 +88,7 @@ def measure(cluster: Cluster, fill: list[object], load: list[object]) -> Round:
 
 def owes_snapshot(member: Member) -> bool:
     """Ours puts off the snapshots of a fill until some seconds after its end."""
-    indexes = [int(each.stem.partition("-")[2], 16) for each in member.data.glob("d/member/snap/*.snap")]
+    indexes = [int(each.stem[-16:], 16) for each in member.data.glob("d/member/snap/0*.snap")]
     return bool(member.threads("loop")) and int(member.status().raftIndex) > max(indexes, default=0) + SNAPSHOT_COUNT
 
 
