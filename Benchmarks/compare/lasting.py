@@ -32,6 +32,8 @@ GIBIBYTES = 15
 # A count of entries that no run reaches.
 NO_SNAPSHOTS = 10**9
 CYCLE_SECONDS_MAX = 600
+# One that is being written has the same ending.
+COMPLETE_SNAPSHOTS = "0*.snap"
 LEVEL = ours_at_most(1.15)
 # The file of our snapshots grows and is then begun anew, which takes a long run to see. etcd has no such file.
 PERIODS_OF_ETCD_MAX = 9
@@ -180,8 +182,8 @@ def used(cluster: Cluster, leader: Member, load: Load) -> Use:
 
 def wait_for_snapshot(folder: pathlib.Path) -> None:
     """Returns when the next one is complete."""
-    earlier, deadline = set(folder.glob("*.snap")), time.monotonic() + CYCLE_SECONDS_MAX
-    while set(folder.glob("*.snap")) <= earlier:
+    earlier, deadline = set(folder.glob(COMPLETE_SNAPSHOTS)), time.monotonic() + CYCLE_SECONDS_MAX
+    while set(folder.glob(COMPLETE_SNAPSHOTS)) <= earlier:
         if time.monotonic() > deadline:
             raise RuntimeError(f"no snapshot in {CYCLE_SECONDS_MAX} s, so the rate would leave out their cost")
         time.sleep(0.1)
