@@ -28,16 +28,21 @@ def release(tmp_path):
 
     run(f"""git init --quiet; mkdir -p .build docs tools Benchmarks/recorded Tests/Acceptance/{{api,manual}}
         cp {TOOLS}/{{stages,fingerprint}} tools; echo .build >.gitignore; touch Main.swift Other.swift
+        echo '"sim" Benchmarks' >Tests/Acceptance/api/speed_test.py
         echo docs/tour.md >Tests/Acceptance/manual/tour_test.py; git add Other.swift; exit""")
     return run
 
 
 @pytest.mark.parametrize(("change", "again"), [
     ("git add --all", []),
-    ("touch README.md docs/CHANGELOG.md Benchmarks/RESULTS.md Benchmarks/{chart.svg,recorded/cloud.json}", []),
+    ("touch README.md docs/CHANGELOG.md tools/mutate Tests/bug.patch", []),
+    ("touch Benchmarks/RESULTS.md Benchmarks/{chart.svg,recorded/cloud.json}", ["api"]),
     ("touch docs/tour.md", ["manual"]),
     ("touch Tests/Acceptance/api/put_test.py", ["api"]),
-    ("touch Tests/Acceptance/conftest.py", ALL),
+    ("touch Tests/Acceptance/conftest.py", ["api", "manual"]),
+    ("install -D /dev/null Tests/Storage/StoreTests/PutTests.swift", ["build"]),
+    ("install -D /dev/null Tests/Storage/StoreTests/Fixtures/db", ALL),
+    ("install -D /dev/null Sources/Member/Simulation/Disk.swift", ["build", "api"]),
     ("echo more >>Main.swift", ALL),
     ("rm Other.swift", ALL),
     ("rm .build/etcd", ["build"]),
@@ -49,7 +54,12 @@ def test_a_change_voids_the_stages_that_depend_on_it(release, change, again):
     assert release(change) == again
 
 
-@pytest.mark.parametrize("place", range(len(ALL)))
-def test_a_run_goes_on_with_the_stage_that_has_failed(release, place):
-    assert release(f"BROKEN={ALL[place]}", status=1) == ALL[:place + 1]
-    assert release() == ALL[place:]
+def test_a_build_that_fails_ends_the_run(release):
+    assert release("BROKEN=build", status=1) == ["build"]
+    assert release() == ALL
+
+
+@pytest.mark.parametrize("part", ["api", "manual"])
+def test_a_run_goes_on_behind_tests_that_fail_and_the_next_repeats_only_those(release, part):
+    assert release(f"BROKEN={part}", status=1) == ALL
+    assert release() == [part]
