@@ -7,6 +7,8 @@ import json
 import math
 import os
 import platform
+import shutil
+import subprocess
 import sys
 import time
 import urllib.request
@@ -130,9 +132,9 @@ def test_a_hung_disk_fails_no_call_with_tls_and_users(program, shim, role, tmp_p
 
 
 @contextlib.contextmanager
-def on_cloud_volumes():
+def on_cloud_volumes(size=3):
     with contextlib.ExitStack() as stack:
-        cluster = Cluster()
+        cluster = Cluster(size=size)
         for each in cluster.members:
             each.data = stack.enter_context(cloud_volume(gibibytes=2)) / each.name
             each.log_path = each.data / "log"
@@ -169,17 +171,9 @@ def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
 def test_the_clients_of_a_loop_that_has_met_an_evicted_page_before_the_hang_was_known_go_on(program, role):
     with on_cloud_volumes() as cluster:
         sick = member_in(role, cluster)
-        # The kernel evicts neighbouring pages together, and those at both ends of the file are being written.
-        write_mebibytes(sick, 10)
-        run(sick, "put", "old", "x" * 20_000)
-        write_mebibytes(sick, 10)
-        flush(sick)
+        write_old_key(sick)
         with steady_clients(program, cluster, sick) as clients:
-            eventually(lambda: Metrics(sick)["etcd_disk_backend_cold"] == 0)
-            with delayed(sick.data.parent, math.inf):
-                unmap_database(sick)
-                with database(sick).open("rb") as file:
-                    os.posix_fadvise(file.fileno(), 5 << 20, 10 << 20, os.POSIX_FADV_DONTNEED)
+            with hung_without_old_key(sick):
                 assert block_loops_by_reading(sick, b"old")
                 time.sleep(NOTICE_SECONDS)
                 assert_served(clients.of_all, clients.of_sound, since=time.time())
@@ -187,6 +181,42 @@ def test_the_clients_of_a_loop_that_has_met_an_evicted_page_before_the_hang_was_
             eventually(lambda: sick.logged("an event loop waits for a disk that hangs; its clients were disconnected"))
             assert_one_history(cluster, clients)
         cluster.assert_equal_hashes()
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(("size", "scheme"), [(2, "http"), (3, "http"), (3, "unix")])
+def test_a_blocked_loop_beside_a_sound_wal_keeps_its_clients_only_if_the_cluster_needs_it(size, scheme, tmp_path):
+    with on_cloud_volumes(size) as cluster:
+        sick = cluster.followers()[0]
+        sick.stop()
+        wal, socket = shutil.move(sick.data / "d/member/wal", tmp_path), tmp_path / "s"
+        sick.flags += [f"--wal-dir={wal}", f"--listen-client-urls={sick.client_url},unix://{socket}"]
+        write_old_key(sick.start())
+        command = ["curl", "--silent", f"{sick.client_url}/v3/kv/range", "-d", '{"key": "b2xk", "serializable": true}']
+        with hung_without_old_key(sick), contextlib.suppress(subprocess.TimeoutExpired):
+            read = subprocess.Popen(command + ["--unix-socket", socket] * (scheme == "unix"), stdout=subprocess.PIPE)
+            read.wait(3 * NOTICE_SECONDS)
+        has_waited = read.returncode is None
+        assert has_waited == (b'"value"' in read.communicate()[0]) == (size == 2)
+        assert "x" * 20_000 in run(sick, "get", "old")
+
+
+def write_old_key(member):
+    """The kernel evicts neighbouring pages together, and those at both ends of the file are being written."""
+    write_mebibytes(member, 10)
+    run(member, "put", "old", "x" * 20_000)
+    write_mebibytes(member, 10)
+    flush(member)
+
+
+@contextlib.contextmanager
+def hung_without_old_key(member):
+    eventually(lambda: Metrics(member)["etcd_disk_backend_cold"] == 0)
+    with delayed(member.data.parent, math.inf):
+        unmap_database(member)
+        with database(member).open("rb") as file:
+            os.posix_fadvise(file.fileno(), 5 << 20, 10 << 20, os.POSIX_FADV_DONTNEED)
+        yield
 
 
 def block_loops_by_reading(member, key):
