@@ -56,9 +56,10 @@ struct Tormentor {
             cluster.startLater(member)
         case .pause: cluster.pause(anyone(cluster), for: chance.skewed(50_000, 10_000_000))
         case .diskFailure:
-            let disk = anyone(cluster).disk
+            let member = anyone(cluster)
             let errno = chance.pick([ENOSPC, EIO])
-            disk.arm(.error(step: disk.steps + chance.below(6), errno: errno))
+            member.disk.arm(.error(step: member.disk.steps + chance.below(6), errno: errno))
+            if errno == ENOSPC { member.wasDeniedSpace = true }
         case .crashWhileStarting:
             let member = anyone(cluster)
             down(member, .powerless, cluster)

@@ -62,13 +62,13 @@ extension Member {
         }
     }
 
-    /// Only damage or a small volume explains a gap, or a snapshot before the last start.
+    /// Only damage or a lack of space explains a gap, or a snapshot before the last start.
     private func judge(gap cause: GapCause) {
         cluster.note("member \(place) has a gap in its archive: \(cause)")
         let mayFollowSnapshot = boots > 1 && (cause == .otherEntries || cause == .purged)
+        let mayHaveMadeRoom = cause == .purged && (drawnVolumeSize != nil || wasDeniedSpace)
         cluster.referee.expect(
-            wasDamaged || cluster.administrator != nil || mayFollowSnapshot
-                || (cause == .purged && drawnVolumeSize != nil),
+            wasDamaged || cluster.administrator != nil || mayFollowSnapshot || mayHaveMadeRoom,
             "the archive of member \(place) has a gap: \(cause)")
     }
 

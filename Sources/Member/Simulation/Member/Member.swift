@@ -20,6 +20,8 @@ final class Member {
     var disk = SimulatedDisk()
     /// How often the operator has doubled the size of that disk.
     var enlargements = 0
+    /// Whether one step of the disk was made to find no space, as if another program had filled it.
+    var wasDeniedSpace = false
     /// The database is a real file without syncs, so a crash leaves the last commit, as a synced one would.
     let directory: DataDirectory
     var running: Running?
