@@ -18,6 +18,11 @@ private func run(_ line: [[UInt8]]) async {
     }
 }
 
+// By itself glibc raises these bounds to 32 and 64 MiB. A task moves from thread to thread, and the arena of
+// each would then keep the memory of a large decoded response.
+mallopt(M_MMAP_THRESHOLD, 4 << 20)
+mallopt(M_TRIM_THRESHOLD, 8 << 20)
+
 // The main thread takes the signals; the tasks of the command run on others. (A main thread that ends, as it
 // does behind a top-level `await`, costs a static program 6 ms: its stack is unwound.)
 Interruption.begin()

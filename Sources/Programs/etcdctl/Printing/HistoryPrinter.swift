@@ -8,6 +8,8 @@ import Wire
 
 /// Prints the changes of `history`. They wait in batches, because each question for times reads files.
 struct HistoryPrinter {
+    private static let batchSize = 16 << 20
+
     private let printer: Printer
     private let times: RevisionTimes
     let cluster: UInt64
@@ -27,12 +29,11 @@ struct HistoryPrinter {
     }
 
     var isEmpty: Bool { count == 0 && batch.isEmpty }
-    private var batchSize: Int { times.isEmpty ? 64 << 10 : 16 << 20 }
 
     mutating func add(_ change: Event) throws {
         batch.append(change)
         pendingSize += change.kv.size + MemoryLayout<Event>.stride
-        if pendingSize >= batchSize { try flush() }
+        if pendingSize >= Self.batchSize { try flush() }
     }
 
     mutating func finish() throws {
@@ -54,9 +55,7 @@ struct HistoryPrinter {
             if time == nil { untimedCount += 1 }
         }
         count += batch.count
-        // A new array would grow on another thread, and malloc keeps the freed memory of each thread apart.
-        batch.removeAll(keepingCapacity: true)
-        pendingSize = 0
+        (batch, pendingSize) = ([], 0)
         printer.output.flush()
     }
 
