@@ -104,6 +104,7 @@ subject(
         .systemLibrary(name: "COpenSSL", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CCrypt", providers: [.apt(["libcrypt-dev"])]),
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
+        .systemLibrary(name: "CMalloc"),
         .target(name: "CPlatform", linkerSettings: [.linkedLibrary("resolv")]),
         .target(name: "COpenSSLStart", linkerSettings: [.linkedLibrary("crypto")]),
         .target(name: "CAllocator", linkerSettings: [.linkedLibrary("jemalloc")]),
@@ -369,7 +370,7 @@ subject(
         .executableTarget(
             name: "etcdctl",
             dependencies: [
-                "Console", "KubernetesObjects",
+                "CMalloc", "Console", "KubernetesObjects",
                 "EtcdClient", "OfflineCommands", "EtcdAPI", "GoFlags", "Net", "Telemetry", "Terminal", "Wire",
                 "Doctor", "Undo", "Archive", protobuf,
             ],

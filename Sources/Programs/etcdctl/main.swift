@@ -1,3 +1,4 @@
+import CMalloc
 import EtcdClient
 import Glibc
 import Net
