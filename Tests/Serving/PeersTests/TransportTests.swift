@@ -167,6 +167,23 @@ import Testing
         #expect(second.messages.count == 10)
     }
 
+    @Test(arguments: [false, true])
+    func `the streams to a silent member end too, unless it answers at another URL`(hasOther: Bool) throws {
+        let village = try Village()
+        let first = try village.settle(1) {
+            ($0.readTimeout, $0.redialPause) = (.seconds(1), .milliseconds(300))
+        }
+        let silent = try village.settle(2) { $0.readTimeout = .seconds(600) }
+        village.introduce()
+        let urls = [silent.url] + (hasOther ? ["http://localhost:\(silent.socket.port)"] : [])
+        first.transport.setPeers([first.address, PeerAddress(id: silent.id, urls: urls)], removed: [])
+        try #require(village.runUntilConnected())
+        let heardSince = silent.transport.links.activeSince(first.id)
+        try #require(village.run { first.transport.links.activeSince(silent.id) == nil })
+        try #require(village.runUntilConnected())
+        #expect((silent.transport.links.activeSince(first.id) == heardSince) == hasOther)
+    }
+
     @Test func `a steady flow of large appends arrives whole and in order, heartbeats beside it`() throws {
         let village = try Village()
         let members = try village.settleAll(2)

@@ -44,6 +44,8 @@ final class IncomingStream: HTTPExchange {
 
     /// The connections in a row that were taken and not answered.
     private(set) var unansweredCount = 0
+    /// After the stream fell silent, the number of the peer's URLs that have not failed yet. Otherwise nil.
+    private var urlsLeftAfterSilence: Int?
 
     private static let refusalBytesKept = 200
 
@@ -106,6 +108,7 @@ final class IncomingStream: HTTPExchange {
             // Only the first byte has to wait for a round trip.
             let patience = context.settings.readTimeout + (isUp ? .zero : context.settings.latencyAllowance)
             guard context.loop.now - connection.lastRead >= patience else { return }
+            if isUp { urlsLeftAfterSilence = peer.urls.urls.count }
             lose("read timeout", isUnanswered: !isUp)
         case .stopped, .waiting, .dialling: break
         }
@@ -147,6 +150,7 @@ final class IncomingStream: HTTPExchange {
     func began(_ head: HTTP1ResponseHead) {
         guard case .asking(let connection) = state else { return }
         unansweredCount = 0
+        urlsLeftAfterSilence = nil
         guard head.status == 200 else {
             refusal = (head.status, [])
             if head.status == 410 { context.removed(by: peer.id) }
@@ -230,6 +234,11 @@ final class IncomingStream: HTTPExchange {
         if refusal?.status != 410 { wait(reason) }
         peer.incomingChanged(kind, reason)
         if wasUp { context.host?.unreachable(peer.id) }
+        urlsLeftAfterSilence? -= 1
+        if urlsLeftAfterSilence == 0 {
+            urlsLeftAfterSilence = nil
+            peer.fellSilent()
+        }
     }
 
     private func wait(_ reason: String) {

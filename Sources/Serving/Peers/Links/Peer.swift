@@ -87,6 +87,11 @@ final class Peer {
 
     func closeOutgoing() { for stream in outgoing { stream.cut() } }
 
+    /// A stream from the peer fell silent, and no other URL works. A peer that is cut off gives up its
+    /// streams at the same time, but cannot tell us. Proposals that went into them after the cut would be
+    /// lost.
+    func fellSilent() { if lastHeard == nil { closeOutgoing() } }
+
     private func lost(_ stream: OutgoingStream) {
         outgoing.removeAll { $0 === stream }
         if isMember, outgoing.isEmpty { context.links.set(nil, of: id) }

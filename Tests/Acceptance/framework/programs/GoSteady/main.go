@@ -139,13 +139,15 @@ func watch(client *clientv3.Client) {
 	}
 	go func(responses clientv3.WatchChan) {
 		for ; ; responses = open() {
+			var cause error
 			for response := range responses {
+				cause = response.Err()
 				for _, event := range response.Events {
 					next = event.Kv.ModRevision + 1
 					report(record{Kind: "event", Key: string(event.Kv.Key), Revision: event.Kv.ModRevision})
 				}
 			}
-			report(record{Kind: "lost watch"})
+			report(record{Kind: "lost watch", Error: fmt.Sprint(cause)})
 			time.Sleep(100 * time.Millisecond)
 		}
 	}(open())
