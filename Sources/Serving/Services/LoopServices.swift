@@ -137,7 +137,7 @@ package final class LoopServices: GRPCApplication {
         let lacksLeader = requiresLeader && context.engine.status.leader == nil
         if detour?.sendsOn(stream: call, method, lacksLeader: lacksLeader, at: context.clock()) == true {
             if method == .leaseKeepAlive { heldRefusals.noteRefusal(ofRenewals: call, at: context.clock()) }
-            return responder.sendOn(opened: call, method)
+            return StreamRefusal(responder, method).begin(call)
         }
         let isJudgedWithRequest = detour != nil && method.mayBeSentOn && call.movesOn
         if lacksLeader, !isJudgedWithRequest { return responder.finish(call, method, .noLeader) }

@@ -112,6 +112,21 @@ import Testing
         #expect(member.watcherCount == 2)
     }
 
+    @Test(arguments: [
+        (EtcdAPI.Method.watch, false, true), (.leaseKeepAlive, true, true), (.leaseKeepAlive, false, false),
+    ])
+    func `a new stream is refused behind its request, unless it is one of lasting renewals`(
+        method: EtcdAPI.Method, hasDeadline: Bool, waits: Bool
+    ) {
+        become(.cutOff)
+        member.advance(.seconds(1))
+        let stream = member.open(method, Self.goClient + (hasDeadline ? [("grpc-timeout", "5S")] : []))
+        member.advance(.milliseconds(100))
+        #expect(isReset(stream) != waits)
+        member.send(stream, bytes: [])
+        #expect(isReset(stream))
+    }
+
     @Test func `after refused renewals one call that has time is held until they are tried again`() throws {
         become(.cutOff)
         member.advance(.seconds(1))
