@@ -24,17 +24,29 @@ extension Generation {
     func offset(of address: UInt) -> Int? { map.contains(address) ? Int(address - map.lowerBound) : nil }
 
     /// Throws the error for a result of LMDB. Those that a sound file never gives are damage.
-    /// `MDB_BAD_TXN` and `MDB_KEYEXIST` are not among them: a wrong call gives them too.
+    /// `MDB_BAD_TXN` and `MDB_KEYEXIST` alone prove none: a wrong call gives them too.
     @inline(__always) func check(_ call: String, _ code: Int32) throws(BackendError) {
         if code != MDB_SUCCESS { try fail(call, code) }
     }
 
     private func fail(_ call: String, _ code: Int32) throws(BackendError) {
+        // LMDB drops an error on the way to the root of a bucket, and only marks its transaction as bad.
+        func newTransactionFailsToo() -> Bool {
+            var transaction: OpaquePointer? = nil
+            guard unsafe mdb_txn_begin(environment, nil, UInt32(MDB_RDONLY), &transaction) == 0 else {
+                return false
+            }
+            defer { unsafe mdb_txn_abort(transaction) }
+            var statistics = MDB_stat()
+            for bucket in Bucket.allCases { unsafe mdb_stat(transaction, handle(of: bucket), &statistics) }
+            return unsafe mdb_stat(transaction, Self.names, &statistics) == MDB_BAD_TXN
+        }
         switch code {
         case MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_CURSOR_FULL, MDB_PAGE_FULL, MDB_INCOMPATIBLE, MDB_NOTFOUND:
             throw unsafe damage(at: nil)
         // Only another process can have made the file larger than the map, and none writes beside a member.
         case MDB_MAP_RESIZED where isReserving: throw unsafe damage(at: nil)
+        case MDB_BAD_TXN where newTransactionFailsToo(): throw unsafe damage(at: nil)
         default: try Backend.check(call, code)
         }
     }

@@ -117,6 +117,20 @@ import Testing
         #expect(throws: BackendError.self) { try environment.read().value(.key, revision(150)) }
     }
 
+    @Test(arguments: [0, 3] as [UInt8])
+    func `wrong flags on the page that names the buckets are damage`(flags: UInt8) throws {
+        let scratch = Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        let environment = try Environment(path: scratch.database)
+        for name in try fill(environment)[2].file.ranges(of: bytes("members_removed")) {
+            overwrite(scratch.database, at: name.lowerBound / 4096 * 4096 + 10, with: [flags])
+        }
+        let damage = BackendError.corrupted(path: scratch.database, offset: 0)
+        #expect(throws: damage) { try environment.read().value(.key, revision(150)) }
+        #expect(throws: damage) { try environment.scrub { _ in true } }
+        #expect(throws: damage) { try environment.edit([(149, nil)]) }
+    }
+
     @Test func `a block that its leaf has lost is missed by a search and by a walk`() throws {
         let scratch = Scratch()
         defer { withExtendedLifetime(scratch) {} }
