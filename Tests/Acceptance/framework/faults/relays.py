@@ -16,6 +16,8 @@ class Relay:
 
     def __init__(self, port, target):
         self.target, self.fault, self.faults = target, None, 0
+        # The seconds behind each 64 KiB of any traffic.
+        self.pause = 0
         self.listener = socket.create_server(("127.0.0.1", port))
         threading.Thread(target=self.serve, daemon=True).start()
 
@@ -47,6 +49,7 @@ class Relay:
                         pass
                     break
                 sink.sendall(data)
+                time.sleep(self.pause * len(data) / (1 << 16))
         for each in (source, sink):
             with contextlib.suppress(OSError):
                 each.shutdown(socket.SHUT_RDWR)
