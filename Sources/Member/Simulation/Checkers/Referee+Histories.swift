@@ -15,14 +15,16 @@ struct Past {
     var states: [(since: Moment, digest: UInt64)] = []
     /// True if the present history began empty, and the one before had keys.
     var hidesKeys = false
+    /// The state in which each member was last compared.
+    var lastSeen: [MemberID: (index: LogIndex, digest: UInt64)] = [:]
 
     func had(_ digest: UInt64, from: Moment, to: Moment) -> Bool {
         let first = states.lastIndex { $0.since <= from } ?? 0
         return states[first...].contains { $0.since <= to && $0.digest == digest }
     }
 
-    func had(_ digest: UInt64, at index: LogIndex) -> Bool {
-        histories.contains { $0.digests.dropFirst(Int(index.rawValue)).first == digest }
+    func history(with digest: UInt64, at index: LogIndex) -> History? {
+        histories.first { $0.digests.dropFirst(Int(index.rawValue)).first == digest }
     }
 
     func had(_ entry: Entry) -> Bool {
@@ -56,12 +58,7 @@ extension Referee {
         guard suspects.contains(member), log.dropFirst(place).first != entry else { return true }
         let mayRepeat = entry.kind != .normal || entry.data.isEmpty
         if past.had(entry), !mayRepeat || (place != log.count && lossAllowedAfter == nil) { return false }
-        // A member that is forced with the database of an earlier history goes on from that.
-        if place > log.count, lossAllowedAfter != nil,
-            let history = past.histories.filter({ $0.log.count >= place }).min(by: {
-                $0.log.count < $1.log.count
-            })
-        {
+        if lossAllowedAfter != nil, let history = earlierHistory(of: member, after: place) {
             begin(history.origin, log: history.log[..<place], digests: history.digests[...place])
         }
         guard place < log.count else { return true }
@@ -70,6 +67,18 @@ extension Referee {
             "acknowledged writes from \(entry.index.rawValue) to \(keptIndex.rawValue) are lost, though held")
         if lossAllowedAfter != nil { begin(origin, log: log[..<place], digests: digests[...place]) }
         return true
+    }
+
+    /// A member that is forced with the database of an earlier history goes on from that, behind `count`
+    /// entries. Nil if it has to go on from the present one.
+    private func earlierHistory(of member: MemberID, after count: Int) -> Past.History? {
+        if count > log.count {
+            return past.histories.filter { $0.log.count >= count }.min { $0.log.count < $1.log.count }
+        }
+        guard keptIndex == LogIndex(0), let seen = past.lastSeen[member], seen.index.rawValue == count,
+            seen.digest != digests[count]
+        else { return nil }
+        return past.history(with: seen.digest, at: seen.index)
     }
 
     func beginEmptyHistory() {

@@ -152,7 +152,8 @@ final class Referee {
     func compare(_ state: ObservedState, of member: MemberID, at index: LogIndex) {
         guard keepsLog else { return }
         statesCompared += 1
-        if suspects.contains(member), past.had(state.digest, at: index) { return }
+        past.lastSeen[member] = (index, state.digest)
+        if suspects.contains(member), past.history(with: state.digest, at: index) != nil { return }
         let place = Int(index.rawValue)
         guard place < digests.count else {
             return fail("member \(member.hex) has applied \(index.rawValue), which was never committed")
