@@ -153,12 +153,11 @@ def test_a_whole_volume_that_hangs_with_the_log_file_on_it_fails_no_call(program
 def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
     with on_cloud_volumes() as cluster:
         sick = cluster.followers()[0]
-        run(sick, "put", "old", "x" * 20_000)
-        write_mebibytes(sick, 10)
+        write_old_key(sick)
         with steady_clients(program, cluster, sick) as clients, delayed(sick.data.parent, math.inf):
             time.sleep(NOTICE_SECONDS)
             began, faults = time.time(), major_faults(sick, "loop")
-            unmap_database(sick)
+            evict_old_key(sick)
             for _ in range(12):
                 assert "x" * 20_000 in run(cluster.leader(), "get", "old", "--endpoints", sick.client_url)
             assert_served(clients.of_all, clients.of_sound, since=began)
@@ -209,13 +208,17 @@ def write_old_key(member):
     flush(member)
 
 
+def evict_old_key(member):
+    unmap_database(member)
+    with database(member).open("rb") as file:
+        os.posix_fadvise(file.fileno(), 5 << 20, 10 << 20, os.POSIX_FADV_DONTNEED)
+
+
 @contextlib.contextmanager
 def hung_without_old_key(member):
     eventually(lambda: Metrics(member)["etcd_disk_backend_cold"] == 0)
     with delayed(member.data.parent, math.inf):
-        unmap_database(member)
-        with database(member).open("rb") as file:
-            os.posix_fadvise(file.fileno(), 5 << 20, 10 << 20, os.POSIX_FADV_DONTNEED)
+        evict_old_key(member)
         yield
 
 
