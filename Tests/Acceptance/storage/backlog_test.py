@@ -37,8 +37,10 @@ def test_the_wal_of_a_follower_with_slow_snapshots_is_bounded_and_the_others_go_
         slow = cluster.followers()[0]
         slow.stop()
         slow.start(prefix=delaying("sync_file_range", 2000))
-        write_and_compact(cluster.leader().client(), 12, 100, random.randbytes(1 << 20))
-        assert len(segments(slow)) <= 14
+        write_and_compact(cluster.leader().client(), 16, 100, random.randbytes(1 << 20))
+        # These writes fill 27 segments. The snapshot waits until the WAL has up to four times the 130 MiB of the
+        # database. Then the member applies a backlog of 512 MiB, and takes 96 MiB more from the leader.
+        assert len(segments(slow)) <= 20
         slow.kill()
         # At the very revision of a compaction, HashKV depends on whether the member has finished it, as in etcd.
         put(cluster.leader().client(), b"after the compaction")
