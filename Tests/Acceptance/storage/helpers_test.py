@@ -56,6 +56,9 @@ def test_a_quiet_member_writes_its_snapshot_on_one_thread_and_loads_it_on_severa
 def test_a_snapshot_that_falls_behind_gets_all_threads(large_machine):
     with Server(OURS, "--snapshot-count=100", environment=large_machine) as server:
         before = turns(server.start(prefix=delaying("sync_file_range", 300)))
+        # Under a heavy load without compactions a snapshot waits, so the writes rest until its file is there.
+        write(server, 300)
+        eventually(lambda: any((server.data / "d/member/snap").glob("*.snap")), seconds=120)
         eventually(lambda: write(server, 10) and len(working(server, before)) == 7, seconds=120)
 
 
