@@ -2,6 +2,7 @@
 
 import signal
 import socket
+import time
 
 import pytest
 
@@ -87,14 +88,38 @@ def test_three_become_one_although_all_are_told_to_stop_and_only_one_gets_the_li
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("size", "quorum"), [(2, 2), (3, 2), (5, 3)])
+def test_a_bare_quorum_that_is_told_to_stop_awaits_the_lowest_name_and_shrinks_to_it(size, quorum):
+    with unstarted(ListedCluster(*QUICK, WAITING, size=size)) as cluster:
+        first, *surplus = cluster.members[:quorum]
+        # Otherwise it would go after 2 minutes.
+        first.flags.append("--shutdown-quorum-timeout=5s")
+        cluster.resize(cluster.members)
+        put(first, b"kept")
+        for each in cluster.members[quorum:]:
+            each.stop(signal.SIGINT)
+        terminate(first, *surplus)
+        assert_stops(first)
+        # This is well over ten election timeouts.
+        time.sleep(10)
+        assert all(each.process.poll() is None for each in surplus)
+        first.lists([first])
+        first.start()
+        eventually(lambda: list(voters(first)) == [first.name], 90)
+        for each in surplus:
+            each.process.wait(60)
+        assert values(first) == [b"kept"]
+
+
+@pytest.mark.slow
 def test_the_wait_ends_with_its_timeout_and_without_a_leader():
     with AutomaticCluster(*QUICK, WAITING) as cluster:
         first, second, third = cluster.members
-        first.stop(signal.SIGINT)
-        first.flags.append("--shutdown-quorum-timeout=3s")
-        first.start()
+        second.stop(signal.SIGINT)
+        second.flags.append("--shutdown-quorum-timeout=3s")
+        second.start()
         third.kill()
         terminate(first, second)
-        assert_stops(first)
-        assert first.logged("stopping although the quorum needs this member")
         assert_stops(second)
+        assert second.logged("stopping although the quorum needs this member")
+        assert_stops(first)

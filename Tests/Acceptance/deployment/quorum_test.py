@@ -62,18 +62,23 @@ def roll_out_while_a_member_is_down(service, writers):
     assert writers.longest_gap < 5, writers.failures[-10:]
 
 
-def roll_back_to_one(service, **other_changes):
-    def wait_for(size):
-        patiently(lambda: len(service.voters()) == size)
-        patiently(lambda: len(service.node("kubectl get pods --output name").split()) == size)
-        service.wait_until_available(size)
+def wait_for_size(service, size):
+    patiently(lambda: len(service.node("kubectl get pods --output name").split()) == size)
+    patiently(lambda: len(service.voters()) == size)
+    service.wait_until_available(size)
 
+
+def grow_from_one(service, **other_changes):
     apply(service.node, replicas=1)
-    wait_for(1)
+    wait_for_size(service, 1)
     apply(service.node, replicas=3, **other_changes)
-    wait_for(3)
+    wait_for_size(service, 3)
+
+
+def roll_back_to_one(service, **other_changes):
+    grow_from_one(service, **other_changes)
     service.node("helm rollback etcd")
-    wait_for(1)
+    wait_for_size(service, 1)
 
 
 def shrink_grow_and_roll_back(service, writers):
@@ -86,6 +91,18 @@ def roll_back_the_pods_too(service, _):
     roll_back_to_one(service, podAnnotations={"changed": "yes"})
 
 
+def roll_back_the_pods_while_a_surplus_one_is_down(service, _):
+    """Neither of the others can be spared, and only a new pod gets the new list."""
+    node = service.node
+    grow_from_one(service, podAnnotations={"changed": "again"})
+    node("kubectl cordon node; kubectl delete pod etcd-2 --wait=false")
+    node.until("kubectl get pod etcd-2 --output jsonpath={.status.phase} | grep Pending")
+    node("helm rollback etcd")
+    node.until("kubectl logs etcd-0 | grep 'not stopping yet.*etcd-2'")
+    node("kubectl uncordon node")
+    wait_for_size(service, 1)
+
+
 @pytest.mark.parametrize("release", CONTROLLERS)
 @in_own_network
 def test_rollouts_and_rollbacks_keep_the_quorum(tmp_path, release):
@@ -93,4 +110,4 @@ def test_rollouts_and_rollbacks_keep_the_quorum(tmp_path, release):
         use_controller(node, release)
         go_through(
             install_earlier(node), upgrade_the_chart, roll_out, roll_out_while_a_member_is_down,
-            shrink_grow_and_roll_back, roll_back_the_pods_too)
+            shrink_grow_and_roll_back, roll_back_the_pods_too, roll_back_the_pods_while_a_surplus_one_is_down)

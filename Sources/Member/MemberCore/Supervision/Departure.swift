@@ -7,6 +7,9 @@ import Raft
 ///
 /// Several members may be told to stop at once, so each announces `going` and then probes a second time. Of
 /// two members that go together, at least one sees the announcement of the other, and waits again.
+///
+/// If all are told to stop and none can be spared, the lowest name goes alone, and the others await its
+/// return. In a StatefulSet that shrinks they never start again, and it needs their votes to remove them.
 struct Departure {
     private enum Stage {
         /// The signals for other members may still be on their way.
@@ -27,6 +30,8 @@ struct Departure {
     private var lastLeader: Instant
     /// When a returning member could last have ended the wait.
     private var lastHope: Instant
+    /// Until then the lowest name may bring the quorum back, so the lack of a leader does not end the wait.
+    private var returnDeadline: Instant
 
     private static let gatheringTime = Duration.seconds(2)
     /// The limit of a wait that no returning member can end. A kubelet takes up to 90 seconds to update a
@@ -37,7 +42,7 @@ struct Departure {
 
     init(_ settings: Supervisor.Settings, logger: Logger, at now: Instant) {
         (self.settings, self.logger) = (settings, logger)
-        (began, lastLeader, lastHope) = (now, now, now)
+        (began, lastLeader, lastHope, returnDeadline) = (now, now, now, now)
     }
 
     /// What the member tells its peers.
@@ -48,7 +53,8 @@ struct Departure {
         guard stage != .granted else { return }
         if state.leader != nil { lastLeader = now }
         let isLeaderless = now - lastLeader > settings.electionTimeout * Self.leaderlessTimeouts
-        if isLeaderless || plan(state) == nil { return grant(into: &actions) }
+        let hasNoQuorumToKeep = isLeaderless && now > returnDeadline
+        if hasNoQuorumToKeep || plan(state) == nil { return grant(into: &actions) }
         if stage == .gathering, now - began >= min(Self.gatheringTime, settings.stopTimeout) {
             stage = .waiting
         }
@@ -69,6 +75,7 @@ struct Departure {
         case .needed(let peers, let isHopeful):
             (stage, awaited) = (.waiting, peers)
             if isHopeful { lastHope = now }
+            if plan.yieldsToLowestName(reports) { (lastHope, returnDeadline) = (now, now + Self.vainWaitMax) }
             guard now - began > settings.stopTimeout || now - lastHope > Self.vainWaitMax else { return }
             logger.warning("stopping although the quorum needs this member")
             grant(into: &actions)

@@ -52,6 +52,13 @@ package struct DeparturePlan {
         return .needed(awaited: awaited, isHopeful: isHopeful)
     }
 
+    /// Whether no voter stays, and the one with the lowest name is another that will take the quorum with it.
+    func yieldsToLowestName(_ reports: PeerReports) -> Bool {
+        let lowest = ([local] + others).min { $0.name < $1.name }
+        let peers = working(reports).map(\.member)
+        return heirs(reports).isEmpty && peers.count < quorum && peers.contains { $0.id == lowest?.id }
+    }
+
     private func state(of peer: NamedPeer, _ reports: PeerReports) -> String {
         guard let report = reports[peer.urls].running else { return reports.state(of: peer) }
         if report.departure != .staying { return peer.described("is stopping") }
