@@ -21,6 +21,14 @@ pytestmark = pytest.mark.release
 EMULATED, PACKAGE = REPOSITORY / ".build-arm64/emulated", REPOSITORY / ".build-arm64/package"
 each_way = pytest.mark.parametrize(
     ("first", "second"), [(PROGRAMS, EMULATED), (EMULATED, PROGRAMS)], ids=["to-arm64", "to-amd64"])
+# These differ between any two runs of a seed, and decide nothing.
+UNSEEDED = re.compile(rb"""
+    /sim-\w+                                # the temporary folder
+    | (?<=Z-\w{4}-) [0-9a-f]{16}            # the tag of a member's folder in the archive
+    | (?<=token\(") [A-Za-z]{16}            # the letters of a token
+    | (?<=\ 26,\ 16) (,\ \d+){16} (?=])     # the same as the last field of an entry
+    | (?<=74,\ 68,\ 74,\ 104) (,\ \d+){76}  # a salted password in an entry, behind "$2a" in base64
+    """, re.VERBOSE)
 
 
 def fill(server, size=20_000):
@@ -37,7 +45,7 @@ def keys(server):
 @pytest.mark.parametrize("seed", [1, 2, 3, 4, 6])
 def test_a_seed_gives_the_same_trace(seed):
     traces = {
-        re.sub(rb"/sim-\w+", b"", subprocess.check_output([folder / "sim", f"--seed={seed}", "--trace"]))
+        UNSEEDED.sub(b"", subprocess.check_output([folder / "sim", f"--seed={seed}", "--trace"]))
         for folder in (EMULATED, REPOSITORY / ".build-optimised/release")}
     assert len(traces) == 1 and traces.pop().count(b"\n") > 1000
 
