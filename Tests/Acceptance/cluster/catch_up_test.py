@@ -118,11 +118,12 @@ def test_a_member_catches_up_before_its_own_snapshot_unless_it_lacks_more_than_i
     client, put = leader.client(), message("PutRequest")(key=b"large", value=bytes(100_000))
     for _ in range(10 * megabytes):
         client.kv("Put", put)
-    # At full speed the replay may be over before a snapshot has begun, or count as a heavy load.
-    leader.relay.pause = 0.008
     end = leader.status().raftIndex
+    # Snapshots wait under a heavy load, which on a busy disk begins at 4 MiB a second. This allows 3.
+    leader.relay.pause, member.relay.fault = 0.021, None
+    first = json.loads(member.logged("saved snapshot", seconds=90)[0])["snapshot-index"]
+    leader.relay.pause = 0
     assert_caught_up(cluster, member)
-    first = json.loads(member.logged("saved snapshot")[0])["snapshot-index"]
     assert (first >= end) == (megabytes == 16), (first, end)
 
 
