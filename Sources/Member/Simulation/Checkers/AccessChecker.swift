@@ -58,12 +58,20 @@ struct AccessChecker {
                 return accounts.refusal(of: call.operation, by: call.credentials.user)
             } as [StoreError?]
         switch answer {
+        case .refused(.authOldRevision) where mayMeetChange(call, begunAt: begun): return nil
         case .refused(let error) where Self.refusals.contains(error):
             // That of a write is compared with the model.
             return call.operation.entryKind != nil || refusals.contains(error) ? nil : "is refused: \(error)"
         case .refused: return nil
         default: return refusals.contains(nil) ? nil : "is allowed as \(call.credentials.user)"
         }
+    }
+
+    /// Whether the member may have applied a change of the accounts during the call. etcd then refuses a read
+    /// too. A serializable one may be served by a member that has still to apply earlier changes.
+    private func mayMeetChange(_ call: Call, begunAt begun: CallChecker.Horizon) -> Bool {
+        let possible = states(since: call.operation.isSerializable ? CallChecker.Horizon() : begun)
+        return possible.first?.revision != possible.last?.revision
     }
 
     /// The errors that say that the caller may not make the call.
