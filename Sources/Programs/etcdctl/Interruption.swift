@@ -4,8 +4,10 @@ import Synchronization
 
 /// Ctrl-C and `kill`: they end the program as ever, until a command wants to end in order.
 enum Interruption {
+    private struct Waiter { let action: @Sendable () -> Void }
+
     /// Those who want to be told; the first signal is theirs.
-    private static let waiting = Mutex<[@Sendable () -> Void]>([])
+    private static let waiting = Mutex<[Waiter]>([])
     private static let takesHangup = Atomic(false)
     /// A blocked signal arrives even if it is ignored, so SIGHUP is left alone under `nohup`.
     private static let signals = [SIGINT, SIGTERM] + (isIgnored(signal: SIGHUP) ? [] : [SIGHUP])
@@ -15,7 +17,7 @@ enum Interruption {
 
     /// Calls `action` at the first signal, once.
     static func whenItComes(_ action: @escaping @Sendable () -> Void) {
-        waiting.withLock { $0.append(action) }
+        waiting.withLock { $0.append(Waiter(action: action)) }
     }
 
     /// As `whenItComes`, and the loss of the terminal (SIGHUP) counts too.
@@ -80,7 +82,7 @@ enum Interruption {
                 mask(SIG_UNBLOCK)
                 raise(signal)
             }
-            for action in actions { action() }
+            for waiter in actions { waiter.action() }
         }
     }
 

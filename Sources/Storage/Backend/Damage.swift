@@ -1,16 +1,16 @@
 import CLMDB
-import Synchronization
+import Invariants
 
 /// Makes the errors for damage of one database, and tells its owner of each, whichever thread finds it.
 final class DamageWatch: Sendable {
     private let path: String
-    let handler = Mutex<(@Sendable (BackendError) -> Void)?>(nil)
+    let handler = StoredCallback<@Sendable (BackendError) -> Void>()
 
     init(path: String) { self.path = path }
 
     func report(offset: Int) -> BackendError {
         let error = BackendError.corrupted(path: path, offset: offset)
-        handler.withLock { $0 }?(error)
+        handler.body?(error)
         return error
     }
 }
@@ -69,7 +69,7 @@ extension Environment {
     /// That includes SIGBUS and SIGSEGV for an address in the map: the file was cut, the disk cannot read a
     /// page, or LMDB has followed a damaged one. So this is for one database of a process.
     package func onDamage(_ handler: @escaping @Sendable (BackendError) -> Void) {
-        watch.handler.withLock { $0 = handler }
+        watch.handler.set(handler)
         MapFaults.report(in: generation)
     }
 

@@ -1,5 +1,6 @@
 import CPlatform
 import Glibc
+import Invariants
 import Synchronization
 
 /// Runs `body` here and `work` on as many threads beside it, and returns when all have ended.
@@ -37,13 +38,13 @@ extension Array where Element: Sendable {
 private final class Helper: Sendable {
     private static let idle = Mutex<[Helper]>([])
 
-    private let job = Mutex<(@Sendable () -> Void)?>(nil)
+    private let job = StoredCallback<@Sendable () -> Void>()
     private let (begun, ended) = (Semaphore(), Semaphore())
 
     /// Nil if the system gives no thread.
     static func begin(_ work: @escaping @Sendable () -> Void) -> Helper? {
         guard let helper = idle.withLock({ $0.popLast() }) ?? Helper() else { return nil }
-        helper.job.withLock { $0 = work }
+        helper.job.set(work)
         helper.begun.signal()
         return helper
     }
@@ -72,7 +73,7 @@ private final class Helper: Sendable {
         platform_thread_stand_back(PacedWork.niceness)
         while true {
             begun.wait()
-            job.withLock { $0.take() }?()
+            job.take()?()
             ended.signal()
         }
     }

@@ -46,17 +46,12 @@ package final class Gauge: Sendable {
 
 /// A gauge whose value is computed when the metrics are read. It is 0 until `compute` was called.
 package final class ComputedGauge: Sendable {
-    private let source = Mutex<(@Sendable () -> Double)?>(nil)
+    private let source = StoredCallback<@Sendable () -> Double>()
 
     package init() {}
 
     /// The closure is called on the thread that serves /metrics; it must not block.
-    package func compute(_ body: @escaping @Sendable () -> Double) {
-        source.withLock { $0 = body }
-    }
+    package func compute(_ body: @escaping @Sendable () -> Double) { source.set(body) }
 
-    package var value: Double {
-        let body = source.withLock { $0 }
-        return body?() ?? 0
-    }
+    package var value: Double { source.body?() ?? 0 }
 }

@@ -82,7 +82,7 @@ package final class Histogram: Sendable {
     package var snapshot: (cumulative: [UInt64], count: UInt64, sum: Double) {
         var total: UInt64 = 0
         let running = counts.map { counter in
-            total += counter.value
+            total &+= counter.value
             return total
         }
         return (Array(running.dropLast()), total, Double(bitPattern: sumBits.load(ordering: .relaxed)))

@@ -47,7 +47,7 @@ package final class MetricsRegistry: Sendable {
     }
 
     private let families = Mutex(Table())
-    private let refresh = Mutex<(@Sendable () -> Void)?>(nil)
+    private let refresh = StoredCallback<@Sendable () -> Void>()
 
     package init() {}
 
@@ -117,9 +117,9 @@ package final class MetricsRegistry: Sendable {
 
     /// Sets a function that is called before the metrics are read, on the reading thread. It updates the
     /// metrics of things that are counted elsewhere, and must not block.
-    package func beforeText(_ body: @escaping @Sendable () -> Void) { refresh.withLock { $0 = body } }
+    package func beforeText(_ body: @escaping @Sendable () -> Void) { refresh.set(body) }
 
-    func bringUpToDate() { refresh.withLock { $0 }?() }
+    func bringUpToDate() { refresh.body?() }
 
     /// The second name of a family.
     package func alias(_ name: String, _ help: String, of counter: Counter) {

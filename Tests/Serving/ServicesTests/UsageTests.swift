@@ -1,5 +1,6 @@
 import EtcdAPI
 import FoundationEssentials
+import Invariants
 import MVCC
 import Net
 import SwiftProtobuf
@@ -74,7 +75,7 @@ import Testing
         let accounts = ["a:1", "b:1", "c:1"].map { ledger.open(remote: $0, commonName: nil) }
         ledger.chargeWatches(until: now + .seconds(1))
         let report = ledger.report(watches: [accounts[0].number: 1, accounts[1].number: 999], now: now)
-        #expect(report.map(\.remote) == ["b:1", "a:1", "c:1"] && report[0].total.nanoseconds > 990_000_000)
+        #expect(report.map(\.remote) == ["b:1", "a:1", "c:1"] && report[0].total.time.value > 990_000_000)
     }
 
     @Test func `charges a watcher that has left for its events, and not those who stay`() {
@@ -87,7 +88,7 @@ import Testing
         accounts[1].close()
         accounts[1].countEnded(watches: 1)
         let report = ledger.report(watches: [accounts[0].number: 1], now: now)
-        #expect(report.map(\.remote) == ["b:1", "a:1"] && report[0].total.nanoseconds > 990_000_000)
+        #expect(report.map(\.remote) == ["b:1", "a:1"] && report[0].total.time.value > 990_000_000)
     }
 
     @Test func `lists a client with leaked watches before one that takes a little time`() throws {

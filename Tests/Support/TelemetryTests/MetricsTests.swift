@@ -195,4 +195,16 @@ import Testing
         #expect(registry.text().contains("\nc 2\n"))
         #expect(registry.text().contains("\nold_c 4\n"))
     }
+
+    @Test func `a scrape calls its functions no deeper on the stack than the first one did`() {
+        let (registry, place) = (MetricsRegistry(), Gauge())
+        @Sendable func stackAddress() -> Double {
+            var local = 0
+            return withUnsafeMutablePointer(to: &local) { Double(UInt(bitPattern: $0)) }
+        }
+        registry.beforeText { place.set(stackAddress()) }
+        registry.computed("place", "Where the function runs.").compute(stackAddress)
+        let scrapes = (0..<100).map { _ in "\(registry.text()) \(place.value)" }
+        #expect(Set(scrapes).count == 1)
+    }
 }

@@ -1,3 +1,4 @@
+import Invariants
 import Net
 import Scheduling
 
@@ -15,7 +16,7 @@ package final class ClientAccount {
     /// Nil for a call from within the process, and after the connection has ended.
     var session: HTTP2ServerSession?
     /// Its part of the time of the last seconds, by which the busiest connection of a client is found.
-    var recentNanoseconds: Int64 = 0
+    var recentTime = 0.0
     /// What decides its part in the time for watches since the last report, besides `usage` and open watches.
     /// The unit is a byte that was sent.
     var watchWeight = 0
@@ -72,19 +73,19 @@ package final class ClientAccount {
     package func countCatchingUp() { watchWeight += 1 << 20 }
 
     /// Counts the work of the event loop up to `end`, as far as nobody else was charged for it.
-    package func charge(until end: MonotonicTime) { usage.nanoseconds += ledger.lap(until: end) }
+    package func charge(until end: MonotonicTime) { usage.time += ledger.lap(until: end) }
 
     /// Counts the work of another thread, which may end after the connection.
     package func charge(_ time: Duration) {
-        usage.nanoseconds += time.saturatedNanoseconds
+        usage.time += time.saturatedNanoseconds
         if !isOpen { settle() }
     }
 
     /// Moves the counts to the record.
     func settle() {
-        recentNanoseconds += usage.nanoseconds
+        recentTime += usage.time.value
         watchWeight += usage.sentBytes
-        record.add(usage, remote: remote, weight: recentNanoseconds)
+        record.add(usage, remote: remote, weight: recentTime)
         usage = ClientUsage()
     }
 
@@ -109,7 +110,7 @@ final class ClientRecord {
     private var previous = ClientUsage()
     /// The address of its busiest connection.
     private(set) var remote = ""
-    private var remoteWeight: Int64 = 0
+    private var remoteWeight = 0.0
 
     init(_ name: ClientName, number: Int) {
         self.name = name
@@ -123,7 +124,7 @@ final class ClientRecord {
         return sum
     }
 
-    func add(_ usage: ClientUsage, remote: String, weight: Int64) {
+    func add(_ usage: ClientUsage, remote: String, weight: Double) {
         total += usage
         present += usage
         if weight >= remoteWeight { (self.remote, remoteWeight) = (remote, weight) }
@@ -135,6 +136,6 @@ final class ClientRecord {
     }
 
     func isBusier(than other: ClientRecord) -> Bool {
-        (recent.nanoseconds, total.nanoseconds) > (other.recent.nanoseconds, other.total.nanoseconds)
+        (recent.time.value, total.time.value) > (other.recent.time.value, other.total.time.value)
     }
 }

@@ -1,3 +1,4 @@
+import Invariants
 import Net
 import Scheduling
 
@@ -45,7 +46,7 @@ package final class ClientLedger {
     private var periodBegan: MonotonicTime
     private var recentBegan: MonotonicTime
     /// The time for delivering events, which is shared out among the connections with watches.
-    private var watchNanoseconds: Int64 = 0
+    private var watchTime = LifetimeSum()
     /// The accounts whose watches have ended since the last report, by number.
     var formerWatchers: [Int: ClientAccount] = [:]
 
@@ -88,7 +89,7 @@ package final class ClientLedger {
     }
 
     /// Counts the work up to `end` as the delivery of events.
-    package func chargeWatches(until end: MonotonicTime) { watchNanoseconds += lap(until: end) }
+    package func chargeWatches(until end: MonotonicTime) { watchTime += lap(until: end) }
 
     /// Settles all accounts and returns the busiest clients. `watches` has the number of watches by
     /// `ClientAccount.number`.
@@ -122,15 +123,15 @@ package final class ClientLedger {
         }
         let sum = weights.reduce(1) { $0 + $1.1 }
         for (account, weight) in weights {
-            account.charge(.nanoseconds(Int64(Double(watchNanoseconds) * weight / sum)))
+            account.charge(.nanoseconds(Int64(watchTime.value * weight / sum)))
         }
-        watchNanoseconds = 0
+        watchTime = LifetimeSum()
     }
 
     private func beginPeriod(_ now: MonotonicTime) {
         (recentBegan, periodBegan) = (periodBegan, now)
         for record in records.values { record.beginPeriod() }
-        for account in accounts.values { account.recentNanoseconds /= 2 }
+        for account in accounts.values { account.recentTime /= 2 }
     }
 }
 

@@ -1,3 +1,5 @@
+import Invariants
+
 /// Who a client is: its user, else the common name of its certificate, else its address without the port.
 package struct ClientName: Hashable, Sendable {
     package enum Kind: String, Sendable {
@@ -32,8 +34,8 @@ extension ClientName: CustomStringConvertible {
 
 /// What a client has cost.
 package struct ClientUsage: Equatable, Sendable {
-    /// The time for which threads have worked for it.
-    package var nanoseconds: Int64 = 0
+    /// The nanoseconds for which threads have worked for it.
+    package var time = LifetimeSum()
     package var calls = 0
     package var receivedBytes = 0
     package var sentBytes = 0
@@ -41,7 +43,7 @@ package struct ClientUsage: Equatable, Sendable {
     package var refusals = 0
 
     package static func += (sum: inout ClientUsage, more: ClientUsage) {
-        sum.nanoseconds += more.nanoseconds
+        sum.time += more.time
         sum.calls += more.calls
         sum.receivedBytes += more.receivedBytes
         sum.sentBytes += more.sentBytes

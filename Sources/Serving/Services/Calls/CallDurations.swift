@@ -1,5 +1,6 @@
 import EtcdAPI
 import HTTP
+import Invariants
 import Net
 
 /// Durations in plain memory, counted in rows of buckets whose bounds double, as the histograms of etcd have
@@ -10,13 +11,14 @@ package struct DurationTable: Sendable {
     /// Of a row: one more than there are bounds.
     private let width: Int
     private var counts: [UInt64]
-    private var nanoseconds: [Int64]
+    /// The nanoseconds of each row.
+    private var times: [LifetimeSum]
 
     init(unit: Int64, bounds: Int, rows: Int) {
         self.unit = unit
         width = bounds + 1
         counts = [UInt64](repeating: 0, count: rows * width)
-        nanoseconds = [Int64](repeating: 0, count: rows)
+        times = [LifetimeSum](repeating: LifetimeSum(), count: rows)
     }
 
     mutating func add(_ time: Int64, to row: Int) {
@@ -26,18 +28,18 @@ package struct DurationTable: Sendable {
             place = min(Int64.bitWidth - units.leadingZeroBitCount, width - 1)
         }
         counts[row * width + place] += 1
-        nanoseconds[row] += time
+        times[row] += time
     }
 
     /// What a histogram takes over: observations by bucket, and their sum in seconds. Nil: there were none.
     package subscript(row: Int) -> (buckets: [UInt64], seconds: Double)? {
         let buckets = Array(counts[row * width..<(row + 1) * width])
-        return buckets.allSatisfy { $0 == 0 } ? nil : (buckets, Double(nanoseconds[row]) * 1e-9)
+        return buckets.allSatisfy { $0 == 0 } ? nil : (buckets, times[row].value * 1e-9)
     }
 
     static func += (sum: inout DurationTable, more: DurationTable) {
         for place in sum.counts.indices { sum.counts[place] += more.counts[place] }
-        for row in sum.nanoseconds.indices { sum.nanoseconds[row] += more.nanoseconds[row] }
+        for row in sum.times.indices { sum.times[row] += more.times[row] }
     }
 }
 

@@ -1,6 +1,7 @@
 import EtcdAPI
 import FoundationEssentials
 import HTTP
+import Invariants
 import Scheduling
 import SwiftProtobuf
 
@@ -45,7 +46,7 @@ extension ClientRow {
 
 extension ClientCounts {
     fileprivate mutating func add(_ usage: ClientUsage, over divisor: Double) {
-        seconds += Double(usage.nanoseconds) / 1e9 / divisor
+        seconds += usage.time.value / 1e9 / divisor
         calls += Double(usage.calls) / divisor
         receivedBytes += Double(usage.receivedBytes) / divisor
         sentBytes += Double(usage.sentBytes) / divisor

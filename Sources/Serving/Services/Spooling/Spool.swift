@@ -15,8 +15,14 @@ package protocol SpoolSpace: Sendable {
 
 /// The pieces of one answer that are made, and wait in a `SpoolSpace` for their client.
 struct Spool {
+    /// In a tuple, `read` would be wrapped anew by each partial read (see `StoredCallback`).
+    private struct Piece {
+        let read: SpoolSpace.Stored
+        var unread: Range<Int>
+    }
+
     private let space: any SpoolSpace
-    private var pieces: Deque<(read: SpoolSpace.Stored, unread: Range<Int>)> = []
+    private var pieces: Deque<Piece> = []
     private var hasFailed = false
     private(set) var byteCount = 0
 
@@ -31,15 +37,17 @@ struct Spool {
     mutating func append(_ bytes: [UInt8]) {
         let stored = space.store(bytes)
         if stored == nil { hasFailed = true }
-        pieces.append((stored ?? { Array(bytes[$0]) }, bytes.indices))
+        pieces.append(Piece(read: stored ?? { Array(bytes[$0]) }, unread: bytes.indices))
         byteCount += bytes.count
     }
 
     /// Removes the first piece, or its first `count` bytes. Returns nil if they cannot be read.
     mutating func removeFirst(upTo count: Int) -> [UInt8]? {
-        let (read, unread) = pieces.removeFirst()
-        if unread.count > count { pieces.prepend((read, unread.dropFirst(count))) }
-        byteCount -= min(count, unread.count)
-        return read(unread.prefix(count))
+        let piece = pieces[0]
+        let taken = piece.unread.prefix(count)
+        pieces[0].unread.removeFirst(taken.count)
+        if pieces[0].unread.isEmpty { pieces.removeFirst() }
+        byteCount -= taken.count
+        return piece.read(taken)
     }
 }

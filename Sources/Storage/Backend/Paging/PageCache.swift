@@ -1,4 +1,5 @@
 import CPlatform
+import Invariants
 import Synchronization
 
 /// What is known of whether the kernel has a database in memory. All threads share it.
@@ -16,7 +17,7 @@ package final class PageCache: Sendable {
 
     private let cold = Atomic(false)
     private let stalled = Atomic(false)
-    private let observer = Mutex<(@Sendable () -> Void)?>(nil)
+    private let observer = StoredCallback<@Sendable () -> Void>()
     private let reads = Atomic<UInt64>(0)
     private let bytes = Atomic<UInt64>(0)
 
@@ -29,7 +30,7 @@ package final class PageCache: Sendable {
     /// so the database counts as cold whatever a `Warming` has found.
     package var isDiskStalled: Bool {
         get { stalled.load(ordering: .relaxed) }
-        set { if stalled.exchange(newValue, ordering: .relaxed) != newValue { observer.withLock { $0 }?() } }
+        set { if stalled.exchange(newValue, ordering: .relaxed) != newValue { observer.body?() } }
     }
 
     /// The reads of the disk for requests, compactions and warming, and their bytes.
@@ -39,10 +40,10 @@ package final class PageCache: Sendable {
 
     /// Has `body` called whenever the database becomes cold or a stall ends, on a thread that may hold any
     /// lock.
-    func onCold(_ body: @escaping @Sendable () -> Void) { observer.withLock { $0 = body } }
+    func onCold(_ body: @escaping @Sendable () -> Void) { observer.set(body) }
 
     package func markCold() {
-        if !mayLackPages, !cold.exchange(true, ordering: .relaxed) { observer.withLock { $0 }?() }
+        if !mayLackPages, !cold.exchange(true, ordering: .relaxed) { observer.body?() }
     }
 
     func markWarm() { cold.store(false, ordering: .relaxed) }
