@@ -4,7 +4,6 @@ import contextlib
 import hashlib
 import json
 import re
-import socket
 import types
 
 import pytest
@@ -31,9 +30,9 @@ from framework.console.consoles import (
     value,
     visit,
 )
-from framework.deployment.shipped import running
+from framework.members import balancers
 from framework.members.clusters import Cluster
-from framework.members.servers import OURS, REAL, Server, eventually, free_ports
+from framework.members.servers import OURS, REAL, Server, eventually
 from framework.security.certificates import LOCAL, SecureServer, make
 
 __all__ = ["browser", "foreign_url", "guarded", "page", "store"]
@@ -42,24 +41,8 @@ __all__ = ["browser", "foreign_url", "guarded", "page", "store"]
 @contextlib.contextmanager
 def nginx(folder, store, settings=""):
     """A `Gateway` through nginx, which has its defaults but for `settings` and its files."""
-    def listens():
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
-
-    (port,) = free_ports(1)
-    paths = "".join(f"{name}_temp_path {name};" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    (folder / "nginx.conf").write_text(f"""
-        daemon off; master_process off; pid pid; events {{}}
-        http {{
-            access_log off; {paths}
-            server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass {store.url}; {settings} }} }}
-        }}""")
-    with running(["/usr/sbin/nginx", "-e", "stderr", "-p", folder, "-c", "nginx.conf"], folder / "log") as process:
-        try:
-            eventually(listens)
-            yield Gateway(types.SimpleNamespace(endpoint=f"127.0.0.1:{port}"))
-        finally:
-            process.kill()
+    with balancers.nginx(folder, f"proxy_pass {store.url}; {settings}") as address:
+        yield Gateway(types.SimpleNamespace(endpoint=address))
 
 
 def follow_and_edit(page, console, prefix):

@@ -7,15 +7,18 @@ import subprocess
 
 import pytest
 
-from framework.members.servers import TEST_PROGRAMS
+from framework.members.servers import REPOSITORY, TEST_PROGRAMS
+
+# What tools/get-go unpacks. It finds etcd's client 3.5, where Debian 12's finds 3.4.
+GO_WITH_3_5 = REPOSITORY / ".build-go/go"
 
 
-def build(name, folder):
+def build(name, folder, go="/usr/bin/go"):
     """Builds the program of that name with Debian's Go and its packages of etcd's client."""
     program = folder / "client"
     environment = {**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "CGO_ENABLED": "0"}
-    source = TEST_PROGRAMS / name / "main.go"
-    subprocess.run(["/usr/bin/go", "build", "-o", program, source], env=environment, check=True)
+    sources = sorted((TEST_PROGRAMS / name).glob("*.go"))
+    subprocess.run([go, "build", "-o", program, *sources], env=environment, check=True)
     return program
 
 

@@ -19,7 +19,8 @@ from framework.members.servers import eventually
 class Record:
     """`kind` is write, read, event, renewal, lost lease or lost watch; or attempt, for a call that has begun.
 
-    The times are those of `time.time`. Only calls have `began`.
+    The times are those of `time.time`. Only calls have `began`. `GoOrdinary` has further kinds, and gives
+    all its records both times.
     """
 
     kind: str
@@ -34,6 +35,10 @@ class Record:
         return self.ended - self.began
 
 
+def records_in(lines: typing.IO[bytes]) -> Iterator[Record]:
+    return (Record(**json.loads(line)) for line in lines)
+
+
 class SteadyClient:
     """What one running `GoSteady` has printed so far, by kind."""
 
@@ -41,8 +46,7 @@ class SteadyClient:
         self.records: dict[str, list[Record]] = collections.defaultdict(list)
 
     def read(self, lines: typing.IO[bytes]) -> None:
-        for line in lines:
-            record = Record(**json.loads(line))
+        for record in records_in(lines):
             self.records[record.kind].append(record)
 
     def calls(self, since: float, until: float) -> list[Record]:

@@ -1,9 +1,11 @@
 """File systems that have little free space."""
 
 import contextlib
+import pathlib
 import re
 import shutil
 import subprocess
+import tempfile
 
 from framework.faults.damage import refused
 from framework.members.servers import OURS, Server, eventually
@@ -12,16 +14,22 @@ MB = 1_000_000
 
 
 @contextlib.contextmanager
+def in_memory(size, folder=None):
+    """Gives the folder of a tmpfs of so many bytes, which is a temporary one unless it is named."""
+    with contextlib.ExitStack() as stack:
+        folder = folder or pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", folder], check=True)
+        stack.callback(subprocess.run, ["umount", "-l", folder], check=False)
+        yield folder
+
+
+@contextlib.contextmanager
 def on_small_disk(folder, megabytes, *flags, binary=OURS):
     """A server, not started, whose data is alone on a tmpfs."""
     mount = folder / "small"
     mount.mkdir()
-    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes * MB}", "tmpfs", mount], check=True)
-    try:
-        with Server(binary, *flags, data=mount) as server:
-            yield server
-    finally:
-        subprocess.run(["umount", "-l", mount], check=False)
+    with in_memory(megabytes * MB, mount), Server(binary, *flags, data=mount) as server:
+        yield server
 
 
 def leave_free(server, megabytes):

@@ -20,14 +20,14 @@ def run(*command: object) -> str:
 
 
 @contextlib.contextmanager
-def cloud_volume(gibibytes: int = 14, mebibytes: int = MEBIBYTES) -> Iterator[pathlib.Path]:
+def cloud_volume(gibibytes: float = 14, mebibytes: int = MEBIBYTES) -> Iterator[pathlib.Path]:
     """Gives the folder of an ext4 on such a volume. What is written to it lies in memory."""
     with tempfile.TemporaryDirectory() as parent, contextlib.ExitStack() as stack:
         program, image, paced, folder = (pathlib.Path(parent, name) for name in ("model", "image", "paced", "mounted"))
         run("mount", "-t", "tmpfs", "-o", "size=90%", "none", parent)
         stack.callback(run, "umount", "--lazy", parent)
         run("gcc", "-O2", "-I/usr/include/fuse3", "-o", program, TEST_PROGRAMS / "cloud-disk.c", "-lfuse3", "-lm")
-        run("truncate", f"--size={gibibytes}G", image)
+        run("truncate", f"--size={round(gibibytes * 1024)}M", image)
         run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", image)
         paced.touch()
         command = ["nice", "-n", "-15", *map(str, (program, image, paced, MICROSECONDS, REQUESTS, mebibytes))]
@@ -45,11 +45,14 @@ def cloud_volume(gibibytes: int = 14, mebibytes: int = MEBIBYTES) -> Iterator[pa
 
 
 @contextlib.contextmanager
-def delayed(volume: pathlib.Path, seconds: float) -> Iterator[None]:
-    """Each request to the volume at that folder takes so much longer while `with` lasts. With `math.inf` it hangs."""
+def delayed(volume: pathlib.Path, seconds: float, mebibytes: float = 0) -> Iterator[None]:
+    """Each request to the volume at that folder takes so much longer while `with` lasts. With `math.inf` it hangs.
+
+    `mebibytes` is what it has in a second during that time, in place of its own rate.
+    """
     order = volume.with_name("paced.delay")
     try:
-        order.write_text(str(seconds))
+        order.write_text(f"{seconds} {mebibytes}")
         # The volume looks at that file every 50 ms.
         time.sleep(0.15)
         yield

@@ -235,7 +235,7 @@ class NamespaceCluster(Cluster):
 
     def mute(self, member, towards):
         """What `member` sends to `towards` is lost; the other way packets still arrive."""
-        ip("-n", member.space, "route", "add", "blackhole", f"{towards.host}/32")
+        ip("-n", member.space, "route", "replace", "blackhole", f"{towards.host}/32")
 
     def cut_from_peers(self, member):
         """Its clients still reach it."""

@@ -1,0 +1,158 @@
+// The habits that make calls. Each begins them at a steady rate, whether or not the earlier ones have ended.
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+)
+
+const (
+	// The watches follow these keys of all programs.
+	watchedPrefix = "watched/"
+	// Readers take these keys in turn. They exist where twins/clusters.py has written them.
+	oldKeyCount = 300
+	heavySize   = 100_000
+	steadyPause = 200 * time.Millisecond
+	// A lease that has this many seconds outlasts the program.
+	longTTL = 600
+)
+
+// A call returns the revision in the header of its response, or 0 if that says nothing of the keys.
+type call func(ctx context.Context, number int) (int64, error)
+
+type job struct {
+	pause, deadline time.Duration
+	call            call
+	kind            string
+}
+
+var running sync.WaitGroup
+
+var calls = map[string]func(*clientv3.Client) job{
+	"write": func(client *clientv3.Client) job { return every(steadyPause, put(client, watchedPrefix, 500)) },
+	"heavy-write": func(client *clientv3.Client) job {
+		pause := time.Second * heavySize / time.Duration(*megabytes*1_000_000)
+		return every(pause, put(client, "heavy/", heavySize))
+	},
+	"read":       func(client *clientv3.Client) job { return every(steadyPause, get(client)) },
+	"renew-once": func(client *clientv3.Client) job { return every(2*steadyPause, renewOnce(client)) },
+	"lock":       func(client *clientv3.Client) job { return every(2*steadyPause, contend(client)) },
+	"backup":     func(client *clientv3.Client) job { return job{pause: 2 * time.Second, call: backUp(client)} },
+}
+
+func every(pause time.Duration, call call) job {
+	return job{pause: pause, deadline: *deadline, call: call}
+}
+
+func (j job) named(kind string) job {
+	j.kind = kind
+	return j
+}
+
+func (j job) repeat(stop <-chan struct{}) {
+	defer running.Done()
+	for number, next := 0, time.Now(); ; number, next = number+1, next.Add(j.pause) {
+		select {
+		case <-stop:
+			return
+		case <-time.After(time.Until(next)):
+			running.Add(1)
+			go j.once(number)
+		}
+	}
+}
+
+func (j job) once(number int) {
+	defer running.Done()
+	ctx, began := lifetime, time.Now()
+	if j.deadline > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, j.deadline)
+		defer cancel()
+	}
+	revision, err := j.call(ctx, number)
+	noteSince(began, j.kind, "", revision, err)
+}
+
+// put overwrites a hundred keys with a value that does not compress.
+func put(client *clientv3.Client, prefix string, size int) call {
+	random := make([]byte, size)
+	must(rand.Read(random))
+	value := string(random)
+	return func(ctx context.Context, number int) (int64, error) {
+		response, err := client.Put(ctx, fmt.Sprint(prefix, *name, "/", number%100), value)
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.Revision, nil
+	}
+}
+
+// get reads keys that lie far from each other in the database, so that each read needs another page.
+func get(client *clientv3.Client) call {
+	return func(ctx context.Context, number int) (int64, error) {
+		response, err := client.Get(ctx, fmt.Sprint("old/", number*37%oldKeyCount))
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.Revision, nil
+	}
+}
+
+func renewOnce(client *clientv3.Client) call {
+	lease := must(client.Grant(lifetime, longTTL)).ID
+	return func(ctx context.Context, _ int) (int64, error) {
+		_, err := client.KeepAliveOnce(ctx, lease)
+		return 0, err
+	}
+}
+
+// contend lets two sessions take and release a new mutex at once, so that one of them has to wait.
+func contend(client *clientv3.Client) call {
+	var sessions [2]*concurrency.Session
+	for index := range sessions {
+		sessions[index] = must(concurrency.NewSession(client, concurrency.WithTTL(longTTL)))
+	}
+	return func(ctx context.Context, number int) (int64, error) {
+		results := make(chan error, len(sessions))
+		for _, session := range sessions {
+			go func(mutex *concurrency.Mutex) {
+				err := mutex.Lock(ctx)
+				if err == nil {
+					err = mutex.Unlock(ctx)
+				}
+				results <- err
+			}(concurrency.NewMutex(session, fmt.Sprint("lock/", *name, "/", number)))
+		}
+		// After a failure Lock cleans up without a deadline, so the call does not wait for it.
+		for range sessions {
+			select {
+			case <-ctx.Done():
+				return 0, ctx.Err()
+			case err := <-results:
+				if err != nil {
+					return 0, err
+				}
+			}
+		}
+		return 0, nil
+	}
+}
+
+func backUp(client *clientv3.Client) call {
+	return func(ctx context.Context, _ int) (int64, error) {
+		backup, err := client.Snapshot(ctx)
+		if err == nil {
+			defer backup.Close()
+			_, err = io.Copy(io.Discard, backup)
+		}
+		return 0, err
+	}
+}

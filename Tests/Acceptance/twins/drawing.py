@@ -1,0 +1,112 @@
+"""Draws a story from a seed. It depends on nothing else."""
+
+import random
+
+from twins.story import AT_VOLUME, Client, Incident, Setup, Story
+
+# The kinds of incidents with their weights.
+KINDS = {
+    "cut": 6, "hang": 4, "freeze": 3, "kill": 2, "restart": 2, "isolate": 1, "slow": 1, "thin": 1, "shrink": 1,
+    "evict": 1, "defragment": 1, "transfer": 1, "replace": 1,
+}
+AMOUNTS = {"slow": (0.02, 0.1, 0.6), "thin": (4, 12, 30), "shrink": (1200, 1500)}
+# These take the time that they need.
+MOMENTARY = ("evict", "defragment", "transfer")
+# Most outages are near the timeouts of elections, requests and sessions, where the behaviour changes.
+SECONDS = (1, 2, 2.5, 3, 3, 4, 4, 4.5, 5, 5.5, 6, 8, 10, 14, 20)
+# The chance that a client has each habit.
+HABITS = {
+    "write": 0.6, "read": 0.5, "watch": 0.4, "quiet-watch": 0.5, "session": 0.4, "renew-once": 0.1, "lock": 0.1,
+    "backup": 0.05,
+}
+# No further incident begins after so many seconds. nginx ends a quiet watch after a minute.
+LAST_BEGINNING = 15
+
+
+class Chance(random.Random):
+    def happens(self, probability: float) -> bool:
+        return self.random() < probability
+
+    def weighted(self, weights: dict):
+        return self.choices(list(weights), list(weights.values()))[0]
+
+
+def draw(seed: int) -> Story:
+    chance = Chance(seed)
+    setup = draw_setup(chance)
+    incidents = draw_incidents(chance, setup)
+    victims = [member for each in incidents for member in each.members]
+    # The watches of the others need a writer.
+    clients = [Client(("write",), setup.members, has_password=setup.has_users)]
+    clients += [draw_client(chance, setup, victims) for _ in range(chance.randint(4, 6))]
+    is_at_volume = any(each.kind in AT_VOLUME for each in incidents)
+    if chance.happens(0.3 if is_at_volume else 0.05):
+        members = chance.choice([setup.members, (chance.choice(setup.members),)])
+        clients.append(Client(("heavy-write",), members, has_password=setup.has_users))
+    return Story(setup, clients, incidents)
+
+
+def draw_setup(chance: Chance) -> Setup:
+    size = chance.weighted({1: 1, 2: 1, 3: 7, 5: 1})
+    is_mixed = size > 1 and chance.happens(0.2)
+    return Setup(
+        size=size,
+        of_etcd=tuple(sorted(chance.sample(range(1, size + 1), chance.randint(1, size - 1)))) if is_mixed else (),
+        has_tls=chance.happens(0.25),
+        has_users=chance.happens(0.3),
+        has_wal_dir=chance.happens(0.2),
+        volume_mebibytes=chance.choice((2048, 4096, 8192)),
+        retention_seconds=chance.choice((None, None, 1, 1, 5)))
+
+
+def draw_incidents(chance: Chance, setup: Setup) -> list[Incident]:
+    incidents, at = [], 2
+    for _ in range(chance.randint(1, 3)):
+        incident = draw_incident(chance, setup, at)
+        incidents += [incident, *draw_company(chance, setup, incident)]
+        at = incident.end + chance.choice((1, 3, 5))
+        # The members decide when a replacement ends, so nothing can be planned behind it.
+        if at > LAST_BEGINNING or incident.kind == "replace":
+            break
+    return incidents
+
+
+def draw_incident(chance: Chance, setup: Setup, at: float) -> Incident:
+    impossible = {1: ("cut", "transfer", "replace"), 2: ("replace",)}.get(setup.size, ())
+    kind = chance.weighted({kind: weight for kind, weight in KINDS.items() if kind not in impossible})
+    hits_most = kind not in ("transfer", "replace") and chance.happens(0.35)
+    count = chance.randint(setup.size // 2 + 1, setup.size) if hits_most else 1
+    return Incident(
+        kind, tuple(sorted(chance.sample(setup.members, count))), at,
+        seconds=0 if kind in MOMENTARY else chance.choice(SECONDS),
+        amount=chance.choice(AMOUNTS[kind]) if kind in AMOUNTS else None,
+        volume=chance.choice(("data", "wal")) if setup.has_wal_dir and kind in AT_VOLUME else "data")
+
+
+def draw_company(chance: Chance, setup: Setup, incident: Incident) -> list[Incident]:
+    """What happens during a fault of a volume: pages are evicted, or a sound member gets the leadership."""
+    company = []
+    if incident.kind in ("hang", "slow", "thin"):
+        if chance.happens(0.4):
+            company.append(Incident("evict", incident.members, incident.at + 0.25))
+        sound = [each for each in setup.members if each not in incident.members]
+        if len(sound) > 1 and chance.happens(0.3):
+            company.append(Incident("transfer", (chance.choice(sound),), incident.at + incident.seconds * 0.75))
+    return company
+
+
+def draw_client(chance: Chance, setup: Setup, victims: list[int]) -> Client:
+    first = chance.choice(victims if chance.happens(0.7) else setup.members)
+    others = tuple(each for each in setup.members if each != first)
+    front = chance.weighted({"direct": 5, "nginx": 2, "haproxy": 1, "grpc-proxy": 2})
+    # The name in a certificate stands for a user, if it reaches the member.
+    shows_certificate = setup.has_tls and front in ("direct", "haproxy")
+    return Client(
+        habits=tuple(habit for habit, share in HABITS.items() if chance.happens(share)) or ("write", "read"),
+        members=(first, *others) if chance.happens(0.7) else (first,),
+        front=front,
+        has_password=setup.has_users and (not shows_certificate or chance.happens(0.7)),
+        deadline=chance.choice((1, 5, 5, 10, 30, None)),
+        attempts=chance.choice((100, 100, 100, 14, 3)),
+        requires_leader=chance.happens(0.3),
+        ttl=chance.choice((5, 10, 10, 15)))

@@ -1,0 +1,147 @@
+"""Makes the incidents of a story happen. Each kind is a method of `Incidents` with its name."""
+
+import concurrent.futures
+import contextlib
+import math
+import os
+import shutil
+import signal
+import subprocess
+import time
+from collections.abc import Iterator
+
+from framework.host.cloud_volumes import delayed
+from framework.host.page_cache import database, unmap_database
+from framework.members.clusters import Member, NamespaceCluster
+from framework.members.servers import eventually
+from twins.clusters import LOGIN, OLD_KEY_COUNT, OLD_VALUE_SIZE
+from twins.story import Incident, Story
+
+
+def sleep_until(moment: float) -> None:
+    time.sleep(max(0, moment - time.time()))
+
+
+class Incidents:
+    def __init__(self, story: Story, cluster: NamespaceCluster) -> None:
+        self.story, self.cluster = story, cluster
+        self.ids = {member: f"{member.status().header.member_id:x}" for member in cluster.members}
+        # The members that were found to have ended by themselves, with the ends of their logs.
+        self.deaths: dict[str, str] = {}
+
+    @contextlib.contextmanager
+    def happening(self, began: float) -> Iterator[None]:
+        """The story goes on beside the block, whose end waits for it."""
+        def happen(incident: Incident, member: Member, earlier: list[concurrent.futures.Future]) -> None:
+            concurrent.futures.wait(earlier)
+            sleep_until(began + incident.at)
+            getattr(self, incident.kind)(member, incident)
+
+        planned: dict[concurrent.futures.Future, Incident] = {}
+        with concurrent.futures.ThreadPoolExecutor(sum(len(each.members) for each in self.story.incidents) + 1) as pool:
+            for incident in self.story.incidents:
+                # A restart may take longer than planned. What was meant to follow it does not begin before its end.
+                earlier = [future for future, each in planned.items() if each.end < incident.at]
+                for number in incident.members:
+                    planned[pool.submit(happen, incident, self.cluster.members[number - 1], earlier)] = incident
+            yield
+        for future in planned:
+            future.result()
+        for member in self.cluster.members:
+            self.note_death(member)
+
+    def note_death(self, member: Member) -> None:
+        if not member.is_running:
+            self.deaths[member.name] = f"status {member.process.returncode} after {member.log_text()[-400:]!r}"
+
+    def operate(self, member: Member, *words: str) -> bool:
+        """Returns whether a command of etcdctl at that member has succeeded."""
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            return member.etcdctl(*[LOGIN] * self.story.setup.has_users, *words)[0] == 0
+        return False
+
+    def kill(self, member: Member, incident: Incident) -> None:
+        with self.down(member, signal.SIGKILL, incident.seconds):
+            pass
+
+    def restart(self, member: Member, incident: Incident) -> None:
+        with self.down(member, signal.SIGTERM, incident.seconds):
+            pass
+
+    def replace(self, member: Member, incident: Incident) -> None:
+        """The member dies and loses its volumes. A new one takes its name and its addresses."""
+        def insist(*words: str) -> None:
+            eventually(lambda: self.operate(asked, *words) or time.sleep(0.5))
+
+        asked = next(each for each in self.cluster.members if each is not member)
+        with self.down(member, signal.SIGKILL, incident.seconds):
+            for volume in set(member.volumes.values()):
+                shutil.rmtree(volume / member.name)
+            insist("member", "remove", self.ids[member])
+            insist("member", "add", member.name, f"--peer-urls={member.peer_url}")
+            member.state = "existing"
+
+    @contextlib.contextmanager
+    def down(self, member: Member, how: signal.Signals, seconds: float) -> Iterator[None]:
+        back = time.time() + seconds
+        self.note_death(member)
+        member.stop(how)
+        yield
+        sleep_until(back)
+        member.start(wait=False)
+
+    def freeze(self, member: Member, incident: Incident) -> None:
+        member.process.send_signal(signal.SIGSTOP)
+        time.sleep(incident.seconds)
+        member.process.send_signal(signal.SIGCONT)
+
+    def cut(self, member: Member, incident: Incident) -> None:
+        """The member loses all others, and keeps its clients."""
+        self.cluster.cut_from_peers(member)
+        time.sleep(incident.seconds)
+        self.cluster.heal()
+
+    def isolate(self, member: Member, incident: Incident) -> None:
+        """The member loses its clients too."""
+        self.cluster.isolate(member)
+        time.sleep(incident.seconds)
+        self.cluster.heal()
+
+    def slow(self, member: Member, incident: Incident) -> None:
+        """Each request to the volume takes `amount` seconds longer."""
+        with delayed(member.volumes[incident.volume], incident.amount):
+            time.sleep(incident.seconds)
+
+    def thin(self, member: Member, incident: Incident) -> None:
+        """The volume has `amount` MiB a second."""
+        with delayed(member.volumes[incident.volume], 0, mebibytes=incident.amount):
+            time.sleep(incident.seconds)
+
+    def hang(self, member: Member, incident: Incident) -> None:
+        with delayed(member.volumes[incident.volume], math.inf):
+            time.sleep(incident.seconds)
+
+    def shrink(self, member: Member, incident: Incident) -> None:
+        """A neighbour takes all but `amount` MiB of the volume."""
+        volume = member.volumes[incident.volume]
+        with (volume / "neighbour").open("wb") as file:
+            os.posix_fallocate(file.fileno(), 0, max(1, shutil.disk_usage(volume).free - int(incident.amount * 2**20)))
+        time.sleep(incident.seconds)
+        (volume / "neighbour").unlink()
+
+    def evict(self, member: Member, _: Incident) -> None:
+        """The kernel evicts the pages of most old keys. It does not wait for the volume."""
+        size = OLD_KEY_COUNT * OLD_VALUE_SIZE
+        # A member that has ended, or is replacing its database, has nothing to evict.
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError), database(member).open("rb") as file:
+            unmap_database(member)
+            os.posix_fadvise(file.fileno(), size // 6, size * 2 // 3, os.POSIX_FADV_DONTNEED)
+
+    def defragment(self, member: Member, _: Incident) -> None:
+        self.operate(member, "defrag")
+
+    def transfer(self, member: Member, _: Incident) -> None:
+        """The member gets the leadership, if the leader of the moment responds."""
+        for other in self.cluster.members:
+            if other is not member and self.operate(other, "move-leader", self.ids[member], "--command-timeout=2s"):
+                return

@@ -1,0 +1,136 @@
+"""Finds where a client of ours was worse off than the same client of etcd. It only reads two outcomes.
+
+Two plays of a story are never equal, because an election takes one or two seconds by chance. So each comparison says
+what it puts down to chance.
+"""
+
+import collections
+import dataclasses
+import re
+from collections.abc import Iterator
+
+from framework.clients.steady import Record
+from twins.outcome import Outcome
+from twins.responses import strange_responses
+from twins.story import Story
+
+CALLS = ("write", "heavy-write", "read", "renew-once", "lock", "backup")
+# A call that takes so long has waited. Half of it is enough for etcd's, so that two calls near the limit are equal.
+WAIT_SECONDS = 0.5
+# An outage may last so much longer by chance, and by such a share of its length.
+CHANCE_SECONDS, CHANCE_SHARE = 2.5, 0.2
+# So many calls may be hit by chance where etcd's client has noticed nothing, or those of so many seconds.
+STRAY_CALLS, STRAY_SECONDS = 2, 0.5
+# The errors of an outage that lasts. All others come from a refusal, or from a broken connection.
+OUTAGE = re.compile("deadline exceeded|context canceled|etcdserver: (no leader|leader changed|request timed out)")
+# etcd ends the watches that require a leader when it has had none for three election timeouts.
+LEADERLESS_SECONDS = 3
+# A snapshot or two may explain so many more bytes.
+SPARE_BYTES = 100_000_000
+
+
+@dataclasses.dataclass(frozen=True)
+class Difference:
+    """Two are equal if the same has happened to the same subject."""
+
+    subject: str
+    what: str
+    detail: str = dataclasses.field(compare=False)
+
+    def __str__(self) -> str:
+        return f"{self.subject}: {self.what}: {self.detail}"
+
+
+# What has happened to a client, and the numbers for it.
+Finding = tuple[str, str]
+
+
+def differences(story: Story, ours: Outcome, etcds: Outcome) -> list[Difference]:
+    found = list(differences_of_members(ours, etcds))
+    for client in range(len(story.clients)):
+        findings = [
+            *(each for kind in CALLS for each in worse_calls(kind, client, ours, etcds)),
+            *worse_watches(client, ours, etcds),
+            *worse_session(client, story.clients[client].ttl, ours, etcds)]
+        own, usual = strange_responses(client, ours), strange_responses(client, etcds)
+        findings += [(what, detail) for what, detail in own.items() if what not in usual]
+        found += [Difference(f"client {client + 1}", *each) for each in findings]
+    return found
+
+
+def differences_of_members(ours: Outcome, etcds: Outcome) -> Iterator[Difference]:
+    for name in ours.deaths.keys() - etcds.deaths.keys():
+        yield Difference(name, "ends", ours.deaths[name])
+    most = max(etcds.received.values(), default=0)
+    for name, size in ours.received.items():
+        if size > 2 * most + SPARE_BYTES:
+            yield Difference(name, "is flooded", f"it gets {size // 10**6} MB, and etcd's at most {most // 10**6}")
+
+
+def worse_calls(kind: str, client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
+    own, theirs = ours.seen(client, kind), etcds.seen(client, kind)
+    rate = len(own) / (ours.ended - ours.began)
+    failed, their_failed = ([each for each in calls if each.error] for calls in (own, theirs))
+    # A failure is no better than a wait, so it counts among etcd's waits.
+    their_waits = sum(bool(each.error) or each.seconds >= WAIT_SECONDS / 2 for each in theirs)
+    stray = max(STRAY_CALLS, STRAY_SECONDS * rate)
+    by_chance = max(CHANCE_SECONDS * rate, CHANCE_SHARE * their_waits) if their_waits else 0
+
+    # A longer outage explains more errors of an outage, and more of the others only if etcd's client has had some.
+    has_others = any(not OUTAGE.search(each.error) for each in their_failed)
+    explicable = sum(has_others or bool(OUTAGE.search(each.error)) for each in failed)
+    if len(failed) - len(their_failed) > stray + min(by_chance, explicable):
+        yield f"more calls of {kind} fail", f"{errors(failed)} of {len(own)}, and with etcd {errors(their_failed)}"
+
+    waits = sum(each.seconds >= WAIT_SECONDS for each in own)
+    # A backup takes as long as the database is large, and ours may have taken more writes.
+    if kind != "backup" and waits - their_waits > stray + by_chance:
+        longest, their_longest = (max((each.seconds for each in calls), default=0) for calls in (own, theirs))
+        yield f"more calls of {kind} wait", (
+            f"{waits} of {len(own)}, up to {longest:.1f} s, and with etcd {their_waits}, up to {their_longest:.1f} s")
+
+
+def worse_watches(client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
+    lost, their_lost = (first_losses(each, client) for each in (ours, etcds))
+    # Where etcd was nearly as long without a leader, chance has decided.
+    if longest_outage(etcds, client) >= LEADERLESS_SECONDS:
+        lost = [each for each in lost if "no leader" not in each.error]
+    if len(lost) > len(their_lost):
+        yield "more watches end", f"{errors(lost)}, and with etcd {errors(their_lost)}"
+    silence, their_silence = (watch_silence(each, client) for each in (ours, etcds))
+    if silence > their_silence * (1 + CHANCE_SHARE) + CHANCE_SECONDS:
+        yield "a watch is silent for longer", f"{silence:.1f} s, and with etcd {their_silence:.1f} s"
+
+
+def first_losses(outcome: Outcome, client: int) -> list[Record]:
+    """A watch counts once, because the number of attempts to make it anew only tells the length of the outage."""
+    return list({each.key: each for each in reversed(outcome.seen(client, "lost watch"))}.values())
+
+
+def longest_outage(outcome: Outcome, client: int) -> float:
+    """The longest time in which that client had no event, or any client no write."""
+    writes = (outcome.seen(each, "write") for each in range(len(outcome.records)))
+    silences = [outcome.silence([each for each in calls if not each.error]) for calls in writes if calls]
+    return max([watch_silence(outcome, client), *silences])
+
+
+def watch_silence(outcome: Outcome, client: int) -> float:
+    """The longest time without an event, among the watches of the client that follow the writers."""
+    watches = {each.key for each in outcome.seen(client, "created") if each.key.startswith("watch/")}
+    events = outcome.seen(client, "event")
+    return max((outcome.silence([each for each in events if each.key == watch]) for watch in watches), default=0)
+
+
+def worse_session(client: int, ttl: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
+    if ours.seen(client, "lost lease") and not etcds.seen(client, "lost lease"):
+        silence = etcds.silence(etcds.seen(client, "renewal"))
+        # Chance has decided if etcd's session was nearly lost too.
+        if silence < ttl - 1:
+            yield "its session is lost", f"with etcd at most {silence:.1f} s of {ttl} pass between two renewals"
+
+
+def errors(records: list[Record]) -> str:
+    """The number of these records, and their most frequent errors."""
+    counts = collections.Counter(re.sub(r"[\d.]+:\d+", "…", each.error) for each in records)
+    texts = ", ".join(f'{count} "{error}"' for error, count in counts.most_common(3))
+    return f"{len(records)} ({texts})" if records else "0"

@@ -1,0 +1,55 @@
+"""Stories that have shown a difference, cut down to what shows it. `tools/test twins NAME` plays one."""
+
+from twins.story import Client, Incident, Setup, Story
+
+ALL = (1, 2, 3)
+# The streams of a client of these members begin on a follower.
+FROM_FOLLOWER = (3, 1, 2)
+
+STORIES = {
+    "watches-with-a-password-outlast-an-election": Story(
+        Setup(has_users=True),
+        [Client(("quiet-watch",), members, has_password=True) for members in (ALL, FROM_FOLLOWER, (2,))],
+        [Incident("cut", ALL, at=0.5, seconds=4)],
+        calm_seconds=4),
+    "nginx-disables-no-member": Story(
+        Setup(),
+        [Client(("quiet-watch", "session", "write", "read"), ALL, front="nginx", deadline=10)],
+        [Incident("cut", ALL, at=0.5, seconds=4.5)]),
+    "quiet-watches-outlast-a-cut-and-a-compaction": Story(
+        Setup(retention_seconds=1),
+        [Client(("write",), (1,)), Client(("quiet-watch",), FROM_FOLLOWER)],
+        [Incident("cut", (3,), at=0.5, seconds=4)],
+        calm_seconds=2),
+    "an-evicted-page-resets-no-connection": Story(
+        Setup(),
+        [Client(("write", "read", "quiet-watch"), (3,), deadline=10) for _ in range(3)],
+        [Incident("hang", (3,), at=0.5, seconds=3), Incident("evict", (3,), at=0.7)],
+        calm_seconds=1),
+    "few-attempts-outlast-a-lost-majority": Story(
+        Setup(),
+        [Client(("write",), ALL, deadline=10, attempts=attempts) for attempts in (3, 14)],
+        [Incident("cut", ALL, at=0.5, seconds=5.5)],
+        calm_seconds=1),
+    "a-plain-watch-gets-only-its-events": Story(
+        Setup(),
+        [Client(("quiet-watch",), FROM_FOLLOWER)],
+        [Incident("cut", (3,), at=0.5, seconds=3.5)],
+        calm_seconds=1),
+    "a-watch-of-the-proxy-outlasts-a-pause": Story(
+        Setup(retention_seconds=1),
+        [Client(("write",), (1,)), Client(("quiet-watch",), FROM_FOLLOWER, front="grpc-proxy")],
+        # Our proxy chooses its member by chance.
+        [Incident("freeze", ALL, at=3, seconds=2.5)],
+        calm_seconds=2),
+    "a-thin-follower-slows-no-writer": Story(
+        Setup(),
+        [Client(("heavy-write",), (1,))],
+        [Incident("thin", (3,), at=0, seconds=15, amount=12)],
+        calm_seconds=0),
+    "a-new-leader-of-etcd-floods-no-hung-follower": Story(
+        Setup(of_etcd=(1, 2)),
+        [Client(("heavy-write",), (1,), megabytes=20)],
+        [Incident("hang", (3,), at=0, seconds=12), Incident("transfer", (2,), at=7)],
+        calm_seconds=0),
+}

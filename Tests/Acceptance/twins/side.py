@@ -1,0 +1,76 @@
+"""Plays a story on one cluster. playing.py runs this as a program, in namespaces of its own.
+
+    side.py BINARY CLIENT FOLDER
+
+It reads the file "story" of the folder, and prints "ready" when its cluster runs. It begins with the next line of its
+input, and writes the file "outcome".
+"""
+
+import contextlib
+import pathlib
+import pickle
+import signal
+import subprocess
+import sys
+import time
+
+from framework.members.clusters import Member, ip
+from twins.clients import RunningClient, way_of
+from twins.clusters import cluster_of, enable_users
+from twins.incidents import Incidents, sleep_until
+from twins.outcome import Outcome
+from twins.story import Story
+
+# A side that takes so much longer than its story gives up.
+SPARE_SECONDS = 180
+
+
+def play(story: Story, binary: str, program: pathlib.Path, folder: pathlib.Path) -> Outcome:
+    with cluster_of(story, binary, folder) as cluster, contextlib.ExitStack() as stack:
+        incidents, clients = Incidents(story, cluster), []
+        for number, client in enumerate(story.clients, 1):
+            own = folder / f"client-{number}"
+            own.mkdir()
+            clients.append(RunningClient(program, client, stack.enter_context(way_of(client, cluster, own)), own))
+        # The health of etcd's grpc-proxy fails once there are users, so they come after the fronts.
+        if story.setup.has_users:
+            enable_users(cluster.members[0])
+        print("ready", flush=True)
+        input()
+        for each in clients:
+            stack.enter_context(each)
+        for each in clients:
+            each.begin()
+        began = time.time()
+        with incidents.happening(began):
+            sleep_until(began + story.seconds)
+            for each in clients:
+                each.stop()
+            records = [each.records() for each in clients]
+        received = {each.name: received_bytes(each) for each in cluster.members}
+        return Outcome(began, began + story.seconds, records, incidents.deaths, received)
+
+
+def received_bytes(member: Member) -> int:
+    counter = "/sys/class/net/eth0/statistics/rx_bytes"
+    return int(subprocess.check_output([*member.prefix, "cat", counter]))
+
+
+def give_up(*_: object) -> None:
+    """An exception lets the volumes be taken down in order, which a kill would not."""
+    raise TimeoutError("the story has not come to its end")
+
+
+def main(binary: str, program: str, name: str) -> None:
+    folder = pathlib.Path(name)
+    story = pickle.loads((folder / "story").read_bytes())
+    signal.signal(signal.SIGALRM, give_up)
+    signal.alarm(int(story.seconds) + SPARE_SECONDS)
+    # The names of the members' namespaces are then this side's alone.
+    subprocess.run(["mount", "--mkdir", "--types=tmpfs", "none", "/run/netns"], check=True)
+    ip("link", "set", "lo", "up")
+    (folder / "outcome").write_bytes(pickle.dumps(play(story, binary, pathlib.Path(program), folder)))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,105 @@
+"""What a story consists of. It prints as the Python that makes it, so that kept.py can take it as it is.
+
+Members have numbers from 1 on, and member 1 leads when the story begins. Times are seconds since then.
+"""
+
+import dataclasses
+import typing
+
+Habit = typing.Literal[
+    "write", "heavy-write", "read", "renew-once", "lock", "backup", "watch", "quiet-watch", "session"]
+Front = typing.Literal["direct", "nginx", "haproxy", "grpc-proxy"]
+
+# The incidents that need the model of a cloud volume, and so FUSE and a loop device.
+AT_VOLUME = ("slow", "thin", "hang", "shrink", "evict")
+
+
+class Printable:
+    def __repr__(self) -> str:
+        """Leaves out the fields that have their defaults."""
+        words = []
+        for field in dataclasses.fields(self):
+            value = getattr(self, field.name)
+            if value != field.default:
+                words.append(repr(value) if field.default is dataclasses.MISSING else f"{field.name}={value!r}")
+        return f"{type(self).__name__}({', '.join(words)})".replace("'", '"')
+
+
+@dataclasses.dataclass(frozen=True, repr=False)
+class Setup(Printable):
+    """The cluster."""
+
+    size: int = 3
+    # These members run etcd in both clusters.
+    of_etcd: tuple[int, ...] = ()
+    has_tls: bool = False
+    has_users: bool = False
+    # With --wal-dir, each member has a second volume.
+    has_wal_dir: bool = False
+    volume_mebibytes: int = 2048
+    # The history that automatic compactions keep. With None there are none.
+    retention_seconds: int | None = None
+
+    @property
+    def members(self) -> tuple[int, ...]:
+        return tuple(range(1, self.size + 1))
+
+
+@dataclasses.dataclass(frozen=True, repr=False)
+class Client(Printable):
+    """One program with etcd's Go client. framework/programs/GoOrdinary defines its habits."""
+
+    habits: tuple[Habit, ...]
+    # The members that it knows, or that its front does. Its streams begin on the first.
+    members: tuple[int, ...]
+    front: Front = "direct"
+    has_password: bool = False
+    deadline: float | None = 5
+    # Go's MaxUnaryRetries.
+    attempts: int = 100
+    # Whether its watches do.
+    requires_leader: bool = False
+    # Of its session.
+    ttl: int = 10
+    # What the habit heavy-write writes in a second.
+    megabytes: int = 10
+
+
+@dataclasses.dataclass(frozen=True, repr=False)
+class Incident(Printable):
+    """Something that happens to some members. incidents.py defines the kinds, and what `amount` means for each."""
+
+    kind: str
+    members: tuple[int, ...]
+    at: float = 1
+    seconds: float = 0
+    amount: float | None = None
+    # With --wal-dir, this is the volume that it happens to.
+    volume: typing.Literal["data", "wal"] = "data"
+
+    @property
+    def end(self) -> float:
+        return self.at + self.seconds
+
+
+@dataclasses.dataclass(frozen=True)
+class Story:
+    setup: Setup
+    clients: list[Client]
+    incidents: list[Incident]
+    # The clients go on for so long after the last incident.
+    calm_seconds: float = 5
+
+    @property
+    def seconds(self) -> float:
+        return max((each.end for each in self.incidents), default=0) + self.calm_seconds
+
+    @property
+    def needs_devices(self) -> bool:
+        return any(each.kind in AT_VOLUME for each in self.incidents)
+
+    def __str__(self) -> str:
+        clients = "".join(f"        {each},  # client {number}\n" for number, each in enumerate(self.clients, 1))
+        incidents = "".join(f"        {each},\n" for each in self.incidents)
+        return (f"Story(\n    {self.setup},\n    [\n{clients}    ],\n    [\n{incidents}    ],\n"
+                f"    calm_seconds={self.calm_seconds})")
