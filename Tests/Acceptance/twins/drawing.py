@@ -32,18 +32,10 @@ class Chance(random.Random):
 
 
 def draw(seed: int) -> Story:
-    chance = Chance(seed)
-    setup = draw_setup(chance)
-    incidents = draw_incidents(chance, setup)
-    victims = [member for each in incidents for member in each.members]
-    # The watches of the others need a writer.
-    clients = [Client(("write",), setup.members, has_password=setup.has_users)]
-    clients += [draw_client(chance, setup, victims) for _ in range(chance.randint(4, 6))]
-    is_at_volume = any(each.kind in AT_VOLUME for each in incidents)
-    if chance.happens(0.3 if is_at_volume else 0.05):
-        members = chance.choice([setup.members, (chance.choice(setup.members),)])
-        clients.append(Client(("heavy-write",), members, has_password=setup.has_users))
-    return Story(setup, clients, incidents)
+    """Each part has a random source of its own, so that a new choice at the end of one leaves the others alone."""
+    setup = draw_setup(Chance(f"{seed} setup"))
+    incidents = draw_incidents(Chance(f"{seed} incidents"), setup)
+    return Story(setup, draw_clients(Chance(f"{seed} clients"), setup, incidents), incidents)
 
 
 def draw_setup(chance: Chance) -> Setup:
@@ -93,6 +85,19 @@ def draw_company(chance: Chance, setup: Setup, incident: Incident) -> list[Incid
         if len(sound) > 1 and chance.happens(0.3):
             company.append(Incident("transfer", (chance.choice(sound),), incident.at + incident.seconds * 0.75))
     return company
+
+
+def draw_clients(chance: Chance, setup: Setup, incidents: list[Incident]) -> list[Client]:
+    victims = [member for each in incidents for member in each.members]
+    # The watches of the others need a writer.
+    clients = [Client(("write",), setup.members, has_password=setup.has_users)]
+    clients += [draw_client(chance, setup, victims) for _ in range(chance.randint(4, 6))]
+    # A heavy writer takes a whole core, so most of them go where they matter most.
+    if chance.happens(0.4 if any(each.kind in AT_VOLUME for each in incidents) else 0.05):
+        members = chance.choice([setup.members, (chance.choice(setup.members),)])
+        megabytes = chance.choice((1, 10, 10))
+        clients.append(Client(("heavy-write",), members, has_password=setup.has_users, megabytes=megabytes))
+    return clients
 
 
 def draw_client(chance: Chance, setup: Setup, victims: list[int]) -> Client:

@@ -25,8 +25,8 @@ STRAY_CALLS, STRAY_SECONDS = 2, 0.5
 OUTAGE = re.compile("deadline exceeded|context canceled|etcdserver: (no leader|leader changed|request timed out)")
 # etcd ends the watches that require a leader when it has had none for three election timeouts.
 LEADERLESS_SECONDS = 3
-# A snapshot or two may explain so many more bytes.
-SPARE_BYTES = 100_000_000
+# A member may get twice the bytes of etcd's busiest, because of a snapshot, and so many more.
+SPARE_BYTES = 30_000_000
 
 
 @dataclasses.dataclass(frozen=True)

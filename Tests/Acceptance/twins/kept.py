@@ -38,10 +38,10 @@ STORIES = {
         calm_seconds=1),
     "a-watch-of-the-proxy-outlasts-a-pause": Story(
         Setup(retention_seconds=1),
-        [Client(("write",), (1,)), Client(("quiet-watch",), FROM_FOLLOWER, front="grpc-proxy")],
-        # Our proxy chooses its member by chance.
-        [Incident("freeze", ALL, at=3, seconds=2.5)],
-        calm_seconds=2),
+        [Client(("write",), (1,)), Client(("quiet-watch",), (2, 3), front="grpc-proxy")],
+        # Our proxy chooses its member by chance, so both pause in turn.
+        [Incident("freeze", (2,), at=1.5, seconds=2.5), Incident("freeze", (3,), at=4.5, seconds=2.5)],
+        calm_seconds=0.5),
     "a-thin-follower-slows-no-writer": Story(
         Setup(),
         [Client(("heavy-write",), (1,))],
@@ -49,7 +49,8 @@ STORIES = {
         calm_seconds=0),
     "a-new-leader-of-etcd-floods-no-hung-follower": Story(
         Setup(of_etcd=(1, 2)),
-        [Client(("heavy-write",), (1,), megabytes=20)],
-        [Incident("hang", (3,), at=0, seconds=12), Incident("transfer", (2,), at=7)],
+        # Each read makes the leader send a heartbeat.
+        [Client(("heavy-write",), (2,), megabytes=1), *(Client(("read",), (2,)) for _ in range(4))],
+        [Incident("hang", (3,), at=0, seconds=7), Incident("transfer", (2,), at=0.5)],
         calm_seconds=0),
 }
