@@ -108,4 +108,19 @@ import Testing
         #expect(keys.enumerated().allSatisfy { load($0.element, from: tree) == Int64($0.offset) })
         #expect(all(tree) == keys)
     }
+
+    @Test(arguments: [("/queue/", true), ("/queue/", false), (String(repeating: "q", count: 480), true)])
+    func `a queue takes as many pages after ten rounds as after one`(prefix: String, isRising: Bool) {
+        let (tree, length) = (KeyTree(), 5000)
+        func key(_ number: Int) -> [UInt8] { bytes(prefix + "\(5_000_000 + (isRising ? number : -number))") }
+        for other in ["/a", "/z", "z"] { _ = store(0, in: tree, at: bytes(other)) }
+        var pages: [Int] = []
+        for number in 0..<11 * length {
+            _ = store(1, in: tree, at: key(number))
+            if number >= length { key(number - length).withUnsafeBytes { _ = tree.remove($0) } }
+            if number % length == length - 1 { pages.append(tree.pool.pagesInUse) }
+        }
+        tree.checkInvariants()
+        #expect(tree.count == length + 3 && pages[10] <= pages[1] + 4)
+    }
 }

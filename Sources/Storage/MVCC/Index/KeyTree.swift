@@ -20,7 +20,7 @@ import Invariants
     private(set) var path: [Step] = []
 
     static let depthMax = 16
-    private static let mergeBytes = Page.size / 4
+    static let mergeBytes = Page.size / 4
 
     init() {
         root = pool.take()
@@ -93,12 +93,15 @@ import Invariants
         let step = path[path.count - 1]
         removeSlot(step.index, of: step.page)
         count -= 1
-        var level = path.count - 1
-        while level > 0, path[level].page.usedBytes < KeyTree.mergeBytes, merge(level: level) { level -= 1 }
-        while !root.isLeaf, root.count == 0 {
-            let child = root.leftmost
-            pool.giveBack(root)
-            root = child
+        guard step.page.usedBytes < KeyTree.mergeBytes else { return true }
+        // Each merge gives the pages on the way to the key other neighbours.
+        while (1..<path.count).reversed().contains(where: mergeIfSparse) {
+            while !root.isLeaf, root.count == 0 {
+                let child = root.leftmost
+                pool.giveBack(root)
+                root = child
+            }
+            _ = unsafe descend(key)
         }
         return true
     }
@@ -120,7 +123,7 @@ import Invariants
         }
     }
 
-    private static func inlineBytes(_ suffixBytes: Int) -> Int {
+    static func inlineBytes(_ suffixBytes: Int) -> Int {
         suffixBytes <= Page.inlineMax ? suffixBytes : Page.outsideSize
     }
 
@@ -161,14 +164,14 @@ import Invariants
         return cell
     }
 
-    private func removeSlot(_ index: Int, of page: Page) {
+    func removeSlot(_ index: Int, of page: Page) {
         if page.suffixSize(index) == Page.outside { unsafe pool.freeKey(page.outsideKey(index)) }
         page.removeSlot(index)
     }
 
     /// Appends slots of one page to another of the same kind. Keys that lie outside then belong to the other
     /// page. The target's prefix may be longer or shorter than the source's.
-    private func copy(_ range: Range<Int>, of source: Page, to target: Page) {
+    func copy(_ range: Range<Int>, of source: Page, to target: Page) {
         let (old, new) = (source.prefixSize, target.prefixSize)
         for index in range {
             var size = source.suffixSize(index)
@@ -211,12 +214,12 @@ import Invariants
 
 // Methods that change the shape of the tree.
 extension KeyTree {
-    private static func fullKey(_ page: Page, _ index: Int) -> [UInt8] {
+    static func fullKey(_ page: Page, _ index: Int) -> [UInt8] {
         unsafe [UInt8](page.prefix) + [UInt8](page.suffix(index))
     }
 
     /// The separators around the page at `level` of the path: keys k of the page have low <= k < high.
-    private func fences(level: Int) -> (low: [UInt8]?, high: [UInt8]?) {
+    func fences(level: Int) -> (low: [UInt8]?, high: [UInt8]?) {
         var (low, high): ([UInt8]?, [UInt8]?) = (nil, nil)
         for step in path[..<level].reversed() {
             if low == nil, step.index >= 0 { low = KeyTree.fullKey(step.page, step.index) }
@@ -240,7 +243,7 @@ extension KeyTree {
         return Array(low[..<min(sharedPrefix(low, high), Page.prefixMax)])
     }
 
-    private func makePage(isLeaf: Bool, prefix: [UInt8]) -> Page {
+    func makePage(isLeaf: Bool, prefix: [UInt8]) -> Page {
         let page = pool.take()
         unsafe prefix.withUnsafeBytes { unsafe page.reset(isLeaf: isLeaf, prefix: $0) }
         return page
@@ -337,55 +340,15 @@ extension KeyTree {
         }
     }
 
-    private func setChild(_ index: Int, of page: Page, to child: Page) {
+    func setChild(_ index: Int, of page: Page, to child: Page) {
         if index < 0 { page.leftmost = child } else { unsafe page.store(page.cellOffset(index), child.base) }
     }
 
-    private func addSeparator(_ key: [UInt8], _ child: Page, to page: Page, at index: Int) {
+    func addSeparator(_ key: [UInt8], _ child: Page, to page: Page, at index: Int) {
         unsafe key.withUnsafeBytes { key in
             let suffix = unsafe UnsafeRawBufferPointer(rebasing: key[page.prefixSize...])
             let cell = unsafe insert(suffix, of: key, into: page, at: index)
             unsafe page.store(cell, child.base)
         }
-    }
-
-    /// Merges the page at `level` with a neighbour; answers whether the parent lost a child.
-    private func merge(level: Int) -> Bool {
-        let step = path[level - 1]
-        let parent = step.page
-        guard parent.count > 0 else { return false }
-        let separator = step.index + 1 < parent.count ? step.index + 1 : step.index
-        let (left, right) = (parent.child(separator - 1), parent.child(separator))
-        // The fences of both together: the parent's own where the pair stands at its edge.
-        let (outerLow, outerHigh) = fences(level: level - 1)
-        let low = separator > 0 ? KeyTree.fullKey(parent, separator - 1) : outerLow
-        let high = separator + 1 < parent.count ? KeyTree.fullKey(parent, separator + 1) : outerHigh
-        let prefix = KeyTree.prefix(low, high)
-        let middle = KeyTree.fullKey(parent, separator)
-        var bytes = Page.headerSize + prefix.count
-        for page in [left, right] {
-            let growth = page.prefixSize - prefix.count
-            for index in 0..<page.count {
-                bytes += Page.slotSize + page.cellSize(index)
-                if page.suffixSize(index) != Page.outside { bytes += growth }
-            }
-        }
-        if !left.isLeaf {
-            bytes += Page.slotSize + Page.innerPayload + KeyTree.inlineBytes(middle.count - prefix.count)
-        }
-        guard bytes <= Page.size * 9 / 10 else { return false }
-        let merged = makePage(isLeaf: left.isLeaf, prefix: prefix)
-        copy(0..<left.count, of: left, to: merged)
-        if !left.isLeaf {
-            merged.leftmost = left.leftmost
-            addSeparator(middle, right.leftmost, to: merged, at: merged.count)
-        }
-        copy(0..<right.count, of: right, to: merged)
-        merged.summarize()
-        removeSlot(separator, of: parent)
-        setChild(separator - 1, of: parent, to: merged)
-        pool.giveBack(left)
-        pool.giveBack(right)
-        return true
     }
 }

@@ -3,6 +3,8 @@ import Glibc
 /// The memory of the key tree: pages, taken from slabs of 1 MiB, and the keys that are too long for a page.
 @safe final class PagePool {
     private static let slabBytes = 1 << 20
+    /// Beyond so many idle pages, and as many as are in use, their memory goes back to the system.
+    private static let idlePagesKept = 1024
     private var slabs: [(base: UnsafeMutableRawPointer, isMapped: Bool)] = unsafe []
     private var idle: [Page] = []
     private var nextOffset = PagePool.slabBytes
@@ -43,6 +45,10 @@ import Glibc
     func giveBack(_ page: Page) {
         pagesInUse -= 1
         idle.append(page)
+        // The kernel supplies it again when it is touched. A larger page of its own would hold others.
+        if idle.count > max(pagesInUse, Self.idlePagesKept), getpagesize() == Page.size {
+            unsafe madvise(page.base, Page.size, MADV_DONTNEED)
+        }
     }
 
     /// A copy of a key in memory of its own; `freeKey` ends it.

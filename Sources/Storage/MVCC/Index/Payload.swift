@@ -177,7 +177,11 @@ struct Histories {
 
     mutating func dropFirst(_ dropped: Int, of slot: UInt32) {
         count -= dropped
-        self[slot].older.edit { $0.removeFirst(dropped) }
+        self[slot].older.edit { changes in
+            changes.removeFirst(dropped)
+            // A key that was once changed very often gives that room back.
+            if changes.capacity > 16 * changes.count + 1024 { changes = changes.map(\.self) }
+        }
     }
 
     /// Frees a slot, which nothing may refer to any more.
