@@ -14,13 +14,18 @@ import Raft
 package struct RequestIDs: Sendable {
     /// The number of event loops that fit into an id: 0…15.
     package static let loopsMax = 16
+    /// After so many ids an event loop begins again, so that all stay within the half of the range that counts
+    /// as issued.
+    package static let cycle: UInt64 = 1 << 43
 
     /// The part of the ids that all event loops share until the member is started again.
     package struct Boot: Sendable {
-        fileprivate let base: UInt64
+        private let base: UInt64
+        private let drawn: UInt64
 
-        /// `microseconds` is the present time since 1970.
-        package init(member: MemberID, microseconds: UInt64) {
+        /// `microseconds` is the present time since 1970. With `drawn` a test skips ids.
+        package init(member: MemberID, microseconds: UInt64, drawn: UInt64 = 0) {
+            self.drawn = drawn
             base = (member.rawValue << 48) | ((microseconds << 4) & 0xffff_ffff_fff0)
         }
 
@@ -38,24 +43,22 @@ package struct RequestIDs: Sendable {
             invariant(
                 (0..<RequestIDs.loopsMax).contains(loop),
                 "Event loop \(loop) does not fit into the ids of requests.")
-            return RequestIDs(member: (base >> 48) << 48, next: base & 0xffff_ffff_fff0, loop: UInt64(loop))
+            return RequestIDs(base: base, loop: UInt64(loop), drawn: drawn)
         }
     }
 
-    private let member: UInt64
-    private var next: UInt64
+    private let base: UInt64
     private let loop: UInt64
+    private var drawn: UInt64
 
-    private init(member: UInt64, next: UInt64, loop: UInt64) {
-        self.member = member
-        self.next = next
-        self.loop = loop
+    private init(base: UInt64, loop: UInt64, drawn: UInt64) {
+        (self.base, self.loop, self.drawn) = (base, loop, drawn)
     }
 
     /// Returns a new id, which is never 0.
     package mutating func draw() -> UInt64 {
-        defer { next = (next &+ 16) & 0xffff_ffff_fff0 }
-        let id = member | next | loop
+        defer { drawn = (drawn + 1) % Self.cycle }
+        let id = (base >> 48) << 48 | (base &+ drawn << 4) & 0xffff_ffff_fff0 | loop
         return id == 0 ? 16 : id
     }
 

@@ -245,4 +245,32 @@ import Testing
             }
         }
     }
+
+    @Test func `leases whose ids are chosen again do not stay in the queues`() throws {
+        let lessor = Lessor(minimumTTL: 2)
+        lessor.promote(extending: .zero, at: .zero)
+        for number: Int64 in 0..<20_000 {
+            if number >= 100 { _ = try lessor.revoke(id: 1 + number % 100) }
+            _ = try lessor.grant(id: 1 + number % 100, ttl: 1_000_000, at: .milliseconds(number / 300))
+        }
+        #expect(lessor.state.withLock { max($0.expiries.count, $0.checkpoints.count) } < 1300)
+        #expect(lessor.expired(at: .seconds(1_000_001), limit: 200).sorted() == Array(1...100))
+    }
+
+    @Test func `with checkpoints a lease ends although no leader stays for their interval`() throws {
+        let lessor = Lessor(minimumTTL: 2)
+        _ = try lessor.grant(id: 1, ttl: 1000, at: .zero)
+        let end = (0..<5000).first { second in
+            let now = Duration.seconds(second)
+            if second % 100 == 0 {
+                lessor.demote()
+                lessor.promote(extending: .seconds(1), at: now)
+            }
+            for (id, rest) in lessor.dueCheckpoints(at: now) {
+                _ = lessor.checkpoint(id: id, remainingTTL: rest, at: now)
+            }
+            return lessor.expired(at: now) == [1]
+        }
+        #expect((1000..<2000).contains(end ?? 0))
+    }
 }

@@ -5,7 +5,7 @@ import HeapModule
 /// Entries are not moved when a lease is renewed: the owner looks at what falls due and puts it back
 /// with the time that holds now. So a renewal costs nothing here, and there is one entry per lease.
 struct DueQueue {
-    struct Item: Comparable {
+    struct Item: Comparable, Hashable {
         var due: Duration
         var id: Int64
 
@@ -14,19 +14,17 @@ struct DueQueue {
     }
 
     private var heap = Heap<Item>()
-    private var countAfterDrop = 0
 
     var count: Int { heap.count }
     var first: Item? { heap.min }
 
     mutating func removeAll() { heap.removeAll { _ in true } }
 
-    /// Removes the items of leases that are gone, once they are the majority. Those of long leases would
-    /// otherwise stay for years.
-    mutating func dropRevoked(but leases: ShardedDictionary<Int64, LeaseState>) {
-        guard heap.count > 2 * max(leases.count, countAfterDrop) + 1024 else { return }
-        heap.removeAll { leases[$0.id] == nil }
-        countAfterDrop = heap.count
+    /// Removes the items that no longer count, once they are the majority. Those of long leases would
+    /// otherwise stay for years. An id says too little, because a client may choose it again.
+    mutating func dropStale(leaseCount: Int, queued: (Int64) -> Duration?) {
+        guard heap.count > 2 * leaseCount + 1024 else { return }
+        heap = Heap(Set(heap.unordered.filter { queued($0.id) == $0.due }))
     }
 
     mutating func insert(_ id: Int64, due: Duration) { heap.insert(Item(due: due, id: id)) }

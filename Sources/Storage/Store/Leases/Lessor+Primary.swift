@@ -128,7 +128,7 @@ extension Lessor {
     package func promote(extending extra: Duration, at now: Duration) {
         state.withLock { state in
             let now = state.clock.time(at: now)
-            state.isPrimary = true
+            (state.isPrimary, state.primarySince) = (true, now)
             state.expiries.removeAll()
             state.checkpoints.removeAll()
             let due = state.leases.map { (id: $0.key, expiry: now + .seconds($0.value.effectiveTTL) + extra) }
@@ -155,6 +155,9 @@ extension Lessor {
     /// Makes this lessor no longer primary: leases do not expire here any more, and no checkpoints are made.
     package func demote() {
         state.withLock { state in
+            if state.isPrimary {
+                state.hurriesCheckpoints = state.lastLook - state.primarySince < checkpointInterval
+            }
             state.isPrimary = false
             state.expiries.removeAll()
             state.checkpoints.removeAll()
@@ -207,6 +210,7 @@ extension Lessor {
     ) -> [(id: Int64, remainingTTL: Int64)] {
         state.withLock { state in
             let now = state.clock.time(at: now)
+            state.lastLook = now
             var due: [(id: Int64, remainingTTL: Int64)] = []
             while due.count < limit, let item = state.checkpoints.popDue(at: now) {
                 guard let lease = state.leases[item.id], lease.queuedCheckpoint == item.due,

@@ -38,12 +38,20 @@ struct LessorState {
     var isPrimary = false
     var expiries = DueQueue()
     var checkpoints = DueQueue()
+    var primarySince = Duration.zero
+    /// When this member has last looked for checkpoints that are due.
+    var lastLook = Duration.zero
+    /// Whether its last time as primary ended before any checkpoint was due. Each leader starts the leases
+    /// anew, so among such leaders they would never end. Checkpoints then begin soon, at doubling intervals.
+    var hurriesCheckpoints = false
+
+    private static let hurriedIntervalMin = Duration.seconds(5)
 
     /// False if there is no such lease.
     mutating func remove(_ id: Int64) -> Bool {
         guard leases.removeValue(forKey: id) != nil else { return false }
-        expiries.dropRevoked(but: leases)
-        checkpoints.dropRevoked(but: leases)
+        expiries.dropStale(leaseCount: leases.count) { [leases] in leases[$0]?.queuedExpiry }
+        checkpoints.dropStale(leaseCount: leases.count) { [leases] in leases[$0]?.queuedCheckpoint }
         return true
     }
 
@@ -78,7 +86,8 @@ struct LessorState {
 
     mutating func scheduleCheckpoint(_ id: Int64, at now: Duration, interval: Duration) {
         guard let lease = leases[id], .seconds(lease.effectiveTTL) > interval else { return }
-        let due = now + interval
+        let hurried = min(interval, max(now - primarySince, Self.hurriedIntervalMin))
+        let due = now + (hurriesCheckpoints ? hurried : interval)
         leases[id]?.queuedCheckpoint = due
         checkpoints.insert(id, due: due)
     }
