@@ -353,7 +353,7 @@ subject(
     "Programs",
     [
         .executableTarget(
-            name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator"],
+            name: "etcd", dependencies: ["Server", "Forwarding", "GRPCProxy", "CAllocator", "CPlatform"],
             swiftSettings: strict, plugins: ["CommitPlugin"]
         ),
         .executableTarget(name: "sim", dependencies: ["Simulation", arguments], swiftSettings: strict),

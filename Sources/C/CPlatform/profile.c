@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include "frames.h"
 #include "profile.h"
 
 #include <dirent.h>
@@ -13,7 +14,6 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <time.h>
-#include <ucontext.h>
 #include <unistd.h>
 
 #ifndef sigev_notify_thread_id
@@ -44,39 +44,15 @@ static uintptr_t end_of_stack(uintptr_t place) {
     return low < mapping_count && mappings[low].start <= place ? mappings[low].end : 0;
 }
 
-/// Follows the frame pointers, which Swift and Debian's C compiler keep; where they lead out of the
-/// thread's stack, or back, the callers end. Uses nothing that a signal must not.
+/// Uses nothing that a signal must not.
 static void take_sample(int signal, siginfo_t *info, void *context) {
     (void)signal, (void)info;
     atomic_fetch_add(&inside, 1);
     if (atomic_load(&state) == 2) {
         size_t place = atomic_fetch_add(&taken, 1);
         if (place < samples_capacity) {
-            const ucontext_t *thread = context;
-#if defined(__x86_64__)
-            uintptr_t instruction = thread->uc_mcontext.gregs[REG_RIP];
-            uintptr_t stack = thread->uc_mcontext.gregs[REG_RSP];
-            uintptr_t frame = thread->uc_mcontext.gregs[REG_RBP];
-#elif defined(__aarch64__)
-            uintptr_t instruction = thread->uc_mcontext.pc, stack = thread->uc_mcontext.sp;
-            uintptr_t frame = thread->uc_mcontext.regs[29];
-#else
-            uintptr_t instruction = 0, stack = 0, frame = 0;
-            (void)thread;
-#endif
-            uintptr_t end = end_of_stack(stack);
-            platform_sample *sample = &samples[place];
-            sample->frames[0] = instruction;
-            size_t count = 1;
-            while (count < PLATFORM_FRAMES_MAX && frame >= stack && frame % sizeof(uintptr_t) == 0 &&
-                   frame + 2 * sizeof(uintptr_t) <= end) {
-                const uintptr_t *pair = (const uintptr_t *)frame;
-                if (pair[1] == 0) break;
-                sample->frames[count++] = pair[1];
-                stack = frame + 2 * sizeof(uintptr_t);
-                frame = pair[0];
-            }
-            sample->count = count;
+            uintptr_t end = end_of_stack(interrupted_stack(context));
+            samples[place].count = interrupted_frames(context, end, samples[place].frames, PLATFORM_FRAMES_MAX);
         }
     }
     atomic_fetch_sub(&inside, 1);

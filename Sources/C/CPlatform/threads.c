@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include "frames.h"
 #include "process.h"
 #include "sockets.h"
 
@@ -20,7 +21,7 @@ static void *run(void *argument) {
     start begun = *(start *)argument;
     free(argument);
     pthread_setname_np(pthread_self(), begun.name);
-    begun.body(begun.context);
+    run_reporting_crashes(begun.name, begun.body, begun.context);
     return NULL;
 }
 

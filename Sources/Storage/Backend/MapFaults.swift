@@ -1,3 +1,4 @@
+import CPlatform
 import Glibc
 import Synchronization
 
@@ -16,18 +17,20 @@ enum MapFaults {
     static func report(in generation: Generation) {
         watch.withLock { $0 = generation.watch }
         follow(generation)
-        var (ends, thread): ([Int32], pthread_t) = ([-1, -1], 0)
+        var (ends, thread): ([Int32], UInt64) = ([-1, -1], 0)
         guard unsafe pipe(&ends) == 0 else { return }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         readingEnd.store(ends[0], ordering: .releasing)
         writingEnd.store(ends[1], ordering: .releasing)
-        guard unsafe pthread_create(&thread, nil, { _ in MapFaults.awaitFault() }, nil) == 0 else { return }
-        pthread_detach(thread)
+        let result = unsafe platform_thread_start("map-faults", { _ in MapFaults.awaitFault() }, nil, &thread)
+        guard result == 0 else { return }
+        platform_thread_detach(thread)
         var action = sigaction()
-        action.sa_flags = SA_SIGINFO
-        unsafe action.__sigaction_handler.sa_sigaction = { number, information, _ in
+        action.sa_flags = SA_SIGINFO | SA_ONSTACK
+        unsafe action.__sigaction_handler.sa_sigaction = { number, information, context in
             let address = unsafe UInt(bitPattern: information?.pointee._sifields._sigfault.si_addr)
-            MapFaults.handle(number, at: address)
+            MapFaults.stopIfInMap(address)
+            unsafe platform_crash(number, context)
         }
         for number in [SIGBUS, SIGSEGV] { unsafe sigaction(number, &action, nil) }
     }
@@ -40,7 +43,7 @@ enum MapFaults {
         mapEnd.store(generation.map.upperBound, ordering: .releasing)
     }
 
-    private static func handle(_ number: Int32, at address: UInt) {
+    private static func stopIfInMap(_ address: UInt) {
         let start = mapStart.load(ordering: .acquiring)
         if start <= address, address < mapEnd.load(ordering: .acquiring) {
             var offset = Int(address - start)
@@ -48,8 +51,6 @@ enum MapFaults {
                 while true { pause() }
             }
         }
-        signal(number, SIG_DFL)
-        raise(number)
     }
 
     private static func awaitFault() -> Never {

@@ -1,3 +1,4 @@
+import CPlatform
 import Glibc
 import Pacing
 import Synchronization
@@ -27,7 +28,7 @@ final class SegmentPreparation: Sendable {
     /// Set once by the thread at its end, and emptied by the thread that has joined it.
     private let outcome = Mutex<Result<OpenFile, DiskError>?>(nil)
     /// Emptied by the one who joins it.
-    private let thread = Mutex<pthread_t?>(nil)
+    private let thread = Mutex<UInt64?>(nil)
 
     /// Starts the thread. If that fails, `finish` does the work itself.
     init(disk: any Disk, path: String, options: LogOptions, spare: SpareSegment? = nil) {
@@ -35,16 +36,15 @@ final class SegmentPreparation: Sendable {
         self.disk = disk
         self.path = path
         self.options = options
-        var id = pthread_t()
+        var id: UInt64 = 0
         let context = unsafe Unmanaged.passRetained(self).toOpaque()
-        let failure = unsafe pthread_create(
-            &id, nil,
+        let failure = unsafe platform_thread_start(
+            "next-segment",
             { context in
-                guard let context = unsafe context else { return nil }
+                guard let context = unsafe context else { return }
                 // Balances passRetained above; pthread calls this once.
                 unsafe Unmanaged<SegmentPreparation>.fromOpaque(context).takeRetainedValue().run()
-                return nil
-            }, context)
+            }, context, &id)
         if failure == 0 {
             thread.withLock { $0 = id }
         } else {
@@ -85,7 +85,7 @@ final class SegmentPreparation: Sendable {
         guard let id = thread.withLock({ $0.take() }) else { return nil }
         isNeeded.store(true, ordering: .relaxed)
         chunks.signal()
-        _ = pthread_join(id, nil)
+        platform_thread_join(id)
         return outcome.withLock { $0.take() }
     }
 

@@ -1,4 +1,4 @@
-import Glibc
+import CPlatform
 
 /// Starts threads that are never joined.
 enum DetachedThread {
@@ -9,18 +9,17 @@ enum DetachedThread {
 
     /// Runs `body` on a new thread. Returns 0, or the errno when no thread could be started.
     static func run(_ body: @escaping @Sendable () -> Void) -> Int32 {
-        var thread = pthread_t()
+        var thread: UInt64 = 0
         let work = unsafe Unmanaged.passRetained(Work(body))
-        let result = unsafe pthread_create(
-            &thread, nil,
+        let result = unsafe platform_thread_start(
+            "log",
             { context in
                 guard let context = unsafe context else {
                     fatalError("A thread was started without the work that it should do.")
                 }
                 unsafe Unmanaged<Work>.fromOpaque(context).takeRetainedValue().body()
-                return nil
-            }, work.toOpaque())
-        if result == 0 { pthread_detach(thread) } else { unsafe work.release() }
-        return result
+            }, work.toOpaque(), &thread)
+        if result == 0 { platform_thread_detach(thread) } else { unsafe work.release() }
+        return -result
     }
 }

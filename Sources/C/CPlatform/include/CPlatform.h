@@ -2,6 +2,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include "sockets.h"
+#include "crash.h"
 #include "files.h"
 #include "process.h"
 #include "services.h"
