@@ -36,6 +36,8 @@ package final class Environment: Sendable {
     package let trial = CompressionTrial()
     /// What the opening has found, until it is taken.
     private let indexFile = Mutex<IndexFile?>(nil)
+    /// Only the write transaction uses it.
+    let clearing = Mutex(Clearing())
     private let isWriting = Atomic(false)
     private let fileBytes = Atomic(0)
     private let usedBytes = Atomic(0)
@@ -230,7 +232,10 @@ package final class Environment: Sendable {
         if statistics.ms_entries > 256, now < recountDue.load(ordering: .relaxed) { return }
         recountDue.store(now + 1_000_000_000, ordering: .relaxed)
         var freePages = 0
-        unsafe reader.forEachFreeList { freePages += $0.count / 8 }
+        unsafe reader.forEachFreeList { pages in
+            freePages += pages.count / 8
+            return true
+        }
         usedBytes.store((pages - freePages) * pageSize, ordering: .relaxed)
     }
 
@@ -280,6 +285,7 @@ package final class Environment: Sendable {
         swap { hasSameRecords ? exchange() : holds.leave(old, by: exchange) }
         MapFaults.follow(new)
         old.retire()
+        clearing.withLock { $0 = Clearing() }
         cache.markCold()
         recountDue.store(0, ordering: .relaxed)
         measure(new)

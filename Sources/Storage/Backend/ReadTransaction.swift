@@ -55,8 +55,8 @@ import Synchronization
     }
 
     /// Calls `body` with the page numbers, of 8 bytes each, in each record of the free list. That is
-    /// sub-database 0, and a record of it is a count and that many numbers.
-    borrowing func forEachFreeList(_ body: (UnsafeRawBufferPointer) -> Void) {
+    /// sub-database 0, and a record of it is a count and that many numbers. False from `body` ends the walk.
+    borrowing func forEachFreeList(_ body: (UnsafeRawBufferPointer) -> Bool) {
         var cursor: OpaquePointer? = nil
         guard unsafe mdb_cursor_open(handle.transaction, 0, &cursor) == 0 else { return }
         defer { unsafe mdb_cursor_close(cursor) }
@@ -67,7 +67,9 @@ import Synchronization
                 _ = unsafe generation.damage(at: value.buffer.baseAddress)
                 return
             }
-            unsafe body(UnsafeRawBufferPointer(rebasing: value.buffer[8..<8 + 8 * listed]))
+            guard unsafe body(UnsafeRawBufferPointer(rebasing: value.buffer[8..<8 + 8 * listed])) else {
+                return
+            }
         }
     }
 

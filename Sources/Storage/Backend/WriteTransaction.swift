@@ -14,6 +14,7 @@ import Synchronization
     private var ledger: Ledger?
     private var removed: [RemovedRecords.Record] = []
     private var padding = 0
+    private var largestBlock = 0
 
     init(_ environment: Environment, _ generation: Generation) throws(BackendError) {
         environment.beginWriting()
@@ -117,6 +118,7 @@ import Synchronization
         ledger = editor.ledger
         removed += editor.removed
         padding += editor.padding
+        largestBlock = max(largestBlock, editor.largestBlock)
     }
 
     /// Removes the record of `key`; answers whether there was one.
@@ -144,6 +146,7 @@ import Synchronization
 
     /// Makes all of it durable and visible, or throws and leaves the database as it was.
     package consuming func commit() throws(BackendError) {
+        if let pages = environment.clearing.withLock({ $0.due.take() }) { try tree(.key).clear(pages) }
         ledger?.commits += 1
         if let ledger { try generation.check("mdb_put", unsafe ledger.store(in: transaction)) }
         let open = unsafe transaction
@@ -160,6 +163,9 @@ import Synchronization
         try generation.check("mdb_txn_commit", code)
         environment.removed.add(removed)
         environment.measure(generation, addedPadding: padding)
+        let largest = Packing.pages(ofBlock: largestBlock)
+        guard largest > 1, let reader = try? ReadTransaction(generation, .vital) else { return }
+        environment.clearing.withLock { $0.committed(largest: largest, reader) }
     }
 
     /// Leaves the database as it was.

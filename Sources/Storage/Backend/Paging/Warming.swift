@@ -33,6 +33,7 @@ struct Warming {
                     let page = unsafe numbers.number(at: offset, UInt64.self)
                     if page / 64 < free.count { free[Int(page / 64)] |= 1 << (page % 64) }
                 }
+                return true
             }
         }
         self.free = free
