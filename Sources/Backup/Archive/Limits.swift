@@ -15,6 +15,8 @@ enum Limits {
     /// Merged files stay this long, because a program that copies the archive may have listed them before
     /// the file that replaces them was there.
     static let mergedFilesStay = Duration.seconds(120)
+    /// The folders are listed at every tidying up to this many files, and more rarely in proportion above.
+    static let filesListedPerTidying = 500
     /// A new base is due when the entries behind the last one outgrow both that base and this size.
     static let entriesBetweenBasesSize: UInt64 = 64 << 20
     /// It is also due after a quarter of the retention, within these bounds, if there are new entries.

@@ -14,6 +14,7 @@ final class QuickDisk: Disk {
     /// The number of changes that still succeed; nil for all.
     let changesLeft = Mutex<Int?>(nil)
     let free = Mutex<UInt64?>(nil)
+    let listedNames = Atomic(0)
 
     private func change(_ path: String) throws(DiskError) {
         let isRefused = changesLeft.withLock { left in
@@ -55,7 +56,11 @@ final class QuickDisk: Disk {
     func truncate(_ file: OpenFile, size: UInt64) throws(DiskError) { try real.truncate(file, size: size) }
     func startWriteback(_ file: OpenFile, offset: UInt64, size: UInt64) {}
     func lock(_ file: OpenFile) throws(DiskError) -> Bool { true }
-    func list(_ directory: String) throws(DiskError) -> [String]? { try real.list(directory) }
+    func list(_ directory: String) throws(DiskError) -> [String]? {
+        let names = try real.list(directory)
+        listedNames.add(names?.count ?? 0, ordering: .relaxed)
+        return names
+    }
     func remove(_ path: String) throws(DiskError) { try real.remove(path) }
     func removeDirectory(_ path: String) throws(DiskError) { try real.removeDirectory(path) }
 }

@@ -91,7 +91,7 @@ package struct RunCopy {
     package func missing() -> [String] {
         var sound = Set<FileName>()
         while true {
-            let merged = Set(run.merged.map(\.file.header.name))
+            let merged = Set(run.outline.merged.map(\.file.header.name))
             let names = run.wholeFiles.map(\.header.name).filter { whole[$0] == nil && !merged.contains($0) }
             if sound.isSuperset(of: names) { return names.map(\.text) }
             for name in names where sound.insert(name).inserted { run.verify(name) }

@@ -62,7 +62,7 @@ package struct Catalog {
     /// The same without what only a receipt tells.
     package var faultsOfFiles: [Damage] { unreadable + runs.flatMap(\.faults) }
     package var size: UInt64 { runs.reduce(0) { $0 + $1.size } }
-    package var fileCount: Int { runs.reduce(0) { $0 + $1.files.count } }
+    package var fileCount: Int { runs.reduce(0) { $0 + $1.fileCount } }
 
     /// Reads every file, after which `spans` and `damage` are exact. `progress` gets the bytes so far.
     package func verify(progress: (UInt64) -> Void = { _ in }) {

@@ -23,8 +23,9 @@ package struct ArchiveFile: Equatable, Sendable {
 package final class Run {
     package let folder: String
     let disk: any Disk
-    private var known: [FileName: ArchiveFile] = [:] { didSet { sorted = nil } }
+    private var known: [FileName: ArchiveFile] = [:] { didSet { (sorted, outlined) = (nil, nil) } }
     private var sorted: [ArchiveFile]?
+    private var outlined: RunOutline?
     private var damaged: [FileName: Damage] = [:]
     private(set) var origin: FileHeader.Origin?
 
@@ -42,12 +43,20 @@ package final class Run {
         return files
     }
 
-    var bases: [ArchiveFile] { files.filter(\.isBase) }
+    var outline: RunOutline {
+        if let outlined { return outlined }
+        let outline = RunOutline(files)
+        outlined = outline
+        return outline
+    }
+
+    var bases: [ArchiveFile] { outline.bases }
+    var fileCount: Int { known.count }
     /// The files in which no damage was met so far.
     var wholeFiles: [ArchiveFile] { files.filter { damaged[$0.header.name] == nil } }
     /// Those of all files, also of damaged ones.
     var names: Set<FileName> { Set(known.keys).union(damaged.keys) }
-    var size: UInt64 { known.values.reduce(0) { $0 + $1.header.size } }
+    var size: UInt64 { outline.size }
     /// The damage that was met so far.
     var damage: [Damage] { damaged.values.sorted { $0.path < $1.path } }
     /// The last index of which any file tells, also a damaged one.
@@ -59,7 +68,7 @@ package final class Run {
     @discardableResult func scan(tries: Int = 3) throws(DiskError) -> Bool {
         let listed = try disk.list(folder)
         let names = Set((listed ?? []).compactMap(FileName.init))
-        known = known.filter { names.contains($0.key) }
+        for name in known.keys.filter({ !names.contains($0) }) { known[name] = nil }
         damaged = damaged.filter { names.contains($0.key) }
         var (cut, isStale) = ([FileName](), false)
         for name in names where known[name] == nil && damaged[name] == nil {
@@ -91,11 +100,21 @@ package final class Run {
         }
     }
 
-    func add(_ header: FileHeader) { known[header.name] = ArchiveFile(header) }
+    func add(_ header: FileHeader) {
+        var outline = outlined.take()
+        if known.updateValue(ArchiveFile(header), forKey: header.name) != nil { return }
+        outline?.add(ArchiveFile(header))
+        outlined = outline
+    }
+
+    /// Notes that no file that begins before `index` will be merged.
+    func endMerges(before index: LogIndex) { outlined?.firstMergeable = index }
 
     func remove(_ file: ArchiveFile) throws(DiskError) {
         try disk.remove(path(file.header.name))
+        var outline = outlined.take()
         known[file.header.name] = nil
+        if outline?.remove(file) == true { outlined = outline }
     }
 
     /// Reads a whole file, to find its damage.

@@ -56,6 +56,8 @@ package final class Archiver {
     private var copying: FileCopy?
     /// Set by a failure, after which the folder may be another one.
     private var isDoubtful = false
+    /// The calls of `tidy` since it has last listed the folders.
+    private var tidyingsUnlisted = 0
     /// The moment up to which entries are written.
     package private(set) var position: Moment
     /// What the driver has to tell. It empties the list.
@@ -103,7 +105,8 @@ package final class Archiver {
     /// 2. The next base is of the present, so it waits for all of them. Until then nothing may be removed.
     /// 3. They fill the volume, and no base ever fits again.
     private var mustSkipBacklog: Bool {
-        guard timeline.fillsFile, isOverSize, let base = current?.base, runs.flatMap(\.bases).count == 1,
+        guard timeline.fillsFile, isOverSize, let base = current?.base,
+            runs.map(\.bases.count).reduce(0, +) == 1,
             offered.map({ $0.header.to.index > position.index }) ?? true, let room = settings.room(on: disk)
         else { return false }
         // The store may have grown since that base.
@@ -218,17 +221,27 @@ package final class Archiver {
 
     /// Looks whether the files are still there, and removes those that the retention does not keep.
     package func tidy(at now: Timestamp) throws(ArchiveError) {
-        isDoubtful = true
+        tidyingsUnlisted += 1
+        let lists = isListingDue
+        if lists { (isDoubtful, tidyingsUnlisted) = (true, 0) }
         // On a full disk no run can be begun until old files have gone.
         let opening = Result { () throws(ArchiveError) in _ = try open(at: now) }
         // A merge reads files that may have expired.
         if copying?.header.kind != .entries {
             try onDisk { () throws(DiskError) in
-                for run in runs.dropLast() { try run.scan() }
+                for run in runs.dropLast() where lists { try run.scan() }
                 try settings.retention.prune(&runs, at: now)
             }
         }
         try opening.get()
+    }
+
+    /// The newest base is looked for each time, so a folder that is gone is noticed at once.
+    private var isListingDue: Bool {
+        guard !isDoubtful, let current, let base = current.base,
+            (try? disk.identity(current.run.path(base.name))) != nil
+        else { return true }
+        return tidyingsUnlisted * Limits.filesListedPerTidying >= runs.reduce(0) { $0 + $1.fileCount }
     }
 
     private func doubtingOnFailure(_ body: () throws(ArchiveError) -> Void) throws(ArchiveError) {

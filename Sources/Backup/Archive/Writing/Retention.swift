@@ -15,7 +15,8 @@ package struct Retention: Sendable {
 
     /// Whether a new base should follow `base`, so that restores stay short and old files can go.
     func wantsBase(after base: FileHeader, in run: Run, at now: Timestamp) -> Bool {
-        let behind = run.unmerged.filter { $0.end.index > base.to.index }.reduce(0) { $0 + $1.header.size }
+        let later = run.outline.unmerged.reversed().prefix { $0.end.index > base.to.index }
+        let behind = later.reduce(0) { $0 + $1.header.size }
         if behind == 0 { return false }
         if behind >= max(base.size, Limits.entriesBetweenBasesSize) { return true }
         if let sizeMax, behind >= max(sizeMax, base.size) / 4 { return true }
@@ -28,13 +29,17 @@ package struct Retention: Sendable {
     func filesToMerge(in run: Run) -> [ArchiveFile]? {
         let sizeMax = min(Limits.mergeSize, (sizeMax ?? .max) / 8)
         var (group, size) = ([ArchiveFile](), 0 as UInt64)
-        for file in run.unmerged {
+        for file in run.outline.unmerged(from: run.outline.firstMergeable) {
             if group.last?.header.level != file.header.level || group.last?.end != file.from {
                 (group, size) = ([], 0)
             }
             guard file.header.level < Limits.levelMax, file.header.size < sizeMax,
                 file.end == file.header.to
-            else { continue }
+            else {
+                // No group reaches across this file, and none was found before it.
+                run.endMerges(before: file.end.index)
+                continue
+            }
             group.append(file)
             size += file.header.size
             if group.count == Limits.mergeCount || size >= sizeMax { return group }
@@ -50,49 +55,40 @@ package struct Retention: Sendable {
     func prune(_ runs: inout [Run], at now: Timestamp) throws(DiskError) {
         let isFull = isExceeded(by: runs)
         for run in runs {
-            for (file, merged) in run.merged where isFull || now - merged.end.time >= Limits.mergedFilesStay {
-                try run.remove(file)
+            let stale = run.outline.merged.filter {
+                isFull || now - $0.holder.end.time >= Limits.mergedFilesStay
             }
+            for (file, _) in stale { try run.remove(file) }
         }
         for run in runs.dropLast() where run.neverHadBase {
             try run.removeFolder()
             runs.removeAll { $0 === run }
         }
-        var bases = runs.flatMap { run in run.bases.map { (run: run, file: $0) } }[...]
-        while let oldest = bases.popFirst(), let next = bases.first {
+        while true {
+            let bases = runs.flatMap { run in run.bases.prefix(2).map { (run: run, file: $0) } }
+            guard bases.count > 1 else { return }
+            let (oldest, next) = (bases[0], bases[1])
             guard age.map({ now - next.file.end.time >= $0 }) ?? false || isExceeded(by: runs) else { return }
             while runs[0] !== next.run {
                 try runs[0].removeFolder()
                 runs.removeFirst()
             }
             if oldest.run === next.run { try oldest.run.remove(oldest.file) }
-            for file in next.run.files where !file.isBase && file.header.to.index <= next.file.end.index {
-                try next.run.remove(file)
-            }
+            for file in next.run.entryFiles(through: next.file.end.index) { try next.run.remove(file) }
         }
     }
 }
 
 extension Run {
-    /// Each file of entries with the one that has all of its entries: itself, or one that it was merged into.
-    private var holders: [(file: ArchiveFile, holder: ArchiveFile)] {
-        var holder: ArchiveFile?
-        return files.filter { !$0.isBase }.map { file in
-            if let holder, file.end.index <= holder.end.index { return (file, holder) }
-            holder = file
-            return (file, file)
-        }
-    }
-
-    fileprivate var unmerged: [ArchiveFile] { holders.filter { $0.file == $0.holder }.map(\.file) }
-
-    var merged: [(file: ArchiveFile, holder: ArchiveFile)] {
-        holders.filter { $0.file != $0.holder }
+    /// The files of entries that have none behind `index`: those that were merged, and then the oldest first.
+    fileprivate func entryFiles(through index: LogIndex) -> [ArchiveFile] {
+        (outline.merged.map(\.file) + outline.unmerged.prefix { $0.end.index <= index })
+            .filter { $0.header.to.index <= index }
     }
 
     /// True for a run that ended before its first base was written. Nothing can be restored from it.
     fileprivate var neverHadBase: Bool {
-        damage.isEmpty && files.allSatisfy { !$0.isBase && $0.header.base == nil }
+        damage.isEmpty && bases.isEmpty && files.allSatisfy { $0.header.base == nil }
     }
 
     /// Removes the files of the run, the oldest first, and the folder unless somebody has put others there.
