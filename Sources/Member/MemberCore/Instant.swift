@@ -5,12 +5,13 @@ package struct Instant: Comparable, Sendable {
     package init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
     package static func + (time: Instant, duration: Duration) -> Instant {
-        Instant(nanoseconds: time.nanoseconds + Int64(duration.attoseconds / 1_000_000_000))
+        // A flag may say 292 years to mean never.
+        Instant(nanoseconds: Int64(clamping: Int128(time.nanoseconds) + duration.attoseconds / 1_000_000_000))
     }
 
     package static func < (left: Instant, right: Instant) -> Bool { left.nanoseconds < right.nanoseconds }
 
     package static func - (later: Instant, earlier: Instant) -> Duration {
-        .nanoseconds(later.nanoseconds - earlier.nanoseconds)
+        .nanoseconds(later.nanoseconds) - .nanoseconds(earlier.nanoseconds)
     }
 }

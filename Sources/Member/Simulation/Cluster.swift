@@ -34,6 +34,7 @@ final class Cluster {
     /// Where the scenario has one.
     var chase: LeaderChase?
     var lasting: LastingLoad?
+    var ageing: Ageing?
     var division: Division?
     var operating: Operator
     /// Where the scenario has incidents.
@@ -79,6 +80,7 @@ final class Cluster {
         if scenario.chasesLeaders { chase = LeaderChase(scenario, chance: chance.fork()) }
         damage = DiskDamage(chance: chance.fork())
         if !scenario.incidents.isEmpty { administrator = Administrator(self, chance: chance.fork()) }
+        if scenario.isOld { ageing = Ageing(chance: chance.fork()) }
         try found(memberChance)
         referee.keepsLog = !scenario.isDrill
         if scenario.isDrill { return }
@@ -314,7 +316,7 @@ final class Cluster {
     /// Handles the faults and the phases of the run.
     private func takeOutside(_ event: Event) -> Bool {
         switch event {
-        case .torment: tormentor.act(on: self)
+        case .torment: if let ageing { ageing.act(on: self) } else { tormentor.act(on: self) }
         case .damage: damage.act(on: self)
         case .chase(let turn):
             guard turn == chase?.turn else { return false }

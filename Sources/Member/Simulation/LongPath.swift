@@ -13,6 +13,7 @@ package enum LongPath: CaseIterable, Sendable {
     case volumeIsFull
     case archiveIsBehind
     case membersAreCompared
+    case clocksJump
     case budgetIsUsedUp
     case answerWaitsForMemory
     case shortAnswerWaitsForMemory

@@ -88,6 +88,8 @@ struct Scenario {
     var lasting: LastingScenario?
     var liveness: LivenessScenario?
     var isDrill = false
+    /// Whether `Ageing` takes the place of the faults.
+    var isOld = false
 
     // Limits of the members.
     /// Each start of a member takes one of these, because flags may differ between members and between
@@ -148,6 +150,10 @@ struct Scenario {
         } else if seed % 8 == 6 {
             makeOrderly(&chance)
             makeLasting(&chance)
+        } else if seed % 32 == 9 {
+            makeOrderly(&chance)
+            (isOld, voters, changeInterval, thinkTime) = (true, 3, 0, max(thinkTime, 100_000))
+            wildTime = Ageing.firstPart + Ageing.secondPart
         } else {
             liveness = LivenessScenario(seed: seed)
             drawFaults(&chance)

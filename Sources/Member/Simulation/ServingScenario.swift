@@ -31,7 +31,7 @@ struct ServingScenario {
         limits.electionTimeout = .microseconds(scenario.electionTimeout)
         limits.heartbeatInterval = .microseconds(scenario.tick)
         guard scenario.lasting == nil else { return }
-        if scenario.incidents.isEmpty, !scenario.chasesLeaders {
+        if scenario.incidents.isEmpty, !scenario.chasesLeaders, !scenario.isOld {
             carelessClients = scenario.isCrowded ? 3 : chance.below(2)
             hasScriptedClients = carelessClients > 0
         }
@@ -46,7 +46,7 @@ struct ServingScenario {
     /// The accounts of the model know one history only, and none of the rules that hold beside etcd.
     private mutating func drawUsers(_ scenario: Scenario) {
         guard scenario.incidents.isEmpty, scenario.damageInterval == 0, scenario.etcdPermille == 0,
-            !scenario.chasesLeaders, !scenario.isCrowded
+            !scenario.chasesLeaders, !scenario.isCrowded, !scenario.isOld
         else { return }
         var chance = Chance(seed: scenario.seed ^ 0x7575_7575_7575_7575)
         hasUsers = chance.happens(500)

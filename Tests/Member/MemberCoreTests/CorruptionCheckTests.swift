@@ -98,4 +98,19 @@ import Testing
         #expect(rig.run(seconds: 20) == [])
         #expect(rig.supervisor.waits[.healing]?.contains("a majority whose state is compared") == true)
     }
+
+    @Test func `the periodic comparison is made although no leader lasts for its interval`() {
+        var rig = rig(Self.hash(1), Self.hash(5)) { $0.comparisonInterval = .seconds(10) }.started()
+        let actions = rig.run(seconds: 35) {
+            $0.state.leader = MemberID(1 + UInt64($0.now.nanoseconds >> 32) % 2)
+        }
+        #expect(actions.contains(alarms(3)[0]))
+    }
+
+    @Test func `the longest interval of a flag means never`() {
+        var rig = rig(Self.hash(1), Self.hash(5)) { $0.comparisonInterval = .nanoseconds(Int64.max) }
+            .started()
+        rig.now = rig.now + .seconds(86_400)
+        #expect(rig.run(seconds: 5) == [])
+    }
 }

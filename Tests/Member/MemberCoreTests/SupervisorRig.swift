@@ -78,6 +78,7 @@ struct SupervisorRig {
         case .change:
             isChanging = true
             return [action]
+        case .save: return []
         default: return [action]
         }
     }

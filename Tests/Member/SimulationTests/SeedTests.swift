@@ -3,7 +3,7 @@ import Testing
 
 /// A handful of whole runs; `tools/test simulation` makes 200 with the release build.
 @Suite struct SeedTests {
-    @Test(arguments: [3, 4, 6, 10, 11, 200_027, 200_097] as [UInt64])
+    @Test(arguments: [3, 4, 6, 9, 10, 11, 200_027, 200_097] as [UInt64])
     func `nothing goes wrong in a run`(seed: UInt64) throws {
         let report = try Runs.run(seed: seed)
         #expect(report.violation == nil, "\(report.text)")

@@ -1,10 +1,12 @@
 /// Decides when automatic compaction runs, and at which revision. The caller passes the time and the
-/// revision.
+/// revisions.
 ///
 /// periodic(P): the revision is sampled ten times in each interval I = min(P, 1 h). When the samples reach
 /// back P, and after each further I, everything older than P is removed. revision(R): every five minutes all
-/// but the last R revisions are removed. Only the leader compacts; on other members no time passes for these
-/// rules.
+/// but the last R revisions are removed.
+///
+/// Only the leader compacts, but every member takes samples, as in etcd's v3compactor/periodic.go. Unlike
+/// there, the samples also outlast a restart.
 package struct AutoCompactor {
     package enum Mode: Equatable, Sendable {
         case off
@@ -14,69 +16,76 @@ package struct AutoCompactor {
 
     static let revisionInterval: Duration = .seconds(300)
     static let longestInterval: Duration = .seconds(3600)
+    /// The samples are saved at most so often, and at most so many of them for one period.
+    private static let (savingPause, savedMax) = (Duration.seconds(5), 100)
 
     private let mode: Mode
-    /// The samples of the periodic mode, one for each tenth of the interval, the oldest first.
-    private var samples: [Int64] = []
+    /// The oldest first. A sample goes when the next one is a period old.
+    private var samples: [(time: Instant, revision: Int64)]
     private var nextLook: Instant
-    private var lastSuccess: Instant
-    private var lastCompacted: Int64 = 0
-    private var pending: Int64?
+    private var nextSaving: Instant
+    private var lastSuccess: Instant?
+    private var isPending = false
+    /// What the caller has to save for the next start. It takes the value.
+    var unsaved: RevisionSamples?
 
-    init(mode: Mode, now: Instant) {
+    init(mode: Mode, saved: RevisionSamples = RevisionSamples(), now: Instant) {
         self.mode = mode
-        nextLook = now
-        lastSuccess = now
+        samples = saved.all.map { (now + (.zero - $0.age), $0.revision) }
+        (nextLook, nextSaving) = (now, now)
         if case .revision = mode { nextLook = now + Self.revisionInterval }
     }
 
     /// The time of the next call of `due`, or nil when automatic compaction is off.
     var next: Instant? { mode == .off ? nil : nextLook }
 
-    private var interval: Duration {
-        if case .periodic(let period) = mode { return min(period, Self.longestInterval) }
-        return Self.revisionInterval
-    }
-
-    private var samplesMax: Int {
-        guard case .periodic(let period) = mode else { return 1 }
-        return Int(period / (interval / 10)) + 1
-    }
-
     /// The revision at which to compact now, or nil. The caller proposes the compaction, and then calls
     /// `finished`.
-    mutating func due(at now: Instant, revision: Int64, isLeader: Bool) -> Int64? {
-        guard mode != .off, pending == nil, now >= nextLook else { return nil }
+    mutating func due(at now: Instant, _ revisions: Revisions, isLeader: Bool) -> Int64? {
+        guard !isPending, now >= nextLook else { return nil }
+        let compacted = max(revisions.compaction ?? 0, 0)
+        let target: Int64
         switch mode {
         case .off: return nil
         case .periodic(let period):
+            let interval = min(period, Self.longestInterval)
             nextLook = now + interval / 10
-            guard isLeader else {
-                samples.removeAll()
-                lastSuccess = now
-                return nil
+            sample(revisions.keys, at: now, keeping: period)
+            if revisions.keys > compacted, now >= nextSaving {
+                save(at: now, spacing: period / Self.savedMax)
             }
-            samples.append(revision)
-            if samples.count > samplesMax { samples.removeFirst() }
-            guard samples.count == samplesMax, now - lastSuccess >= min(period, interval) else { return nil }
-            pending = samples[0] == lastCompacted ? nil : samples[0]
+            let hasRested = lastSuccess.map { now - $0 >= interval } ?? true
+            guard hasRested, now - samples[0].time >= period else { return nil }
+            target = samples[0].revision
         case .revision(let kept):
             nextLook = now + Self.revisionInterval
-            let target = revision - kept
-            guard isLeader, target > 0, target != lastCompacted else { return nil }
-            pending = target
+            target = revisions.keys - kept
         }
-        return pending
+        isPending = isLeader && target > compacted
+        return isPending ? target : nil
     }
 
     /// Has to be called after the compaction that `due` has asked for. After a failure it is tried again at
     /// the next sample.
     mutating func finished(at now: Instant, succeeded: Bool) {
-        guard let revision = pending else { return }
-        pending = nil
-        if succeeded {
-            lastCompacted = revision
-            lastSuccess = now
+        isPending = false
+        if succeeded { lastSuccess = now }
+    }
+
+    private mutating func sample(_ revision: Int64, at now: Instant, keeping period: Duration) {
+        // Samples above the store's revision are those of data that it has replaced.
+        if samples.last?.revision ?? 0 > revision { samples = [] }
+        if samples.last?.revision != revision { samples.append((now, revision)) }
+        let expired = samples.prefix { now - $0.time >= period }.count
+        samples.removeFirst(max(expired - 1, 0))
+    }
+
+    private mutating func save(at now: Instant, spacing: Duration) {
+        var saved = RevisionSamples()
+        for (time, revision) in samples where saved.all.last.map({ $0.age - (now - time) >= spacing }) ?? true
+        {
+            saved.all.append(RevisionSamples.Sample(age: now - time, revision: revision))
         }
+        (unsaved, nextSaving) = (saved, now + Self.savingPause)
     }
 }

@@ -38,7 +38,7 @@ struct Housekeeping {
 
     init(_ settings: Supervisor.Settings, at now: Instant) {
         self.settings = settings
-        compactor = AutoCompactor(mode: settings.compaction, now: now)
+        compactor = AutoCompactor(mode: settings.compaction, saved: settings.revisionSamples, now: now)
         authenticationDue = settings.enablesAuthentication ? now : nil
         awaitsPromotion = settings.waitsForPromotion
     }
@@ -51,6 +51,7 @@ struct Housekeeping {
             isReady = authenticationDue == nil && !awaitsPromotion
             if isReady { actions.append(.serve) }
         }
+        defer { if let samples = compactor.unsaved.take() { actions.append(.save(samples)) } }
         guard underWay == nil, state.leader != nil, let request = next(state, at: now) else { return }
         underWay = request
         actions.append(.request(request))
@@ -83,7 +84,7 @@ struct Housekeeping {
         if state.hasGrown, state.space.isFull, !state.alarms.contains(where: { $0.kind == .noSpace }) {
             return .alarm(AlarmRecord(member: state.localID, kind: .noSpace))
         }
-        return compactor.due(at: now, revision: state.revisions.keys, isLeader: state.leads)
+        return compactor.due(at: now, state.revisions, isLeader: state.leads)
             .map { .compaction(revision: $0) }
     }
 

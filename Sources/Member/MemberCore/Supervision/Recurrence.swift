@@ -8,7 +8,7 @@ struct Recurrence {
     init(every interval: Duration) { self.interval = interval }
 
     /// Whether it is time. Has to be called at every tick.
-    mutating func isDue(at now: Instant, while condition: Bool) -> Bool {
+    mutating func isDue(at now: Instant, while condition: Bool = true) -> Bool {
         guard interval > .zero, condition else {
             due = nil
             return false

@@ -13,6 +13,8 @@ extension Supervisor {
         /// How far a learner may lag to be promoted.
         package var keepUpTime = Duration.seconds(1)
         package var compaction = AutoCompactor.Mode.off
+        /// What the last `save` before this start has left.
+        package var revisionSamples = RevisionSamples()
         package var reclaimsSpace = false
         package var enablesAuthentication = false
         /// The feature InitialCorruptCheck.
@@ -59,6 +61,8 @@ extension Supervisor {
         case request(OwnRequest)
         case ask(Question)
         case defragment
+        /// Nothing waits for it, and a failure does no harm.
+        case save(RevisionSamples)
 
         /// This member leads, and Raft is to choose its successor among these voters.
         case handOver(among: [MemberID])

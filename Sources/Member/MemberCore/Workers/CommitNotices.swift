@@ -13,6 +13,9 @@ import Store
 struct CommitNotices {
     static let window: Duration = .milliseconds(2)
 
+    /// Then the oldest is forgotten, which is most likely a removed one. Any other gets one notice late.
+    private static let followersMax = 32
+
     private struct Follower {
         let id: MemberID
         /// The highest commit index that it was sent.
@@ -91,6 +94,9 @@ struct CommitNotices {
 
     private mutating func place(of member: MemberID) -> Int {
         if let place = followers.firstIndex(where: { $0.id == member }) { return place }
+        if followers.count >= Self.followersMax, let idle = followers.firstIndex(where: { $0.held == nil }) {
+            followers.remove(at: idle)
+        }
         followers.append(Follower(id: member))
         return followers.count - 1
     }

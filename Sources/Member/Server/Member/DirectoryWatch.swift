@@ -39,7 +39,7 @@ final class DirectoryWatch: Sendable {
     func start(for member: Member) throws(NetError) {
         try Thread(name: "directory-watch") { [self] in
             while true {
-                member.diskFacts.read()
+                member.diskFacts.exchange()
                 Thread.pause(for: Self.interval)
                 look(member.store.membership, member.links.status, member.telemetry)
             }

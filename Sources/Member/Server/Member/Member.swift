@@ -76,7 +76,7 @@ final class Member: Sendable {
                 interval: configuration.storage.batchInterval, limit: configuration.storage.batchLimit),
             requestTimeout: configuration.requestTimeout)
         diskFacts = DiskFacts(
-            configuration, folder: directory.snapshots, sizes: links.sizes, logger: log.logger)
+            configuration, directory: directory, sizes: links.sizes, logger: log.logger)
         progress = HealingProgress(
             isHealing: booted.isHealing, directory: directory, membership: store.membership, links: links,
             telemetry: telemetry)

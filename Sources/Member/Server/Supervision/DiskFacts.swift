@@ -6,8 +6,8 @@ import Pacing
 import Services
 import Synchronization
 
-/// What the `Supervisor` needs to know of the disk: the list in --members-file, and the free space. Another
-/// thread reads them, because the peers thread must not wait for a disk.
+/// What the `Supervisor` needs to know of the disk: the list in --members-file, the free space, and the samples
+/// of revisions. Another thread reads and writes them, because the peers thread must not wait for a disk.
 final class DiskFacts: Sendable {
     private struct State {
         var lastRead: Result<InitialCluster, InitialCluster.Problem>?
@@ -17,14 +17,18 @@ final class DiskFacts: Sendable {
 
     private let membersFile: String
     private let quota: Int64
-    private let folder: String
+    private let directory: DataDirectory
     private let sizes: BackendSizes
     private let logger: Logger
     private let state: Mutex<State>
+    private let unsaved = Mutex<RevisionSamples?>(nil)
+    /// As they were at the start.
+    let revisionSamples: RevisionSamples
 
-    /// `folder` is that of the database.
-    init(_ configuration: ServerConfiguration, folder: String, sizes: BackendSizes, logger: Logger) {
-        (self.folder, self.sizes, self.logger) = (folder, sizes, logger)
+    init(_ configuration: ServerConfiguration, directory: DataDirectory, sizes: BackendSizes, logger: Logger)
+    {
+        (self.directory, self.sizes, self.logger) = (directory, sizes, logger)
+        revisionSamples = RevisionSamples(in: directory, on: SystemDisk())
         membersFile = configuration.cluster.membersFile
         quota = Int64(configuration.storage.quotaBytes ?? .max)
         state = Mutex(State(list: membersFile.isEmpty ? MemberList(configuration) : nil))
@@ -44,10 +48,15 @@ final class DiskFacts: Sendable {
         return space
     }
 
+    /// They are written by the next `exchange`.
+    func save(_ samples: RevisionSamples) { unsaved.withLock { $0 = samples } }
+
     /// Only one thread may call this.
-    func read() {
+    func exchange() {
+        // Without the file, history only stays longer after a restart.
+        try? unsaved.withLock { $0.take() }?.save(in: directory, on: SystemDisk())
         var next = state.withLock { $0 }
-        next.freeBytes = Int64(clamping: SystemDisk().freeBytes(at: folder) ?? .max)
+        next.freeBytes = Int64(clamping: SystemDisk().freeBytes(at: directory.snapshots) ?? .max)
         if !membersFile.isEmpty {
             let read = Result { () throws(InitialCluster.Problem) in try InitialCluster(file: membersFile) }
             if read != next.lastRead, case .failure(let problem) = read {

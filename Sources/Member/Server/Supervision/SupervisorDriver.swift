@@ -64,8 +64,9 @@ final class SupervisorDriver {
         questions = QuestionClient(configuration, store, links.engine, port, telemetry.logger)
         waits = WaitReporter(
             telemetry, start.progress, followsFile: !configuration.cluster.membersFile.isEmpty)
-        let settings = Supervisor.Settings(
+        var settings = Supervisor.Settings(
             configuration, isHealing: start.progress.isUnderWay, hasKeptState: start.keptState != nil)
+        settings.revisionSamples = start.disk.revisionSamples
         supervisor = Supervisor(settings, logger: telemetry.logger, at: .now())
     }
 
@@ -136,6 +137,7 @@ final class SupervisorDriver {
             let id = port.queries.drawID()
             defragmentation = id
             links.engine.perform(id, .defragment)
+        case .save(let samples): start.disk.save(samples)
         case .handOver(let heirs): links.engine.handOver(among: heirs)
         case .askForLeadership: links.engine.transferLeadership(to: store.membership.localID)
         case .arm(let alarm): port.queries.propose(.alarm, alarm.activation)

@@ -14,6 +14,8 @@ import Telemetry
 final class ScrubThread: Sendable {
     /// Bytes after which it pauses.
     private static let portion = 256 << 10
+    /// A longer --scrub-interval would begin anew with each start, and might never end.
+    private static let firstPauseMax = Duration.seconds(600)
     private static let niceness: Int32 = 10
 
     private let directory: DataDirectory
@@ -57,7 +59,9 @@ final class ScrubThread: Sendable {
             return rest(work.pause(toLast: .seconds(unpaid) / pacer.limits.scrubRate, cost: unpaid))
         }
         scrubber.durable = { [links] in min(links.status.appliedIndex, links.status.durableIndex) }
-        while interval > .zero, rest(interval) {
+        var pause = min(interval, Self.firstPauseMax)
+        while interval > .zero, rest(pause) {
+            pause = interval
             for subject in Scrubber.Subject.allCases where !isStopping.load(ordering: .acquiring) {
                 if let damages = scrubber.read(subject) { report(damages, in: subject) }
             }

@@ -50,7 +50,8 @@ struct Workload {
         case 5: return grant()
         case 6: return leases.isEmpty ? grant() : .revoke(lease: chance.pick(leases))
         case 7: return keepAlive()
-        case 8: return .compact(revision: max(1, revision - Int64(chance.below(30))))
+        case 8 where !cluster.scenario.isOld:
+            return .compact(revision: max(1, revision - Int64(chance.below(30))))
         default: return isCalm ? .put(put()) : .range(oldQuery())
         }
     }

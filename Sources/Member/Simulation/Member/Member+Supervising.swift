@@ -34,6 +34,11 @@ extension Member {
             settings.comparesAtStart = true
             (settings.comparisonInterval, settings.compactionComparisonInterval) = (.seconds(3), .seconds(2))
         }
+        if cluster.scenario.isOld {
+            settings.comparisonInterval = .microseconds(Ageing.period)
+            settings.compaction = .periodic(.microseconds(Ageing.period))
+            settings.revisionSamples = RevisionSamples(in: directory, on: disk)
+        }
         return Supervision(supervisor: Supervisor(settings, logger: Member.logger, at: now))
     }
 
@@ -90,16 +95,23 @@ extension Member {
     private func perform(_ action: Supervisor.Action, _ running: Running) {
         switch action {
         case .probe(let urls, _, _): running.supervision.underWay.append(round(of: urls))
-        case .ask(let question): running.supervision.underWay.append(response(to: question))
+        case .ask(let question):
+            if question.subject == .hash(revision: 0) { cluster.ageing?.noteComparison() }
+            running.supervision.underWay.append(response(to: question))
         case .change(let change) where cluster.scenario.isDrill && !allows(change, running):
             supervise(.changed(refusal: "unhealthy cluster"), running)
         case .change(let change): propose(supervised: change, running)
         case .request(.announcement(let announcement)): propose(announcement, running)
+        case .request(.compaction(let revision)):
+            cluster.ageing?.noteCompaction(at: revision, in: cluster)
+            let operation = Operation.compact(revision: revision)
+            request(operation, running, entry: operation.entry)
         case .handOver(let heirs): tell(.handOver(.leaving, among: heirs), in: running)
         case .askForLeadership:
             cluster.transfers.noteRequest(by: self, running)
             tell(.transferLeadership(to: id), in: running)
         case .stop: plan(.stop(running.boot, rest: chance.skewed(1_000, 2_000_000)), in: 0)
+        case .save(let samples): try? samples.save(in: directory, on: disk)
         case .trustState: running.status.isStateUnproved = false
         case .serve:
             running.isReady = true
@@ -128,10 +140,16 @@ extension Member {
             let mayLackName = isSuspect || cluster.scenario.etcdPermille > 0
             cluster.referee.expect(mayLackName, "member \(place) names a history that has a name")
         }
+        request(.announcement, running) {
+            announcement.entry(id: $0, by: running.store.auth.ownIdentity, isBare: false)
+        }
+    }
+
+    /// `entry` returns the data for the id of the request.
+    private func request(_ operation: Operation, _ running: Running, entry: (UInt64) -> [UInt8]) {
         let (request, deadline) = (running.ids.draw(), cluster.now + cluster.scenario.callTimeout / 6)
-        cluster.referee.proposed(request, .announcement, call: nil)
-        let data = announcement.entry(id: request, by: running.store.auth.ownIdentity, isBare: false)
-        tell(.propose([ProposedEntry(tag: request, data: data)]), in: running)
+        cluster.referee.proposed(request, operation, call: nil)
+        tell(.propose([ProposedEntry(tag: request, data: entry(request))]), in: running)
         running.supervision.request = (request, nil)
         running.supervision.underWay.append { member, running in
             let succeeded =

@@ -122,7 +122,8 @@ final class Member {
     /// Microseconds on the member's clock.
     func clock(at moment: Moment) -> UInt64 {
         let drift = Int64(moment.microseconds) * skew / 1_000_000
-        return Member.clockOrigin + clockOffset + UInt64(Int64(moment.microseconds) + drift)
+        let origin = cluster.ageing.map { Ageing.clockOrigin + $0.jump } ?? Member.clockOrigin + clockOffset
+        return origin + UInt64(Int64(moment.microseconds) + drift)
     }
 
     /// The time that the workers are told.

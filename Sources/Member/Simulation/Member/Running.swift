@@ -104,7 +104,9 @@ final class Running {
         supervision = member.makeSupervision(
             isHealing: member.isHealing, hasKeptState: status.isStateUnproved)
         boot = BootID(member: member.place, number: member.boots)
-        let source = RequestIDs.Boot(member: member.id, microseconds: member.clock(at: member.cluster.now))
+        let source = RequestIDs.Boot(
+            member: member.id, microseconds: member.clock(at: member.cluster.now),
+            drawn: scenario.isOld ? RequestIDs.cycle - 10 : 0)
         ids = source.ids(loop: RequestIDs.loopsMax - 1)
         let (engine, serving) = (SimulatedEngine(status), member.cluster.serving)
         let machine = StateMachine(store, booted.state, boot: source) { engine.add(.compacted(through: $0)) }

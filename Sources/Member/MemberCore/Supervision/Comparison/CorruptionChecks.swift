@@ -49,8 +49,9 @@ struct CorruptionChecks {
                 "starting initial corruption check", metadata: ["local-member-id": "\(state.localID.hex)"])
             hashOwnKeys(at: 0, for: .start, into: &actions)
         }
-        if period.isDue(at: now, while: state.leads) { hashOwnKeys(at: 0, for: .period, into: &actions) }
-        if compaction.isDue(at: now, while: state.leads), let revision = state.revisions.compaction,
+        // The times pass on every member, as in etcd, or a leader that often changes would never check.
+        if period.isDue(at: now), state.leads { hashOwnKeys(at: 0, for: .period, into: &actions) }
+        if compaction.isDue(at: now), state.leads, let revision = state.revisions.compaction,
             revision > comparedCompaction
         {
             hashOwnKeys(at: revision, for: .compaction, into: &actions)
