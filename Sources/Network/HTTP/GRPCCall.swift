@@ -80,7 +80,7 @@ package final class GRPCCall: HTTP2Stream {
         account = session.account
         began = session.now
         self.deadline = deadline
-        id = session.number << 32 | UInt64(UInt32(bitPattern: streamID))
+        id = session.number.id(ofCall: UInt32(bitPattern: streamID))
         route = request.route
         unknownPath = request.unknownPath
         announcesLength = request.announcesLength

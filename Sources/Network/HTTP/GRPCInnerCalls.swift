@@ -75,7 +75,7 @@ final class GRPCInnerOrigin {
 package final class GRPCInnerCalls {
     private let configuration: HTTPConfiguration
     private let application: any GRPCApplication
-    private var number = HTTP2ServerSession.drawNumber()
+    private var number = SessionNumber()
     private var count: UInt32 = 0
 
     package init(configuration: HTTPConfiguration, application: any GRPCApplication) {
@@ -92,13 +92,16 @@ package final class GRPCInnerCalls {
     ) -> GRPCCall {
         var block = MetadataBlock(keys: configuration.metadataKeys)
         for (key, value) in metadata { block.append(key, value) }
-        if count == .max { (number, count) = (HTTP2ServerSession.drawNumber(), 0) }
+        if count == .max {
+            number = SessionNumber()
+            count = 0
+        }
         count += 1
         let origin = GRPCInnerOrigin(
             peer: peer, commonName: commonName, reader: reader, account: responder?.account,
             application.clients)
         origin.host = responder?.host
-        let call = GRPCCall(origin, id: number << 32 | UInt64(count), route: route, metadata: block)
+        let call = GRPCCall(origin, id: number.id(ofCall: count), route: route, metadata: block)
         application.opened(call)
         return call
     }

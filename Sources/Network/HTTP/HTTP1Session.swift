@@ -271,7 +271,12 @@ final class HTTP1Session: WebCarrier {
         if takesInput { advance() }
         if case .streaming(let streaming) = state { append(streaming, room: buffer.count) }
         let count = unsafe inserts.write(output, from: &outputStart, into: buffer)
-        if outputStart == output.count { forgetOutput() }
+        if outputStart == output.count {
+            forgetOutput()
+        } else if outputStart > output.count / 2, inserts.byteCount == 0 {
+            // The output of a client that always has requests under way is never empty.
+            output.removeFirst(exchange(&outputStart, with: 0))
+        }
         return count
     }
 

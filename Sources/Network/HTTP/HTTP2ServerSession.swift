@@ -1,11 +1,9 @@
 import HPACK
 import Net
 import Scheduling
-import Synchronization
 
 /// The server side of one HTTP/2 connection. It turns requests into calls and writes their answers.
 @safe package final class HTTP2ServerSession: HTTP2Session {
-    private static let count = Atomic<UInt64>(0)
     /// The first byte of the ping that follows the first GOAWAY of `drain`.
     private static let drainPing: UInt8 = 0
     /// Header blocks beyond this size are not kept for comparison with the next one.
@@ -15,7 +13,7 @@ import Synchronization
     /// A reset counts against `HTTPLimits.resetsPerSecond` if it comes within this time of the headers.
     private static let rapidResetTime: Duration = .milliseconds(10)
 
-    let number = HTTP2ServerSession.drawNumber()
+    let number = SessionNumber()
     let configuration: HTTPConfiguration
     let application: any GRPCApplication
     /// Nil if the application does not count by client.
@@ -41,9 +39,6 @@ import Synchronization
     private var isDraining = false
     private var hasLastWord = false
     private var hasUsedAllStreams = false
-
-    /// Returns the number of a new session, which is a part of the ids of its calls.
-    static func drawNumber() -> UInt64 { count.add(1, ordering: .relaxed).newValue & 0xffff_ffff }
 
     /// A session for a new connection. Its first output is ready at once. `host` is kept until `closed`.
     package convenience init(

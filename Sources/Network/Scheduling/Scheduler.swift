@@ -24,7 +24,7 @@ package final class Scheduler {
     package internal(set) var reservations = Tally()
     /// The number of tasks in each queue.
     package private(set) var waiting = Tally()
-    /// The `Cost` of all turns so far.
+    /// The `Cost` of all turns so far. It wraps.
     package private(set) var totalCost = 0
     /// While this is set the log is paused: its queue stands still, and only so many entries without a cost
     /// may pass it.
@@ -93,14 +93,14 @@ package final class Scheduler {
 
     /// Returns false if the pass was too short for all that can go on.
     private func serve(_ resource: Resource, _ charge: (Share) -> Void) -> Bool {
-        let (index, end) = (resource.rawValue, totalCost + limits.passCost)
+        let (index, start) = (resource.rawValue, totalCost)
         var present = (client: 0, cost: 0)
         while let (entry, lane) = queues[index].first, resource != .log || !isLogPaused {
             if lane.client != present.client { present = (lane.client, 0) }
-            if present.cost == 0, totalCost >= end { return false }
+            if present.cost == 0, totalCost &- start >= limits.passCost { return false }
             if entry.task.isAbandoned {
                 remove(entry, from: lane, resource)
-                totalCost += Cost.step
+                totalCost &+= Cost.step
                 entry.task.drop(isStopping: false)
             } else if !isReady(entry, resource) {
                 queues[index].skip(lane)
@@ -148,7 +148,7 @@ package final class Scheduler {
             hasMore = entry.task.resume(&turn)
         } while hasMore && turn.cost < limits.turnCost
         invariant(turn.cost > cost, "A task has lowered the cost of its turn.")
-        totalCost += turn.cost - cost
+        totalCost &+= turn.cost - cost
         if hasMore { submit(entry.task, for: entry.share) }
         return turn.cost
     }

@@ -49,6 +49,11 @@ package final class Labelled<Metric: AnyObject & Sendable>: Sendable {
     /// Removes all combinations. This is for a label that contains a current version.
     package func removeAll() { table.withLock { $0 = Table() } }
 
+    /// Removes the combinations in which a label has this value.
+    func remove(value: String) {
+        table.withLock { $0 = Table(byValues: $0.byValues.filter { !$0.key.contains(value) }) }
+    }
+
     /// In the order in which they are shown.
     var all: [Child] {
         table.withLock { table in

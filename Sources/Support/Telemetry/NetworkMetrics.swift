@@ -51,6 +51,18 @@ package struct NetworkMetrics: Sendable {
         snapshotsSent = SnapshotTransferMetrics(r, "send", "To")
         snapshotsReceived = SnapshotTransferMetrics(r, "receive", "From")
     }
+
+    /// Removes all series of a member.
+    package func forget(member id: String) {
+        let transfers = [snapshotsSent, snapshotsReceived]
+        let gauges = [activePeers, knownPeers, unreachableURLs, snapshotProgress] + transfers.map(\.inFlight)
+        let counters =
+            [disconnectedPeers, peerSentBytes, peerReceivedBytes, peerSentFailures, peerReceivedFailures]
+            + transfers.flatMap { [$0.successes, $0.failures] }
+        for family in gauges { family.remove(value: id) }
+        for family in counters { family.remove(value: id) }
+        for family in [roundTripTime] + transfers.map(\.duration) { family.remove(value: id) }
+    }
 }
 
 /// Snapshots on their way between members, in one direction.

@@ -158,6 +158,8 @@ import Net
     override func ended(_ stream: HTTP2Stream, _ code: HTTP2ErrorCode?) {
         if stream.streamID != 0 { begunCount -= 1 }
         if host != nil { admitWaiting() }
+        // While watches take all streams, no call leaves the queue by its turn.
+        if waiting.count > 2 * streams.count + 64 { waiting.removeClosed() }
         // RFC 9113 section 8.7. Streams beyond the last one of a GOAWAY end with this code too.
         if code == .refusedStream { call(stream).wasRefused = true }
         call(stream).ended { status(code) }

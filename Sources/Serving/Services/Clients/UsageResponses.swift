@@ -12,7 +12,7 @@ extension ClientsResponse {
         let loops = context.metrics.loops
         inflightBytes = Int64(loops.reduce(0) { $0 + $1.inflightBytes })
         inflightBytesMax = Int64(context.limits.serving.budgetBytes * loops.count)
-        let reports = loops.flatMap(\.busiest).sorted { $0.recent.nanoseconds < $1.recent.nanoseconds }
+        let reports = loops.flatMap(\.busiest).sorted { $0.recent.time.value < $1.recent.time.value }
         var rows: [ClientName: ClientRow] = [:]
         for report in reports { rows[report.name, default: ClientRow()].add(report) }
         let sorted = rows.values.sorted { ($0.weight, $0.total.seconds) > ($1.weight, $1.total.seconds) }

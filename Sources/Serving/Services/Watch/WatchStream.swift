@@ -38,8 +38,7 @@ final class WatchStream: GRPCHandler, ScheduledTask {
     let limits: ServingLimits
     private var watchdog: LeaderWatchdog?
     private(set) var watching: [Int64: Watching] = [:]
-    /// The watchers that a compaction has ended. Clients cancel them like others, and wait for the answer.
-    private var compactedIDs: Set<Int64> = []
+    private var compactedIDs = CompactedWatchIDs()
     /// True from the cancellation of its last watcher until the client asks for another.
     private var hasCancelledAll = false
     /// False on most streams, whose events are then sent without a search in `watching`.

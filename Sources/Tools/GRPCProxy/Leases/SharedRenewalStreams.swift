@@ -1,6 +1,7 @@
 import EtcdAPI
 import EtcdClient
 import HTTP
+import Net
 import Wire
 
 /// Renews leases for all clients: one stream to the cluster for each caller, and one renewal for all who
@@ -23,12 +24,17 @@ final class SharedRenewalStreams {
         stream.renew(lease, for: client)
     }
 
-    /// A caller has no more clients that wait, and its stream is of no use to others: with tokens there is
-    /// one for each user's login.
+    /// A caller has no more clients that wait. With tokens there is a stream for each login, so the one that
+    /// has been idle longest goes when there are too many.
     fileprivate func rest(_ stream: SharedRenewals) {
-        guard stream.caller != .proxy, streams.count > Self.idleMax else { return }
-        forget(stream)
-        if let call = stream.call { members.cancellations.cancel(stream: call) }
+        stream.idleSince = members.loop.now
+        guard streams.count > Self.idleMax else { return }
+        let idle = streams.values.lazy.compactMap { each in each.idleSince.map { (stream: each, since: $0) } }
+        guard
+            let oldest = idle.filter({ $0.stream.caller != .proxy }).min(by: { $0.since < $1.since })?.stream
+        else { return }
+        forget(oldest)
+        if let call = oldest.call { members.cancellations.cancel(stream: call) }
     }
 
     private static let idleMax = 64
@@ -43,6 +49,8 @@ private final class SharedRenewals: GRPCResponseHandler {
     private unowned let streams: SharedRenewalStreams
     let caller: Caller
     var call: GRPCClientCall?
+    /// Nil while a client waits.
+    var idleSince: MonotonicTime?
     /// Who waits for the answer about a lease, one place for each request.
     private var waiting: [Int64: [ClientRenewals]] = [:]
 
@@ -52,6 +60,7 @@ private final class SharedRenewals: GRPCResponseHandler {
     }
 
     func renew(_ lease: Int64, for client: ClientRenewals) {
+        idleSince = nil
         waiting[lease, default: []].append(client)
         guard waiting[lease]?.count == 1 else { return }
         var request: [UInt8] = []

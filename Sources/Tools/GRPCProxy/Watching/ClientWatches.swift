@@ -52,8 +52,7 @@ final class ClientWatches: GRPCHandler {
     private let caller: Caller
     private var followers: [Int64: Follower] = [:]
     private var nextID: Int64 = 0
-    /// The watchers that a compaction has ended. Their cancel is answered, as by a member.
-    private var compactedIDs: Set<Int64> = []
+    private var compactedIDs = CompactedWatchIDs()
     /// True from the cancellation of its last watcher until the client asks for another.
     private var hasCancelledAll = false
     /// Those that are parked, the first one first, and some that were cancelled since.
