@@ -1,5 +1,6 @@
 import MemberCore
 import Raft
+import Replication
 
 /// Plays and judges a run of an old cluster, whose counters wrap soon after each start.
 ///
