@@ -3,7 +3,6 @@
 import os
 import re
 import shutil
-import subprocess
 import time
 
 import pytest
@@ -11,37 +10,9 @@ import pytest
 from framework.backup.archives import look, metric, put, restored, spans, wait_until_archived
 from framework.clients.rpc import Client
 from framework.commands.tools import run
+from framework.host.clocks import Clock
 from framework.members.clusters import Cluster
 from framework.members.servers import OURS, Server, eventually
-
-# Adds to the time of day as many seconds as the target of the link $CLOCK_OFFSET says.
-SHIM = r"""
-#include <stdlib.h>
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
-
-int clock_gettime(clockid_t clock, struct timespec *time) {
-    char offset[32] = "";
-    int result = syscall(SYS_clock_gettime, clock, time);
-    if (clock == CLOCK_REALTIME && readlink(getenv("CLOCK_OFFSET"), offset, 31) > 0) time->tv_sec += atol(offset);
-    return result;
-}
-"""
-
-
-class Clock:
-    """The time of day of a server that has this environment."""
-
-    def __init__(self, folder):
-        self.link = folder / "offset"
-        self.environment = {"LD_PRELOAD": str(folder / "clock.so"), "CLOCK_OFFSET": str(self.link)}
-        subprocess.run(
-            ["cc", "-shared", "-fPIC", "-o", folder / "clock.so", "-xc", "-"], input=SHIM.encode(), check=True)
-
-    def set_off_by(self, seconds):
-        self.link.unlink(missing_ok=True)
-        self.link.symlink_to(str(seconds))
 
 
 @pytest.fixture
