@@ -1,6 +1,7 @@
 """Runs `etcd gateway` and `etcd grpc-proxy`, and watches through them."""
 
 import collections
+import os
 import re
 import subprocess
 import threading
@@ -13,7 +14,8 @@ from framework.members.servers import ETCDCTL, OURS, free_ports
 class Proxy:
     """One in front of `endpoints`; `with` waits until it serves."""
 
-    def __init__(self, endpoints, *more, binary=OURS, port=None, credentials=()):
+    def __init__(self, endpoints, *more, binary=OURS, port=None, credentials=(), environment=None):
+        self.environment = {**os.environ, **(environment or {})}
         self.port = port or free_ports(1)[0]
         self.address = f"127.0.0.1:{self.port}"
         self.credentials = list(credentials)
@@ -22,7 +24,8 @@ class Proxy:
             f"--advertise-client-url={self.address}", *more]
 
     def __enter__(self):
-        self.process = subprocess.Popen(self.command, stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
+        self.process = subprocess.Popen(
+            self.command, stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True, env=self.environment)
         self.log = collections.deque(maxlen=200)
         threading.Thread(target=lambda: self.log.extend(self.process.stderr), daemon=True).start()
         deadline = time.monotonic() + 20
@@ -97,10 +100,11 @@ def watchers(server):
 
 
 class Gateway:
-    def __init__(self, *flags):
+    def __init__(self, *flags, environment=None):
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
         self.process = subprocess.Popen(
-            [OURS, "gateway", "start", f"--listen-addr={self.address}", *flags], stderr=subprocess.PIPE, text=True)
+            [OURS, "gateway", "start", f"--listen-addr={self.address}", *flags], stderr=subprocess.PIPE, text=True,
+            env={**os.environ, **(environment or {})})
 
     def __enter__(self):
         assert "ready to proxy client requests" in self.process.stderr.readline()

@@ -72,6 +72,11 @@ def eventually(condition, seconds=30):
     return result
 
 
+def cpu_seconds(process):
+    """Reads the process's clock, as clock_getcpuclockid(3) names it on Linux: /proc counts in steps of 10 ms."""
+    return time.clock_gettime(~process.pid << 3 | 2)
+
+
 @functools.cache
 def minor_of(binary):
     """5 for an etcd of release 3.5."""
@@ -195,8 +200,7 @@ class Server:
         return lines
 
     def cpu_seconds(self):
-        """Reads the process's clock, as clock_getcpuclockid(3) names it on Linux: /proc counts in steps of 10 ms."""
-        return time.clock_gettime(~self.process.pid << 3 | 2)
+        return cpu_seconds(self.process)
 
     def memory(self):
         """Anonymous and file-mapped resident bytes."""

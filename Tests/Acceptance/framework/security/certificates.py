@@ -105,7 +105,8 @@ class SecureMember(Secure, Member):
 
     def renew(self, authority):
         """A new certificate and key under the old names."""
-        certificate, key = make(self.own, "new", authority, f"{LOCAL},IP:{self.host}", common=self.name)
+        certificate, key = make(self.own, "new", authority, f"{LOCAL},IP:{self.host}", common=self.name,
+                                days=self.cluster.days)
         certificate.rename(self.own / "server.crt")
         key.rename(self.own / "server.key")
 
@@ -115,6 +116,10 @@ class SecureMember(Secure, Member):
     @property
     def credentials(self):
         return self.cluster.credentials
+
+    @property
+    def channel_credentials(self):
+        return self.cluster.channel_credentials
 
     @property
     def client_url(self):
@@ -139,11 +144,13 @@ class SecureCluster(Cluster):
     """Members with mutual TLS among them and to their clients."""
 
     member_class = SecureMember
+    # For so long its certificates are valid.
+    days = 20
 
     def __init__(self, directory, *more, **options):
         self.directory = pathlib.Path(directory)
-        self.authority = make(self.directory, "authority")
-        self.pair = make(self.directory, "client", self.authority)
+        self.authority = make(self.directory, "authority", days=self.days)
+        self.pair = make(self.directory, "client", self.authority, days=self.days)
         self.trusted = self.directory / "trusted.crt"
         bundle(self.trusted, self.authority)
         super().__init__(*more, **options)
