@@ -1,3 +1,4 @@
+import Pacing
 import TestSupport
 import Testing
 
