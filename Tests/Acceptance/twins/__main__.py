@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from framework.clients.go_clients import GO_WITH_3_5, build
 from twins.drawing import draw
 from twins.kept import STORIES
-from twins.playing import Unplayable, report_of
+from twins.playing import PLAYS_MAX, Unplayable, report_of
 from twins.story import Story
 
 
@@ -51,7 +51,8 @@ def play_all(chosen: Iterator[tuple[str, Story]], program: pathlib.Path, jobs: i
         for name, story in iter(take, None):
             began = time.monotonic()
             try:
-                report = report_of(story, program)
+                # A kept story leaves little to chance.
+                report = report_of(story, program, 2 if name in STORIES else PLAYS_MAX)
                 verdict = "differs" if report else "passes"
             except Unplayable as error:
                 verdict, report = "cannot be played on etcd", str(error)

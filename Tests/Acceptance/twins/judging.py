@@ -1,4 +1,4 @@
-"""Finds where a client of ours was worse off than the same client of etcd. It only reads two outcomes.
+"""Finds where a client of ours was worse off than the same client of etcd. It only reads outcomes.
 
 Two plays of a story are never equal, because an election takes one or two seconds by chance. So each comparison says
 what it puts down to chance.
@@ -6,6 +6,7 @@ what it puts down to chance.
 
 import collections
 import dataclasses
+import itertools
 import re
 from collections.abc import Iterator
 
@@ -22,7 +23,10 @@ CHANCE_SECONDS, CHANCE_SHARE = 2.5, 0.2
 # So many calls may be hit by chance where etcd's client has noticed nothing, or those of so many seconds.
 STRAY_CALLS, STRAY_SECONDS = 2, 0.5
 # The errors of an outage that lasts. All others come from a refusal, or from a broken connection.
-OUTAGE = re.compile("deadline exceeded|context canceled|etcdserver: (no leader|leader changed|request timed out)")
+OUTAGE = re.compile("deadline exceeded|context canceled|no leader|leader changed|request timed out|proposal dropped")
+BROKEN = re.compile("connection reset|broken pipe|EOF|Bad Gateway|REFUSED_STREAM")
+# A report leaves out these parts of an error.
+ERROR_NOISE = re.compile(r"rpc error: code = \w+ desc = |read tcp \S+ |; transport: .*")
 # etcd ends the watches that require a leader when it has had none for three election timeouts.
 LEADERLESS_SECONDS = 3
 # A member may get twice the bytes of etcd's busiest, because of a snapshot, and so many more.
@@ -36,6 +40,8 @@ class Difference:
     subject: str
     what: str
     detail: str = dataclasses.field(compare=False)
+    # Whether a longer outage or another leader could have caused it.
+    may_be_chance: bool = False
 
     def __str__(self) -> str:
         return f"{self.subject}: {self.what}: {self.detail}"
@@ -45,16 +51,26 @@ class Difference:
 Finding = tuple[str, str]
 
 
+def lasting_differences(story: Story, plays: list[tuple[Outcome, Outcome]]) -> list[Difference]:
+    """Those that each of our outcomes has from each of etcd's. The details are those of the first play."""
+    ours, etcds = zip(*plays, strict=True)
+    first, *others = (differences(story, *pair) for pair in itertools.product(ours, etcds))
+    return [each for each in first if all(each in found for found in others)]
+
+
 def differences(story: Story, ours: Outcome, etcds: Outcome) -> list[Difference]:
+    if ours.failure:
+        return [Difference("the story", "does not come to its end", ours.failure, may_be_chance=True)]
     found = list(differences_of_members(ours, etcds))
     for client in range(len(story.clients)):
+        subject = f"client {client + 1}"
         findings = [
             *(each for kind in CALLS for each in worse_calls(kind, client, ours, etcds)),
             *worse_watches(client, ours, etcds),
             *worse_session(client, story.clients[client].ttl, ours, etcds)]
+        found += [Difference(subject, *each, may_be_chance=True) for each in findings]
         own, usual = strange_responses(client, ours), strange_responses(client, etcds)
-        findings += [(what, detail) for what, detail in own.items() if what not in usual]
-        found += [Difference(f"client {client + 1}", *each) for each in findings]
+        found += [Difference(subject, what, detail) for what, detail in own.items() if what not in usual]
     return found
 
 
@@ -76,11 +92,13 @@ def worse_calls(kind: str, client: int, ours: Outcome, etcds: Outcome) -> Iterat
     stray = max(STRAY_CALLS, STRAY_SECONDS * rate)
     by_chance = max(CHANCE_SECONDS * rate, CHANCE_SHARE * their_waits) if their_waits else 0
 
-    # A longer outage explains more errors of an outage, and more of the others only if etcd's client has had some.
-    has_others = any(not OUTAGE.search(each.error) for each in their_failed)
-    explicable = sum(has_others or bool(OUTAGE.search(each.error)) for each in failed)
+    # A longer outage explains more errors of an outage, and one other error for each failed call of etcd's client.
+    explicable = sum(bool(OUTAGE.search(each.error)) for each in failed) + len(their_failed)
     if len(failed) - len(their_failed) > stray + min(by_chance, explicable):
         yield f"more calls of {kind} fail", f"{errors(failed)} of {len(own)}, and with etcd {errors(their_failed)}"
+    broken, their_broken = ([each for each in calls if BROKEN.search(each.error)] for calls in (own, theirs))
+    if len(broken) > stray and not their_broken:
+        yield f"calls of {kind} lose their connection", f"{errors(broken)}, and with etcd none"
 
     waits = sum(each.seconds >= WAIT_SECONDS for each in own)
     # A backup takes as long as the database is large, and ours may have taken more writes.
@@ -125,12 +143,12 @@ def worse_session(client: int, ttl: int, ours: Outcome, etcds: Outcome) -> Itera
     if ours.seen(client, "lost lease") and not etcds.seen(client, "lost lease"):
         silence = etcds.silence(etcds.seen(client, "renewal"))
         # Chance has decided if etcd's session was nearly lost too.
-        if silence < ttl - 1:
+        if silence < ttl - CHANCE_SECONDS:
             yield "its session is lost", f"with etcd at most {silence:.1f} s of {ttl} pass between two renewals"
 
 
 def errors(records: list[Record]) -> str:
     """The number of these records, and their most frequent errors."""
-    counts = collections.Counter(re.sub(r"[\d.]+:\d+", "…", each.error) for each in records)
+    counts = collections.Counter(ERROR_NOISE.sub("", each.error) or "no reason" for each in records)
     texts = ", ".join(f'{count} "{error}"' for error, count in counts.most_common(3))
     return f"{len(records)} ({texts})" if records else "0"

@@ -8,12 +8,14 @@ from framework.clients.steady import Record
 from twins import story as parts
 from twins.drawing import KINDS, draw
 from twins.incidents import Incidents
-from twins.judging import differences
+from twins.judging import differences, lasting_differences
 from twins.outcome import Outcome
 from twins.story import Client, Setup, Story
 
 SECONDS, RATE = 20, 5
-TIMEOUT, REFUSAL = "context deadline exceeded", "rpc error: code = Unavailable desc = there is no connection available"
+STORY = Story(Setup(), [Client(("write",), (1,))], [], SECONDS)
+UNAVAILABLE = "rpc error: code = Unavailable desc = "
+TIMEOUT, REFUSAL = "context deadline exceeded", f"{UNAVAILABLE}there is no connection available"
 NO_LEADER, COMPACTED = "etcdserver: no leader", "etcdserver: mvcc: required revision has been compacted"
 
 
@@ -41,15 +43,15 @@ def renewals(silent):
 
 
 def found(ours, etcds, **of_members):
-    story = Story(Setup(), [Client(("write",), (1,))], [], SECONDS)
     outcomes = Outcome(0, SECONDS, [ours], **of_members), Outcome(0, SECONDS, [etcds], received={"m1": 10**8})
-    return [each.what for each in differences(story, *outcomes)]
+    return [each.what for each in differences(STORY, *outcomes)]
 
 
 @pytest.mark.parametrize(("what", "ours", "etcds"), [
     ("more calls of write fail", writes(1, TIMEOUT), writes()),
     ("more calls of write fail", writes(8, TIMEOUT), writes(4, TIMEOUT)),
     ("more calls of write fail", writes(1, REFUSAL), writes(4, seconds=3)),
+    ("calls of write lose their connection", writes(1, f"{UNAVAILABLE}connection reset"), writes(1, TIMEOUT)),
     ("more calls of write wait", writes(1, seconds=0.6), writes()),
     ("more watches end", [at(5, "lost watch", error=COMPACTED)], []),
     ("more watches end", [*writes(), at(5, "lost watch", error=NO_LEADER)], writes()),
@@ -79,6 +81,16 @@ def test_harm_is_a_difference_only_if_our_client_has_it(what, ours, etcds):
 ], ids=["stray", "longer-election", "refusal-for-timeout", "near-the-limit", "wait-for-failure", "leader", "session"])
 def test_what_chance_explains_is_no_difference(ours, etcds):
     assert found(ours, etcds) == []
+
+
+def test_a_difference_lasts_only_if_our_best_play_is_worse_than_etcds_worst():
+    def lasts(*outages):
+        plays = [[Outcome(0, SECONDS, [writes(each, TIMEOUT)]) for each in play] for play in outages]
+        return bool(lasting_differences(STORY, plays))
+
+    assert lasts((6, 1), (7, 2))
+    assert not lasts((6, 1), (1, 1))
+    assert not lasts((6, 1), (12, 6))
 
 
 def test_a_member_may_neither_end_nor_be_flooded():

@@ -17,6 +17,8 @@ class Outcome:
     deaths: dict[str, str] = dataclasses.field(default_factory=dict)
     # The bytes that each member has got from the network, by its name.
     received: dict[str, int] = dataclasses.field(default_factory=dict)
+    # Why the story has not come to its end. The other fields are empty then.
+    failure: str = ""
 
     def seen(self, client: int, kind: str) -> list[Record]:
         """Leaves out what the client has seen on its streams while it waited for its last calls."""

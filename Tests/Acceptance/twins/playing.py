@@ -10,12 +10,15 @@ import sys
 import tempfile
 
 from framework.members.servers import OURS, REAL
-from twins.judging import Difference, differences
+from twins.judging import lasting_differences
 from twins.outcome import Outcome
 from twins.story import Story
 
 # When the first process of these namespaces ends, all others do.
 UNSHARE = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
+# A difference counts when it shows twice, but one that chance can make has to show so often. Of two plays on etcd
+# alone, one is worse than the other in a fifth of the stories: another member has won an election, or TCP has paused.
+PLAYS_MAX = 4
 
 
 class Unplayable(Exception):
@@ -26,11 +29,11 @@ class Side:
     """A running side.py."""
 
     def __init__(self, story: Story, binary: str, program: pathlib.Path, folder: pathlib.Path) -> None:
-        self.folder = folder
+        self.folder, self.log = folder, folder / "side.log"
         folder.mkdir(parents=True)
         (folder / "story").write_bytes(pickle.dumps(story))
         environment = {**os.environ, "PYTHONPATH": str(pathlib.Path(__file__).parents[1]), "TMPDIR": str(folder)}
-        with (folder / "side.log").open("w") as log:
+        with self.log.open("w") as log:
             self.process = subprocess.Popen(
                 [*UNSHARE, sys.executable, "-m", "twins.side", os.path.abspath(binary), program, folder],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0, cwd=folder, env=environment)
@@ -42,48 +45,43 @@ class Side:
         with contextlib.suppress(BrokenPipeError):
             self.process.stdin.write(b"\n")
 
-    def outcome(self) -> Outcome | None:
-        """Waits for the end. There is no outcome if the side has failed."""
+    def outcome(self) -> Outcome:
+        """Waits for the end."""
         self.process.communicate()
-        path = self.folder / "outcome"
-        return pickle.loads(path.read_bytes()) if path.exists() else None
-
-    def failure(self) -> str:
-        return (self.folder / "side.log").read_text()[-2000:]
+        if (self.folder / "outcome").exists():
+            return pickle.loads((self.folder / "outcome").read_bytes())
+        return Outcome(0, 0, [], failure=f"status {self.process.returncode}\n{self.log.read_text()[-2000:]}")
 
 
-def play_once(story: Story, program: pathlib.Path, folder: pathlib.Path) -> list[Difference]:
+def play_once(story: Story, program: pathlib.Path, folder: pathlib.Path) -> tuple[Outcome, Outcome]:
+    """Returns our outcome and etcd's."""
     sides = Side(story, OURS, program, folder / "ours"), Side(story, REAL, program, folder / "etcd")
     for each in sides:
         each.wait_until_ready()
     for each in sides:
         each.begin()
     ours, etcds = (each.outcome() for each in sides)
-    if etcds is None:
-        raise Unplayable(sides[1].failure())
-    if ours is None:
-        return [Difference("the story", "does not come to its end", sides[0].failure())]
-    return differences(story, ours, etcds)
+    return ours, etcds
 
 
-def report_of(story: Story, program: pathlib.Path, times: int = 2) -> str:
-    """Tells the differences that show so many times in a row, and is empty if there are none.
+def report_of(story: Story, program: pathlib.Path, plays_max: int = PLAYS_MAX) -> str:
+    """Tells the differences that show in every play, and is empty if there are none. `program` is GoOrdinary.
 
-    `program` is GoOrdinary. The logs and the records of the clients are kept if there is something to report.
+    The logs and the records of the clients are kept if there is something to report.
     """
     folder = pathlib.Path(tempfile.mkdtemp(prefix="etcd-twins-"))
-    lasting: list[Difference] | None = None
-    plays, failures = 0, 0
-    while plays < times and lasting != []:
-        try:
-            found = play_once(story, program, folder / f"play-{plays + failures + 1}")
-        except Unplayable:
-            failures += 1
-            if failures == times:
-                raise
+    plays, failures = [], 0
+    while len(plays) < plays_max:
+        ours, etcds = play_once(story, program, folder / f"play-{len(plays) + failures + 1}")
+        if etcds.failure:
+            if (failures := failures + 1) == 2:
+                raise Unplayable(f"{etcds.failure}The logs are in {folder}.")
             continue
-        lasting, plays = [each for each in found if lasting is None or each in lasting], plays + 1
-    if not lasting:
-        shutil.rmtree(folder)
-        return ""
-    return "\n".join([*map(str, lasting), f"The logs are in {folder}. The story:", str(story)])
+        plays.append((ours, etcds))
+        if not (found := lasting_differences(story, plays)):
+            shutil.rmtree(folder)
+            return ""
+        if len(plays) >= 2 and not all(each.may_be_chance for each in found):
+            break
+    ending = f"That was so in {len(plays)} plays, whose logs are in {folder}. The story:"
+    return "\n".join([*map(str, found), ending, str(story)])

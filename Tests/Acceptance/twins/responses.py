@@ -9,7 +9,8 @@ from framework.clients.steady import Record
 from twins.outcome import Outcome
 
 # What a client of etcd may be told: one of etcd's errors, that its time is over, or that its connection has broken.
-USUAL_ERRORS = re.compile("etcdserver: |deadline exceeded|context canceled|code = Unavailable|RST_STREAM|EOF|^$")
+USUAL_ERRORS = re.compile(
+    "etcdserver: |auth: |proposal dropped|deadline exceeded|context canceled|code = Unavailable|RST_STREAM|EOF|^$")
 
 
 def strange_responses(client: int, outcome: Outcome) -> dict[str, str]:

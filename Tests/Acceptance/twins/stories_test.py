@@ -12,9 +12,7 @@ from twins.playing import report_of
 pytestmark = needs_namespaces
 
 # Their stories are short, and need no devices. Choose them anew after a change of drawing.py.
-SEEDS = [3]
-# Other tests keep the machine busy, so a difference has to show once more than otherwise.
-TIMES = 3
+SEEDS = [14, 31, 74]
 
 
 @pytest.fixture(scope="module")
@@ -26,11 +24,11 @@ def program(tmp_path_factory):
 def test_a_drawn_story_shows_no_difference(program, seed):
     story = draw(seed)
     assert not story.needs_devices
-    assert not (report := report_of(story, program, TIMES)), report
+    assert not (report := report_of(story, program)), report
 
 
 @pytest.mark.parametrize("name", [
     pytest.param(name, marks=[unless_open(name), pytest.mark.release if story.needs_devices else pytest.mark.slow])
     for name, story in STORIES.items()])
 def test_a_kept_story_shows_no_difference(program, name):
-    assert not (report := report_of(STORIES[name], program, TIMES)), report
+    assert not (report := report_of(STORIES[name], program)), report
