@@ -24,6 +24,8 @@ package struct Availability: Sendable {
         package var applied = LogIndex(0)
         var bytesAheadOfDisk = 0
         var isSoleVoter = false
+        /// Whether a write of the WAL does not return.
+        package var isWALStalled = false
         /// Whether a read of the database has not returned for an election timeout.
         package var isDatabaseStalled = false
         /// Its backlog and that of the majority, as shares of the bound at which no entry is applied. Nil if
@@ -43,6 +45,14 @@ package struct Availability: Sendable {
     /// For how long it has been outrun, and for how long that still counts. A backlog falls with each flush.
     private var outrun: (ticks: UInt64, ticksLeft: UInt64) = (0, 0)
 
+    /// The last entry that it has applied, and for how many ticks it has lacked a later one since.
+    private var progress = (applied: LogIndex(0), idleTicks: 0 as UInt64)
+    private var isStuck = false
+
+    /// The election timeouts for which a call would wait now. A member that only lags still answers, as one of
+    /// etcd does.
+    package var expectedWait: Double { verdict == nil ? 0 : isStuck ? .infinity : lag }
+
     /// How long after the leader the member applies entries, in election timeouts.
     package var lag: Double { Double(max(lastLag, awaited?.ticks ?? 0, 1) - 1) / Double(electionTicks) }
 
@@ -54,9 +64,14 @@ package struct Availability: Sendable {
     package mutating func tick(_ member: Observation) {
         // Most elections are over by then.
         if 2 * member.ticksWithoutCluster >= 3 * electionTicks, !member.isSoleVoter {
-            (verdict, awaited) = (.cutOff, nil)
+            (verdict, awaited, isStuck) = (.cutOff, nil, true)
             return
         }
+        let isIdle = member.applied == progress.applied && member.applied < member.leaderApplied
+        progress = (member.applied, isIdle ? progress.idleTicks + 1 : 0)
+        isStuck =
+            progress.idleTicks >= electionTicks
+            || member.isWALStalled && member.bytesAheadOfDisk > aheadBytesMax
         let lag = measureLag(of: member)
         outrun = (isOutrun(member) ? outrun.ticks + 1 : 0, max(outrun.ticksLeft, 1) - 1)
         if 2 * outrun.ticks >= electionTicks { outrun.ticksLeft = 2 * electionTicks }

@@ -18,12 +18,16 @@ package final class MemberStatus: Sendable {
         package fileprivate(set) var hasOfferedLeadership = false
         package fileprivate(set) var healing: HealingStage?
         package fileprivate(set) var unavailability: Unavailability?
+        /// `Availability.expectedWait`, in seconds.
+        package fileprivate(set) var expectedWait = 0.0
         /// How often a leader has asked this member to take over.
         fileprivate(set) var handoverCount = 0
     }
 
     /// The driver requests a stop that waits for the quorum, and the supervisor grants it.
     package enum StopStage: Sendable { case running, requested, granted }
+
+    package enum HungDisk: Sendable { case wal, database }
 
     private struct State {
         var standing = Standing()
@@ -36,6 +40,7 @@ package final class MemberStatus: Sendable {
         /// On a leader: the index up to which the log of each member equals its own.
         var progress: [MemberID: LogIndex] = [:]
         var stalledPeers: [MemberID] = []
+        var hungDisk: HungDisk?
     }
 
     /// Protects the status of Raft. It is locked only for a copy.
@@ -128,8 +133,16 @@ package final class MemberStatus: Sendable {
         set { databaseStalled.store(newValue, ordering: .relaxed) }
     }
 
-    func publish(unavailability: Unavailability?) {
-        state.withLock { $0.standing.unavailability = unavailability }
+    /// The disk that has not returned from a call for seconds. The member does not pass for healthy then.
+    package var hungDisk: HungDisk? {
+        get { state.withLock { $0.hungDisk } }
+        set { state.withLock { $0.hungDisk = newValue } }
+    }
+
+    func publish(_ unavailability: Unavailability?, expectedWait: Double) {
+        state.withLock {
+            ($0.standing.unavailability, $0.standing.expectedWait) = (unavailability, expectedWait)
+        }
     }
 
     /// The last entry that was committed before this member got it, or before its start.

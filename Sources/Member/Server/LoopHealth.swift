@@ -14,8 +14,6 @@ final class LoopHealth: HealthSource {
     private let probe: HealthProbe
     private let healing: HealingProgress?
     private let calls: CallMetrics
-    private let wal: BlockingWork
-    private let paging: BlockingWork
     private let loop: EventLoop
     private let loopBells: [Doorbell]
     /// Whether the client ports are open.
@@ -26,15 +24,13 @@ final class LoopHealth: HealthSource {
 
     init(
         store: MemberStore, links: MemberLinks, probe: HealthProbe, healing: HealingProgress?,
-        calls: CallMetrics, wal: BlockingWork, loop: EventLoop
+        calls: CallMetrics, loop: EventLoop
     ) {
         membership = store.membership
         status = links.status
         alarms = store.alarms
         loopBells = links.switchboard.loopBells
         self.calls = calls
-        self.wal = wal
-        paging = links.paging.step
         self.loop = loop
         self.probe = probe
         self.healing = healing
@@ -72,13 +68,11 @@ final class LoopHealth: HealthSource {
         guard isServing else { return completion("member does not serve clients yet") }
         if status.hasLostDirectory { return completion("member has lost its data directory") }
         if status.hasDiverged { return completion("member holds other data than the cluster") }
-        if wal.duration(at: loop.now.nanoseconds) >= HealthProbe.diskTimeMax {
-            return completion(HealthProbe.hangingWAL)
+        switch status.hungDisk {
+        case .wal: completion(HealthProbe.hangingWAL)
+        case .database: completion("the disk of the database hangs")
+        case nil: probe.readLinearizable(completion)
         }
-        if paging.duration(at: loop.now.nanoseconds) >= HealthProbe.diskTimeMax {
-            return completion("the disk of the database hangs")
-        }
-        probe.readLinearizable(completion)
     }
 
     func refreshCounters(_ completion: @escaping () -> Void) {

@@ -57,12 +57,11 @@ struct LoopSetup: Sendable {
     func runLoop(_ index: Int) {
         do throws(NetError) {
             let loop = try EventLoop(doorbell: links.switchboard.loopBells[index])
-            loop.sockets = links.loopSockets[index]
             let services = makeServices(index)
             let listeners = LoopListeners()
             let health = LoopHealth(
                 store: store, links: links, probe: services.probe, healing: healing, calls: telemetry.calls,
-                wal: telemetry.metrics.disk.walCall, loop: loop)
+                loop: loop)
             try listeners.serve(
                 server(loop, services, grpc: nil, web: endpoints(.metrics, health), budget.forProbes),
                 sockets.metrics,

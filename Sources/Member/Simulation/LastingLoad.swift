@@ -41,9 +41,7 @@ final class LastingLoad: ScriptedClient {
     }
 
     /// Clients write through the others, so that slowing the victim's own clients does not help.
-    func isAvoided(_ place: Int) -> Bool {
-        victims == [place] && (scenario.bottleneck != .thinDisk || scenario.thinPercent < 50)
-    }
+    func isAvoided(_ place: Int) -> Bool { victims == [place] }
 
     /// The compaction that the next client has to ask for, if one is due.
     func nextCompaction() -> Operation? {

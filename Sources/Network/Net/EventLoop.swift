@@ -40,8 +40,6 @@ struct Readiness: OptionSet {
     package private(set) var now = MonotonicTime.now()
     /// While true, a socket is read in small pieces, so that a connection can be paused before much has come.
     package var readsLittle = false
-    /// Is told of each connection that begins or ends from now on.
-    package var sockets: LoopSockets?
     /// The time for the present step of the pass.
     var share = TimeShare()
     /// True from when reading has used up its time until a pass gets through the whole line in time.
@@ -320,7 +318,6 @@ struct Readiness: OptionSet {
         let result = platform_epoll_add_connection(epoll.number, descriptor, registration.eventData)
         if result < 0 { registrations.remove(registration) }
         _ = try checked("epoll_ctl", result)
-        sockets?.add(descriptor)
         return registration
     }
 
@@ -334,7 +331,6 @@ struct Readiness: OptionSet {
 
     func deregister(_ registration: Registration, _ descriptor: Int32) {
         registrations.remove(registration)
-        sockets?.remove(descriptor)
         let result = platform_epoll_remove(epoll.number, descriptor)
         invariant(
             result == 0,

@@ -121,12 +121,15 @@ package struct EngineStatus: Equatable, Sendable {
     /// The last committed entry that this member's WAL has. `applied` may be ahead of it.
     package var durable: LogIndex
     package var unavailability: Unavailability?
+    /// The seconds for which a call that needs the cluster would wait now. It is 0 while the member is
+    /// available, and infinite while it makes no progress.
+    package var expectedWait: Double
 
     package init(
         leader: MemberID? = nil, term: Term = Term(0), committed: LogIndex = LogIndex(0),
         applied: LogIndex = LogIndex(0), leaderSince: MonotonicTime? = nil,
         hasOfferedLeadership: Bool = false,
-        durable: LogIndex = LogIndex(.max), unavailability: Unavailability? = nil
+        durable: LogIndex = LogIndex(.max), unavailability: Unavailability? = nil, expectedWait: Double = 0
     ) {
         self.leader = leader
         self.term = term
@@ -136,6 +139,7 @@ package struct EngineStatus: Equatable, Sendable {
         self.hasOfferedLeadership = hasOfferedLeadership
         self.durable = durable
         self.unavailability = unavailability
+        self.expectedWait = expectedWait
     }
 }
 

@@ -69,10 +69,9 @@ package final class LoopServices: GRPCApplication {
     private var unary: UnaryHandlers?
     private var publishDue: MonotonicTime
     private var isStopping = false
-    private var refusal: GRPCStatus?
+    private(set) var refusal: GRPCStatus?
     /// Nil while this member can serve.
     var detour: Detour?
-    var heldRefusals = HeldRefusals()
 
     /// `index` is the number of the event loop. `reader` must belong to its thread.
     package init(context: ServicesContext, index: Int, reader: KeyspaceReader) {
@@ -134,13 +133,9 @@ package final class LoopServices: GRPCApplication {
             return responder.finish(call, method, .notSupportedForLearner)
         }
         let requiresLeader = Self.requiresLeader(call)
-        let lacksLeader = requiresLeader && context.engine.status.leader == nil
-        if detour?.sendsOn(stream: call, method, lacksLeader: lacksLeader, at: context.clock()) == true {
-            if method == .leaseKeepAlive { heldRefusals.noteRefusal(ofRenewals: call, at: context.clock()) }
-            return StreamRefusal(responder, method).begin(call)
+        if requiresLeader, context.engine.status.leader == nil {
+            return responder.finish(call, method, .noLeader)
         }
-        let isJudgedWithRequest = detour != nil && method.mayBeSentOn && call.movesOn
-        if lacksLeader, !isJudgedWithRequest { return responder.finish(call, method, .noLeader) }
         switch method {
         case .watch: call.handler = WatchStream(watches, call, requiresLeader: requiresLeader)
         case .leaseKeepAlive: call.handler = KeepAliveStream(leases, call, requiresLeader: requiresLeader)
@@ -202,8 +197,8 @@ package final class LoopServices: GRPCApplication {
     }
 
     /// Takes a request whose bytes every member reads alike.
-    private func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
-        if detour != nil, refusesInDetour(call, method, bytes) { return }
+    func accept(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
+        if detour != nil, holdsInDetour(call, method, bytes) { return }
         if context.membership.expectsEtcd, requests.wouldScreenOut(call, method, bytes) {
             requests.reads.gather(.admission(call, method, bytes.copied()))
         } else if !context.auth.isEnabled {
@@ -360,7 +355,7 @@ package final class LoopServices: GRPCApplication {
     /// Ends every open call. The engine sends no answers after this.
     package func shutdown() {
         isStopping = true
-        sendHeldRefusals(dueAt: MonotonicTime(nanoseconds: .max))
+        for held in detour.take()?.held ?? [] { refuse(held, .sentOn) }
         requests.endAll(.serverStopped)
         auth.endAll(.serverStopped)
         maintenance.endAll(.serverStopped)

@@ -1,8 +1,9 @@
 /// Decides at each tick of a leader how fast the clients of all members may write.
 ///
-/// The backlog of the majority gives the rate, as that of a sole member does. A voter with a larger one is
-/// helped by up to half of the rate that the clients reach without it. If that is not enough, it is left
-/// behind. Backlogs are shares of their bounds, and rates are in bytes a second.
+/// The backlog of the majority gives the rate, as that of a sole member does. A slower voter is waited for
+/// only while the clients write more than the majority or the leader can take, so that equal members stay
+/// together. If a tenth less than their recent rate is not enough for it, it is left behind. Backlogs are
+/// shares of their bounds, and rates are in bytes a second.
 package struct ClusterPace: Sendable {
     /// What a voter that responds has told. One that tells nothing counts as having no backlog and no
     /// clients.
@@ -32,16 +33,18 @@ package struct ClusterPace: Sendable {
     private let limits: PacingLimits
     private let electionTicks: Int
     private var voters: [UInt64: Voter] = [:]
-    private var help: VoterHelp
+    /// The rate of all clients, as a mean over some election timeouts.
+    private var recentRate = 0.0
+    /// The ticks for which a slower voter is still waited for. That relieves the others, so it has to outlast
+    /// their backlog.
+    private var ticksOfSaturation = 0
 
-    /// `tick` is the heartbeat interval.
-    package init(_ limits: PacingLimits, electionTicks: Int, tick: Duration) {
+    package init(_ limits: PacingLimits, electionTicks: Int) {
         (self.limits, self.electionTicks) = (limits, electionTicks)
-        help = VoterHelp(limits, electionTicks: electionTicks, tick: tick)
     }
 
     /// `quorum` is the size of a majority of all voters, of which some may not respond.
-    package mutating func tick(_ reports: [Report], quorum: Int) {
+    package mutating func tick(_ reports: [Report], quorum: Int, leader: UInt64) {
         // One that is left behind may have no backlog only because it gets no entries.
         let ranked = reports.sorted {
             ($0.isLeftBehind ? 1 : 0, $0.backlog) < ($1.isLeftBehind ? 1 : 0, $1.backlog)
@@ -50,10 +53,13 @@ package struct ClusterPace: Sendable {
         follow(reports, usualBacklog: max(majorityBacklog, PacingLimits.slowingShare))
         // A member that returns needs an election timeout to find that it is behind.
         let inStep = reports.filter { voters[$0.id, default: Voter()].ticksInStep > 3 * electionTicks / 2 }
-        let helpingRate = help.tick(
-            majority: majorityBacklog, slowest: inStep.map(\.backlog).max() ?? 0,
-            rate: reports.reduce(0) { $0 + $1.rate })
-        let rate = min(limits.writeRate(at: majorityBacklog), helpingRate)
+        let needed = max(majorityBacklog, reports.first { $0.id == leader }?.backlog ?? 0)
+        ticksOfSaturation =
+            needed >= PacingLimits.slowingShare ? 2 * electionTicks : max(ticksOfSaturation - 1, 0)
+        recentRate += (reports.reduce(0) { $0 + $1.rate } - recentRate) / Double(3 * electionTicks)
+        let slowest = ticksOfSaturation > 0 ? inStep.map(\.backlog).max() ?? 0 : 0
+        let rate = min(
+            limits.writeRate(at: majorityBacklog), max(limits.writeRate(at: slowest), 0.9 * recentRate))
         // Each member may use the share of the busiest, so what one leaves goes to the others.
         let rates = reports.compactMap { voters[$0.id]?.rate }
         memberRate = rate * max(rates.max() ?? 0, 1) / max(rates.reduce(0, +), 1)

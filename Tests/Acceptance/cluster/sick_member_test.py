@@ -1,15 +1,11 @@
 """One of three members has a slow or hung disk, or is cut from its peers, and etcd's Go client does not notice."""
 
-import base64
 import collections
 import contextlib
 import json
 import math
 import os
-import platform
-import shutil
-import subprocess
-import sys
+import statistics
 import time
 import urllib.request
 
@@ -26,7 +22,7 @@ from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.host.page_cache import database, major_faults, unmap_database
 from framework.members.clusters import Cluster, NamespaceCluster, in_own_network
 from framework.members.metrics import Metrics
-from framework.members.servers import TEST_PROGRAMS, eventually
+from framework.members.servers import eventually
 from framework.security.certificates import SecureCluster, SecureNamespaceCluster
 
 __all__ = ["shim"]
@@ -73,15 +69,18 @@ def errors(calls):
     return collections.Counter(f"{each.kind}: {each.error}" for each in calls if each.error)
 
 
-def assert_served(*clients, since):
-    """No call since then fails, nor one of the next 60. Watches and renewals go on, and none was given up."""
+def assert_served(*clients, since, is_watch_stalled=False):
+    """No call since then fails, nor one of the next 60. Renewals go on, and no lease or watch was given up.
+
+    A watch goes on too, unless it is at a member that applies nothing.
+    """
     clients[0].wait_for_more("attempt", 60)
     until = time.time()
     for client in clients:
         calls = client.calls(since, until)
         assert not errors(calls)
         last = max(each.revision for each in calls if each.kind == "write")
-        eventually(lambda client=client, last=last: client.records["event"][-1].revision >= last)
+        eventually(lambda client=client, last=last: is_watch_stalled or client.records["event"][-1].revision >= last)
         assert not client.records["lost lease"] + client.records["lost watch"]
         eventually(lambda client=client: any(each.ended > since for each in client.records["renewal"]))
 
@@ -165,41 +164,6 @@ def test_a_page_that_is_evicted_from_a_hung_volume_fails_no_call(program):
             assert major_faults(sick, "loop") == faults
 
 
-@pytest.mark.release
-@pytest.mark.parametrize("role", ["leader", "follower"])
-def test_the_clients_of_a_loop_that_has_met_an_evicted_page_before_the_hang_was_known_go_on(program, role):
-    with on_cloud_volumes() as cluster:
-        sick = member_in(role, cluster)
-        write_old_key(sick)
-        with steady_clients(program, cluster, sick) as clients:
-            with hung_without_old_key(sick):
-                assert block_loops_by_reading(sick, b"old")
-                time.sleep(NOTICE_SECONDS)
-                assert_served(clients.of_all, clients.of_sound, since=time.time())
-            sick.wait_until_healthy()
-            eventually(lambda: sick.logged("an event loop waits for a disk that hangs; its clients were disconnected"))
-            assert_one_history(cluster, clients)
-        cluster.assert_equal_hashes()
-
-
-@pytest.mark.release
-@pytest.mark.parametrize(("size", "scheme"), [(2, "http"), (3, "http"), (3, "unix")])
-def test_a_blocked_loop_beside_a_sound_wal_keeps_its_clients_only_if_the_cluster_needs_it(size, scheme, tmp_path):
-    with on_cloud_volumes(size) as cluster:
-        sick = cluster.followers()[0]
-        sick.stop()
-        wal, socket = shutil.move(sick.data / "d/member/wal", tmp_path), tmp_path / "s"
-        sick.flags += [f"--wal-dir={wal}", f"--listen-client-urls={sick.client_url},unix://{socket}"]
-        write_old_key(sick.start())
-        command = ["curl", "--silent", f"{sick.client_url}/v3/kv/range", "-d", '{"key": "b2xk", "serializable": true}']
-        with hung_without_old_key(sick), contextlib.suppress(subprocess.TimeoutExpired):
-            read = subprocess.Popen(command + ["--unix-socket", socket] * (scheme == "unix"), stdout=subprocess.PIPE)
-            read.wait(3 * NOTICE_SECONDS)
-        has_waited = read.returncode is None
-        assert has_waited == (b'"value"' in read.communicate()[0]) == (size == 2)
-        assert "x" * 20_000 in run(sick, "get", "old")
-
-
 def write_old_key(member):
     """The kernel evicts neighbouring pages together, and those at both ends of the file are being written."""
     write_mebibytes(member, 10)
@@ -212,41 +176,6 @@ def evict_old_key(member):
     unmap_database(member)
     with database(member).open("rb") as file:
         os.posix_fadvise(file.fileno(), 5 << 20, 10 << 20, os.POSIX_FADV_DONTNEED)
-
-
-@contextlib.contextmanager
-def hung_without_old_key(member):
-    eventually(lambda: Metrics(member)["etcd_disk_backend_cold"] == 0)
-    with delayed(member.data.parent, math.inf):
-        evict_old_key(member)
-        yield
-
-
-def block_loops_by_reading(member, key):
-    """Returns whether a read has got no answer. A loop that is blocked leaves the next connection to another."""
-    body = json.dumps({"key": base64.b64encode(key).decode(), "serializable": True}).encode()
-    is_unanswered = False
-    for _ in member.threads("loop"):
-        try:
-            urllib.request.urlopen(f"{member.client_url}/v3/kv/range", body, timeout=0.1).close()
-        except OSError:
-            is_unanswered = True
-    return is_unanswered
-
-
-@pytest.mark.slow
-@pytest.mark.skipif(platform.machine() != "x86_64", reason="the filter has the number of amd64")
-def test_without_mincore_a_member_whose_disk_hangs_sends_its_clients_on(program, shim):
-    cluster = HangingCluster(shim)
-    for each in cluster.members:
-        each.prefix = [sys.executable, TEST_PROGRAMS / "old_host.py", "27:EPERM"]
-    with cluster:
-        sick, sent_on = cluster.followers()[0], 'etcd_server_sends_clients_on{reason="disk"} 1'
-        with steady_clients(program, cluster, sick) as clients, cluster.delayed(sick, math.inf):
-            began = time.time()
-            eventually(lambda: sent_on in sick.get("/metrics")[1])
-            assert_served(*clients, since=began)
-        eventually(lambda: sent_on not in sick.get("/metrics")[1])
 
 
 @pytest.mark.slow
@@ -269,7 +198,7 @@ def test_at_the_bound_of_its_memory_a_hung_member_sends_its_clients_on_and_recov
                 memory = sick.memory()[0]
                 write_mebibytes(leader, 128)
                 time.sleep(NOTICE_SECONDS)
-                assert_served(clients.of_all, clients.of_sound, since=time.time())
+                assert_served(clients.of_all, clients.of_sound, since=time.time(), is_watch_stalled=True)
                 assert sick.status().header.revision < revision
                 assert sick.memory()[0] - memory < 64 << 20
             sick.wait_until_healthy()
@@ -281,20 +210,35 @@ def test_at_the_bound_of_its_memory_a_hung_member_sends_its_clients_on_and_recov
 @in_own_network
 @pytest.mark.slow(keep=1)
 @pytest.mark.parametrize("is_secure", [False, True], ids=["plain", "tls-and-users"])
-def test_a_follower_that_is_cut_off_sends_calls_watches_and_renewals_on(program, is_secure, tmp_path):
+def test_a_follower_that_is_cut_off_sends_calls_and_renewals_on(program, is_secure, tmp_path):
     with SecureNamespaceCluster(tmp_path, CHEAP_PASSWORDS) if is_secure else NamespaceCluster() as cluster:
         flags = [enable_users(cluster)] if is_secure else []
         sick = cluster.followers()[0]
         with steady_clients(program, cluster, sick, *flags) as clients:
             cluster.cut_from_peers(sick)
             time.sleep(NOTICE_SECONDS)
-            assert_served(clients.of_all, clients.of_sound, since=time.time())
+            assert_served(clients.of_all, clients.of_sound, since=time.time(), is_watch_stalled=True)
             assert sick.status().leader == 0
             assert 'etcd_server_sends_clients_on{reason="cut_off"} 1' in sick.get("/metrics")[1]
             assert run(sick, "get", "steady/sick/1", "--consistency=s")
             cluster.heal()
             assert_one_history(cluster, clients)
         cluster.assert_equal_hashes()
+
+
+@in_own_network
+@pytest.mark.slow
+@pytest.mark.timed
+def test_calls_wait_little_at_a_follower_that_has_been_cut_off_for_long(program):
+    with NamespaceCluster() as cluster:
+        sick = cluster.followers()[0]
+        with steady_clients(program, cluster, sick) as clients:
+            cluster.cut_from_peers(sick)
+            cut = time.time()
+            time.sleep(15)
+            assert not errors(clients.of_all.calls(cut + 2, cut + 15))
+            late = [each.seconds for each in clients.of_all.calls(cut + 10, cut + 15)]
+            assert statistics.quantiles(late, n=10)[-1] <= 0.3
 
 
 @in_own_network

@@ -70,4 +70,17 @@ import Testing
         member.isSoleVoter = true
         #expect(pass(30, lag: 50) == [nil])
     }
+
+    @Test mutating func `calls wait without end only while the member makes no progress`() {
+        #expect(availability.expectedWait == 0)
+        _ = pass(100, lag: 20)
+        #expect((1.5...2.5).contains(availability.expectedWait))
+        _ = pass(10, lag: 100)
+        #expect(availability.expectedWait == .infinity)
+        _ = pass(5)
+        member.bytesAheadOfDisk = 33 << 20
+        #expect(pass(5) == [.disk] && availability.expectedWait == 0)
+        member.isWALStalled = true
+        #expect(pass(1) == [.disk] && availability.expectedWait == .infinity)
+    }
 }

@@ -80,24 +80,6 @@ final class Client {
 }
 
 @Suite struct `Event loop` {
-    @Test func `the clients of a loop that stands still are disconnected, and it closes their sockets later`()
-        throws
-    {
-        let (server, sockets) = (try EchoServer(), LoopSockets())
-        defer { server.close() }
-        server.loop.sockets = sockets
-        _ = try Client(server.socket.port)
-        server.run { server.closedCount == 1 }
-        let client = try Client(server.socket.port)
-        server.run { server.budget.count == 1 }
-        _ = try client.send([1])
-        #expect(sockets.disconnectAll() == 1)
-        #expect(sockets.disconnectAll() == 0)
-        server.run { server.closedCount == 2 }
-        #expect((try? client.receive()) == nil)
-        #expect(server.budget.count == 0)
-    }
-
     @Test func `a timer fires in the first pass at its time and not before`() throws {
         let loop = try EventLoop(doorbell: try Doorbell())
         let due = MonotonicTime.now() + .milliseconds(20)

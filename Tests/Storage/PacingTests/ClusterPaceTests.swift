@@ -3,7 +3,7 @@ import Testing
 
 /// A model of three voters under a flood. Rates are in MiB a second, and an election timeout has ten ticks.
 @Suite struct ClusterPaceTests {
-    private var pace = ClusterPace(PacingLimits(), electionTicks: 10, tick: .milliseconds(100))
+    private var pace = ClusterPace(PacingLimits(), electionTicks: 10)
     /// What each can flush; nil for one that does not respond.
     private var speeds: [Double?] = [60, 60, 60]
     private var offered = [20.0, 20, 20]
@@ -25,21 +25,36 @@ import Testing
                         id: UInt64(place), backlog: backlogs[place], rate: written[place] * 0x1p20,
                         isLeftBehind: isLeftBehind[place]))
             }
-            pace.tick(reports, quorum: 2)
+            pace.tick(reports, quorum: 2, leader: 0)
             return rate
         }
     }
 
     init() { run(seconds: 5) }
 
-    @Test(arguments: [55.0, 40, 25, 0])
-    mutating func `a voter costs at most half of the rate, and nothing once it is left behind`(speed: Double)
-    {
+    @Test(arguments: [29.0, 12, 0])
+    mutating func `a slow voter slows no writer whom the majority serves at once`(speed: Double) {
+        (speeds[2], offered) = (speed, [15, 15, 0])
+        #expect(run(seconds: 60).allSatisfy { $0 == 30 })
+        #expect(isLeftBehind[2])
+    }
+
+    @Test(arguments: [59.0, 55, 25, 0])
+    mutating func `under a flood a voter is waited for if it is nearly equal, and else left behind`(
+        speed: Double
+    ) {
+        offered = [40, 40, 40]
+        run(seconds: 20)
         speeds[2] = speed
         let rates = run(seconds: 60)
-        #expect(rates.allSatisfy { $0 > 29.9 })
         #expect(isLeftBehind[2] == (speed < 30))
-        #expect(abs(rates.suffix(300).reduce(0, +) / 300 - (speed < 30 ? 60 : speed)) < 1)
+        #expect(abs(rates.suffix(300).reduce(0, +) / 300 - (speed < 30 ? 60 : speed)) < 2)
+    }
+
+    @Test mutating func `a leader that is a little slower than its followers is waited for`() {
+        speeds = [50, 100, 100]
+        run(seconds: 60)
+        #expect(!isLeftBehind[0])
     }
 
     @Test mutating func `a voter that the majority needs sets the pace`() {
@@ -52,13 +67,6 @@ import Testing
         run(seconds: 1)
         (speeds[2], backlogs[2]) = (60, 0.6)
         #expect(run(seconds: 20).allSatisfy { $0 == 60 })
-    }
-
-    @Test mutating func `heavier writers are not held to half of an earlier rate`() {
-        (speeds, offered) = ([60, 60, 10], [4, 4, 4])
-        run(seconds: 20)
-        offered = [20, 20, 20]
-        #expect(run(seconds: 40).last == 60)
     }
 
     @Test mutating func `what a light member leaves goes to the heavy ones`() {

@@ -7,6 +7,12 @@ final class Tally {
     fileprivate(set) var count = 0
 }
 
+/// The handler of a stream that may stay open at an endpoint which the `Failover` leaves.
+package protocol StayingHandler: GRPCResponseHandler {
+    /// Returns false if the call is to end like any other.
+    func stays(_ call: GRPCClientCall) -> Bool
+}
+
 /// Stands between a call and its handler, and tells the `Failover` how the call fares.
 final class RoutedCall: GRPCResponseHandler {
     let method: Method
@@ -43,6 +49,7 @@ final class RoutedCall: GRPCResponseHandler {
         guard let call, call.isOpen, method.isRepeatable || method == .observe || !call.wasSent else {
             return
         }
+        if (handler as? any StayingHandler)?.stays(call) == true { return }
         call.fail(.endpointLeft)
         // The stream closes only when its reset is written, and a frozen member may not read.
         ended(call, .endpointLeft)

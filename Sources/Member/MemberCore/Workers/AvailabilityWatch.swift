@@ -7,11 +7,13 @@ struct AvailabilityWatch {
     private var availability: Availability
     private let status: MemberStatus
     private let logger: Logger
+    private let electionTimeout: Duration
     /// A member that waits for its first leader has no clients yet.
     private var hasHadLeader = false
 
-    init(_ settings: Node.Settings, status: MemberStatus, logger: Logger) {
-        (availability, self.status, self.logger) = (Availability(settings), status, logger)
+    init(_ settings: MemberSettings, status: MemberStatus, logger: Logger) {
+        (availability, self.status, self.logger) = (Availability(settings.replica.node), status, logger)
+        electionTimeout = settings.electionTimeout
     }
 
     var verdict: Unavailability? { availability.verdict }
@@ -25,11 +27,12 @@ struct AvailabilityWatch {
         (member.applied, member.isDatabaseStalled) = (
             max(member.applied, status.appliedIndex), status.isDatabaseStalled
         )
-        member.backlogs = backlogs
+        (member.backlogs, member.isWALStalled) = (backlogs, status.isDiskStalled)
         let before = availability.verdict
         availability.tick(member)
+        status.publish(
+            availability.verdict, expectedWait: availability.expectedWait * (electionTimeout / .seconds(1)))
         guard availability.verdict != before else { return }
-        status.publish(unavailability: availability.verdict)
         guard let reason = availability.verdict else { return logger.info("serving all clients again") }
         logger.warning("sending clients on to other members", metadata: ["reason": "\(reason.rawValue)"])
     }

@@ -20,6 +20,12 @@ struct EtcdPeers {
 
     func contains(_ id: MemberID) -> Bool { versions[id] != nil }
 
+    /// Has to be called while the WAL stalls. A leader of etcd repeats an append that is not acknowledged for
+    /// each response to a heartbeat, and sends a heartbeat for each read. Its own followers are silent then.
+    func withholdHeartbeatResponses(from messages: inout [Message]) {
+        messages.removeAll { if case .heartbeatResponse = $0.payload { contains($0.to) } else { false } }
+    }
+
     /// Removes the appends that their receivers must not get, and returns the first entry that is the reason.
     /// Once the leader has forgotten that entry, Raft sends a snapshot.
     mutating func withhold(from messages: inout [Message]) -> LogIndex? {

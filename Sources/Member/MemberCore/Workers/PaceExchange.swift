@@ -52,10 +52,8 @@ struct PaceExchange {
         }
         var pace =
             pace.take()
-            ?? ClusterPace(
-                pacer.limits, electionTicks: Int(settings.replica.node.electionTicks),
-                tick: settings.heartbeatInterval)
-        pace.tick(reports, quorum: voters.count / 2 + 1)
+            ?? ClusterPace(pacer.limits, electionTicks: Int(settings.replica.node.electionTicks))
+        pace.tick(reports, quorum: voters.count / 2 + 1, leader: settings.localID.rawValue)
         replica.remarks.tell(backlog: pace.majorityBacklog, rate: pace.memberRate)
         self.pace = pace
         follow(replica.remarks)

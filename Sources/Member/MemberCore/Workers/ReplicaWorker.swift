@@ -67,7 +67,7 @@ package struct ReplicaWorker: ~Copyable {
         stalls = StallWatch(
             electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
             logger: logger)
-        availability = AvailabilityWatch(settings.replica.node, status: status, logger: logger)
+        availability = AvailabilityWatch(settings, status: status, logger: logger)
         pace = PaceExchange(settings, pacer: pacer)
         claims = SegmentClaims(settings.replica)
         etcdPeers = EtcdPeers(logger: logger)
@@ -374,6 +374,7 @@ package struct ReplicaWorker: ~Copyable {
         var messages = effects.node.messages
         effects.node.messages.removeAll(keepingCapacity: true)
         if let index = etcdPeers.withhold(from: &messages) { replica.forget(through: index) }
+        if stalls.told == .disk { etcdPeers.withholdHeartbeatResponses(from: &messages) }
         for message in messages {
             if case .snapshot(let named) = message.payload { askForFile(of: message, named, into: &outbox) }
         }

@@ -6,6 +6,7 @@ import Net
 import Pacing
 import Raft
 import Store
+import Telemetry
 import Transfer
 
 /// How a thread of a member reaches the others: their mailboxes, and the values that they publish.
@@ -19,7 +20,8 @@ struct MemberLinks: Sendable {
     /// The same for files that an event loop reads, which has to find them in memory.
     let cachedDisk: SystemDisk
     let paging: PagingThread
-    let loopSockets: [LoopSockets]
+    /// The step of the flush thread that is under way.
+    let flushStep = BlockingWork()
     let sizes: BackendSizes
     let loadedSnapshot: LoadedSnapshot
     let engine: EngineLink
@@ -36,12 +38,18 @@ struct MemberLinks: Sendable {
         (disk, cachedDisk) = (SystemDisk(pacer: pacer, sparesCache: true), SystemDisk(pacer: pacer))
         loadedSnapshot = LoadedSnapshot(compression: store.keyspace.environment.compression)
         paging = try PagingThread()
-        loopSockets = (0..<loopCount).map { _ in LoopSockets() }
         sizes = BackendSizes(backlogs)
         boot = RequestIDs.Boot(member: store.membership.localID, microseconds: WallTime.microseconds())
         guests = GuestTurns(switchboard: switchboard, backlogs: backlogs, boot: boot)
         engine = EngineLink(
             switchboard: switchboard, guests: guests, status: status, sizes: sizes,
             passwordTimeout: requestTimeout)
+    }
+
+    /// Since when each other member is connected, without those that tell their leader of a stalled WAL. Only
+    /// these count for a quorum.
+    var soundPeers: [MemberID: MonotonicTime] {
+        let stalled = status.stalledPeers
+        return engine.activePeers.filter { !stalled.contains($0.key) }
     }
 }

@@ -82,7 +82,7 @@ final class MemberFeed: Sendable {
         metrics.member.hasLeader.set(now.leader != nil)
         metrics.member.isLeader.set(now.leader == store.membership.localID)
         metrics.member.isLearner.set(store.membership.isLocalLearner)
-        metrics.member.isDiskStalled.set(links.status.isDiskStalled)
+        metrics.member.isDiskStalled.set(links.status.isDiskStalled || links.status.hungDisk == .wal)
         for reason in Unavailability.allCases {
             metrics.member.sendsClientsOn.with(reason.rawValue).set(now.unavailability == reason)
         }

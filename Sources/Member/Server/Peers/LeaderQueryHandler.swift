@@ -243,7 +243,7 @@ final class LeaderQueryHandler {
     private func promote(_ id: MemberID, _ reply: @escaping Reply) -> Attempt {
         let guardian = MembershipGuard(
             members: store.membership.members, local: store.membership.localID,
-            rules: configuration.membershipRules, active: links.engine.activePeers, now: loop.now)
+            rules: configuration.membershipRules, active: links.soundPeers, now: loop.now)
         if let refusal = guardian.refusalOfPromoting(id, progress: links.engine.progress) {
             return .answered(.failed(refusal))
         }

@@ -84,10 +84,7 @@ final class MembershipChanger {
         let patience = electionTimeout
         let silent = lastHeard.filter { $0.value <= time }
         if silent.contains(where: { loop.now - $0.value < patience }) { return nil }
-        let stalled = links.status.stalledPeers
-        return links.engine.activePeers.filter { id, _ in
-            lastHeard[id] != nil && silent[id] == nil && !stalled.contains(id)
-        }
+        return links.soundPeers.filter { id, _ in lastHeard[id] != nil && silent[id] == nil }
     }
 
     private func judge(

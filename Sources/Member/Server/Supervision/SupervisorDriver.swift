@@ -56,7 +56,7 @@ final class SupervisorDriver {
             start, store, links, port, telemetry
         )
         electionTimeout = configuration.consensus.electionTimeout
-        disks = HungDiskWatch(store, links, telemetry, electionTimeout: electionTimeout)
+        disks = HungDiskWatch(store, links, telemetry, configuration)
         caller = PeerReport.headers(
             ofCaller: NamedPeer(configuration).urls, cluster: store.membership.clusterID)
         requests = OwnRequests(
@@ -172,7 +172,7 @@ final class SupervisorDriver {
         let refusal = MembershipGuard(
             members: membership.members, local: membership.localID,
             rules: MembershipRules(isStrict: true, learnersMax: 0),
-            active: engine.activePeers.filter { heard[$0.key] != nil }, now: now
+            active: links.soundPeers.filter { heard[$0.key] != nil }, now: now
         ).refusalOfPromoting(id, progress: engine.progress)
         if let refusal { return promoted(id, .failed(refusal)) }
         port.queries.handle(.promote(id)) { [weak self] answer in self?.promoted(id, answer) }

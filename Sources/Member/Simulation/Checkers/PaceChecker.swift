@@ -1,9 +1,8 @@
 import MemberCore
 import Replication
 
-/// Checks what a voter with a thin disk costs under a flood: the heavy writers at most half of their rate,
-/// and the light one nothing. A voter that this is enough for serves its clients, and any other is left
-/// behind.
+/// Checks what a voter with a thin disk costs under a flood. A follower costs nothing, and is left behind. A
+/// leader costs the heavy writers at most half of their rate, and hands over if that is not enough.
 struct PaceChecker {
     /// The tenths of a second for which all disks are equal.
     private static let soundTurns = 120
@@ -48,11 +47,11 @@ struct PaceChecker {
         let isLeftBehind = isHopeless && counts.count > Self.soundTurns + 3 * Self.span
         // A span has a flush more or less than another.
         cluster.referee.expect(
-            100 * present >= (isLeftBehind ? 70 : 45) * sound,
+            100 * present >= (scenario.victims == .follower ? 90 : isLeftBehind ? 70 : 45) * sound,
             "a disk with \(scenario.thinPercent) % of the speed leaves \(present) of \(sound) heavy writes")
         let sendingOn = cluster.members.filter { $0.running?.status.standing.unavailability != nil }.map(
             \.place)
-        guard isLeftBehind || !isHopeless else { return }
+        guard isLeftBehind || scenario.victims == .all else { return }
         cluster.referee.expect(
             sendingOn == (isHopeless ? cluster.lasting?.victims : []),
             "beside a disk with \(scenario.thinPercent) % of the speed, members \(sendingOn) send clients on")

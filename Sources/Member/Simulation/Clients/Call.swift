@@ -37,7 +37,7 @@ final class Call: GRPCResponseHandler {
     }
 
     var isOver: Bool { whenAnswered == nil }
-    var isSentOn: Bool { status?.message == Self.sentOnText || status == .refusedStream }
+    var isSentOn: Bool { status?.message == Self.sentOnText }
 
     /// Whether the member has given up the answer after it had begun to read for it.
     var isCutOff: Bool {

@@ -66,7 +66,8 @@ final class SimulatedEngine: Engine {
         return EngineStatus(
             leader: standing.leader, term: standing.term, committed: standing.committed,
             applied: member.appliedIndex, hasOfferedLeadership: standing.hasOfferedLeadership,
-            durable: member.durableIndex, unavailability: standing.unavailability)
+            durable: member.durableIndex, unavailability: standing.unavailability,
+            expectedWait: standing.expectedWait)
     }
 
     var decidesAlone: Bool { member.allowsLocalReads }

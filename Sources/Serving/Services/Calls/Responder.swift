@@ -80,14 +80,6 @@ final class Responder {
         call.finish(status)
     }
 
-    /// Sends a stream on that has just been opened. After REFUSED_STREAM, gRPC itself opens a watch at the
-    /// next endpoint at once. After a status Go's client would pause, and might come back here.
-    func sendOn(opened call: GRPCCall, _ method: Method) {
-        count(call, method, .unavailable)
-        note(call, method, .sentOn, .sentOn)
-        call.refuse()
-    }
-
     /// Counts a call that the client or its deadline has ended.
     func cancelled(_ call: GRPCCall, _ method: Method) {
         let isLate = call.deadline.map { $0 <= context.clock() } ?? false

@@ -1,82 +1,54 @@
 import EtcdAPI
 import HTTP
 import Net
-import Replication
 
-/// Chooses the calls that an event loop sends on to other members. It exists while this one cannot serve.
+/// Decides when an event loop sends a call on to other members. It exists while this one is unavailable.
 ///
-/// A call that insists (`Returns`) is handled as at any other time, so a client with one endpoint loses only
-/// the time that it takes to find that out.
+/// A member cannot know whether another one serves, whether the client knows that one, or how many attempts
+/// the client has left. So a refusal only stands in for a timeout: a call that could not be answered in its
+/// time waits for half of that, and runs if the member recovers. Every other call is handled as usual.
 struct Detour {
-    /// The election timeouts after which streams follow the other calls. A short outage is not worth that.
-    private static let streamTimeouts = 1
-    /// The election timeouts for which a connection stays once one of its calls has insisted.
-    private static let stayTimeouts = 10
-
-    private var reason: Unavailability
-    private let began: MonotonicTime
-    private let electionTimeout: Duration
-    private var returns: Returns
-    /// Until when the calls of each connection are served without a detour.
-    private var staying: [UInt64: MonotonicTime] = [:]
-    private var haveWatchesLeft = false
-    private var haveRenewalsLeft = false
-
-    init(_ reason: Unavailability, _ limits: ServicesLimits, at now: MonotonicTime) {
-        (self.reason, began, electionTimeout) = (reason, now, limits.electionTimeout)
-        returns = Returns(memory: limits.requestTimeout * 3)
+    /// A call that waits, and has not been proposed.
+    struct Held {
+        let call: GRPCCall
+        let method: Method
+        let request: [UInt8]
     }
 
-    /// Has to be called at each tick. Returns the kinds of streams that have to end now.
-    mutating func tick(_ reason: Unavailability, at now: MonotonicTime) -> (watches: Bool, renewals: Bool) {
-        self.reason = reason
-        returns.expire(at: now)
-        staying = staying.filter { now < $0.value }
-        guard now - began >= electionTimeout * Self.streamTimeouts else { return (false, false) }
-        // The leader answers renewals, so they need nothing of this member but its connection.
-        let ending = (watches: !haveWatchesLeft, renewals: reason == .cutOff && !haveRenewalsLeft)
-        (haveWatchesLeft, haveRenewalsLeft) = (true, reason == .cutOff)
-        return ending
+    /// etcd's Go client makes so many attempts by default (client/v3/options.go).
+    private static let attempts = 100
+
+    /// The oldest first.
+    var held: [Held] = []
+    private let requestTimeout: Duration
+    /// See `EngineStatus.expectedWait`.
+    private var expectedWait = 0.0
+    /// Since when no call at all could be answered in its time. Nil while one could.
+    private var outageBegan: MonotonicTime?
+
+    init(requestTimeout: Duration) { self.requestTimeout = requestTimeout }
+
+    /// Has to be called at each tick.
+    mutating func follow(expectedWait: Double, at now: MonotonicTime) {
+        self.expectedWait = expectedWait
+        outageBegan = expectedWait >= requestTimeout / .seconds(1) ? outageBegan ?? now : nil
     }
 
-    /// Whether a new Watch or LeaseKeepAlive is sent on. `lacksLeader` says that it would otherwise be
-    /// refused with `no leader`, after which no client resumes.
-    mutating func sendsOn(stream call: GRPCCall, _ method: Method, lacksLeader: Bool, at now: MonotonicTime)
-        -> Bool
-    {
-        let hasLeft = method == .watch ? haveWatchesLeft : haveRenewalsLeft
-        guard method.kind == .bidirectionalStream, call.movesOn, hasLeft || lacksLeader else { return false }
-        // A stream that had stayed open would not have been told yet.
-        let isTooEarly = hasLeft && lacksLeader && now - began < electionTimeout * LeaderWatchdog.periodsMax
-        let attempt = Returns.Call(connection: call.connectionNumber, content: method.rawValue, deadline: nil)
-        // Go's client opens a watch again within 100 ms, after a login, and repeats a single renewal at once.
-        // Its stream of renewals comes after 500 ms, and would gain nothing here but to be told of no leader.
-        let pauseMax = Duration.milliseconds(lacksLeader ? 1000 : 400)
-        return !returns.insists(attempt, pauseMax: pauseMax, at: now) || isTooEarly
+    func outage(at now: MonotonicTime) -> Duration { outageBegan.map { now - $0 } ?? .zero }
+
+    func wouldTimeOut(_ call: GRPCCall) -> Bool { expectedWait >= time(of: call) / .seconds(1) }
+
+    /// Whether a call has waited long enough to be refused. In an outage that is older than the request
+    /// timeout a short wait will do, because all attempts of a client together then last longer than that.
+    func hasWaited(_ call: GRPCCall, at now: MonotonicTime) -> Bool {
+        let waited = now - call.began
+        return waited >= time(of: call) / 2
+            || outage(at: now) >= requestTimeout && waited >= requestTimeout / Self.attempts
     }
 
-    /// Whether a call is sent on whose request has just arrived, and needs the cluster.
-    mutating func sendsOn(
-        _ call: GRPCCall, _ method: Method, _ request: borrowing RawSpan, at now: MonotonicTime
-    )
-        -> Bool
-    {
-        // During an election all members are cut off, and so the calls of any client may insist.
-        let mayStay = reason != .cutOff
-        if mayStay, staying[call.connectionNumber] != nil { return false }
-        var hasher = Hasher()
-        hasher.combine(method)
-        // The hasher keeps no pointer.
-        unsafe request.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
-        let attempt = Returns.Call(
-            connection: call.connectionNumber, content: hasher.finalize(), deadline: call.deadline)
-        // Without a deadline, a client that polls a key looks like one call that comes back.
-        let isDistinct = call.deadline != nil || !method.isRepeatable
-        guard returns.insists(attempt, pauseMax: isDistinct ? .seconds(1) : Returns.timeMin, at: now) else {
-            return true
-        }
-        if mayStay, isDistinct { staying[call.connectionNumber] = now + electionTimeout * Self.stayTimeouts }
-        return false
+    /// The time after which etcd, or the client, would give the call up.
+    private func time(of call: GRPCCall) -> Duration {
+        min(requestTimeout, call.deadline.map { $0 - call.began } ?? requestTimeout)
     }
 }
 

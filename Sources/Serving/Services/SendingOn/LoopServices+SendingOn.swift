@@ -4,58 +4,78 @@ import Net
 import Replication
 import Scheduling
 import Store
+import Wire
 
 /// Sends clients on to other members while this one cannot serve them (`Availability`).
 ///
-/// Invariant: a call that was proposed is never sent on, because its client would make it a second time.
+/// Invariants:
+/// 1. A call that was proposed is never sent on, because its client would make it a second time.
+/// 2. No watch is sent on. It could not resume if the others have compacted meanwhile.
 extension LoopServices {
     /// Has to be called at each tick.
     func followAvailability() {
-        sendHeldRefusals(dueAt: requests.now)
-        guard let reason = context.engine.status.unavailability else { return detour = nil }
-        if detour == nil {
-            detour = Detour(reason, context.limits, at: requests.now)
-            sendWaitingReadsOn()
+        let (status, now) = (context.engine.status, requests.now)
+        guard status.unavailability != nil else {
+            for held in detour.take()?.held ?? [] { resume(held) }
+            return
         }
-        guard let ending = detour?.tick(reason, at: requests.now) else { return }
-        if ending.watches {
-            for (_, stream) in watches.streams.sorted(by: { $0.key < $1.key }) where stream.call.movesOn {
-                stream.sendOn()
+        var present = detour.take() ?? Detour(requestTimeout: context.limits.requestTimeout)
+        present.follow(expectedWait: status.expectedWait, at: now)
+        let waiting = exchange(&present.held, with: []).filter(\.call.isOpen)
+        detour = present
+        for held in waiting {
+            if !present.wouldTimeOut(held.call) {
+                resume(held)
+            } else if present.hasWaited(held.call, at: now) {
+                refuse(held, .sentOn)
+            } else {
+                detour?.held.append(held)
             }
         }
-        if ending.renewals {
-            for (_, stream) in leases.keepAlives.sorted(by: { $0.key < $1.key }) where stream.call.movesOn {
-                stream.end(.sentOn)
-            }
+        sendReadsOn(present, isDiskStalled: status.unavailability == .disk)
+        if present.outage(at: now) >= context.limits.electionTimeout {
+            leases.keepAlives.forEachStream(isWaiting: { $0.isWaiting }) { $0.sendOnIfOverdue() }
         }
     }
 
-    private func sendWaitingReadsOn() {
-        let reads = requests.reads.remove { $0.call.map { $0.movesOn && $1.mayBeSentOn } ?? false }
-        for read in reads { requests.fail(read, .sentOn) }
-        for read in kv.readsAtDisk where read.call.movesOn { read.sendOn() }
-    }
-
-    func sendHeldRefusals(dueAt now: MonotonicTime) {
-        for (call, method) in heldRefusals.takeDue(at: now) { responder.finish(call, method, .sentOn) }
-    }
-
-    /// Returns whether a call is refused whose request has just arrived during a detour.
-    func refusesInDetour(_ call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> Bool {
-        guard method.mayBeSentOn, call.movesOn else { return false }
-        let now = context.clock()
-        if !isSerializable(method, request), detour?.sendsOn(call, method, request, at: now) == true {
-            if !heldRefusals.keeps(call, method, at: now) { responder.finish(call, method, .sentOn) }
-            return true
-        }
-        guard Self.requiresLeader(call), context.engine.status.leader == nil else { return false }
-        responder.finish(call, method, .noLeader)
+    /// Returns whether it keeps a call whose request has just arrived during a detour. A Range is not kept,
+    /// because it can be sent on while it waits for its ReadIndex.
+    func holdsInDetour(_ call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> Bool {
+        guard method.mayBeSentOn, method != .range, call.movesOn, detour?.wouldTimeOut(call) == true,
+            !isSerializable(method, request)
+        else { return false }
+        call.requestMemory = call.reserveRequest(bytes: request.byteCount)
+        detour?.held.append(Detour.Held(call: call, method: method, request: request.copied()))
         return true
+    }
+
+    func refuse(_ held: Detour.Held, _ status: GRPCStatus) {
+        held.call.releaseRequest()
+        responder.finish(held.call, held.method, status)
+    }
+
+    private func resume(_ held: Detour.Held) {
+        guard held.call.isOpen else { return }
+        if let refusal { return refuse(held, refusal) }
+        held.call.releaseRequest()
+        // The span does not outlive `held`.
+        unsafe accept(held.call, held.method, held.request.span.bytes)
+    }
+
+    private func sendReadsOn(_ detour: Detour, isDiskStalled: Bool) {
+        let now = requests.now
+        let reads = requests.reads.remove { read in
+            guard let (call, method) = read.call, call.movesOn, method.mayBeSentOn else { return false }
+            return detour.wouldTimeOut(call) && detour.hasWaited(call, at: now)
+        }
+        for read in reads { requests.fail(read, .sentOn) }
+        for read in kv.readsAtDisk where isDiskStalled && read.call.movesOn {
+            if detour.hasWaited(read.call, at: now) { read.sendOn() }
+        }
     }
 
     /// A long Txn is not decoded on this thread, and counts as one that needs the cluster.
     private func isSerializable(_ method: Method, _ request: borrowing RawSpan) -> Bool {
-        if method == .range { return (try? RangeQuery(decoding: request))?.serializable == true }
         guard method == .txn,
             !RequestSchema.transaction.hasManyFields(
                 request, beyond: context.limits.serving.requestFieldsMax),

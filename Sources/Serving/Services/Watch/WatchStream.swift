@@ -303,18 +303,6 @@ final class WatchStream: GRPCHandler, ScheduledTask {
         }
     }
 
-    /// Ends the stream so that its client resumes at another member. That does so behind the last revision
-    /// which it was told, so a watcher that has had no event since a compaction is told the present one.
-    func sendOn() {
-        let compacted = service.context.keyspace.compactedRevision
-        for (id, watched) in watching.sorted(by: { $0.key < $1.key }) where sending == nil {
-            if let revision = service.watchers.hub.revision(of: watched.watcher, ifIdleSince: compacted) {
-                send(response(revision: revision, id: id))
-            }
-        }
-        end(.sentOn)
-    }
-
     /// `reason`: where the status does not tell.
     func end(_ status: GRPCStatus, because reason: EndReason? = nil) {
         forgetWatchers(reason ?? EndReason(status))

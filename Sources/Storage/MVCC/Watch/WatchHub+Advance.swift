@@ -296,7 +296,7 @@ extension WatchHub {
             let watcher = batch[index].watcher
             guard let there = live(watcher) else { continue }
             if case .blocked = there.progress { continue }
-            watchers[watcher.slot]?.noteEvent(at: batch[index].revision)
+            watchers[watcher.slot]?.isIdle = false
             var events = WatchEvents()
             swap(&events, &batch[index].events)
             if sink.deliver(watcher, revision: batch[index].revision, events: events) { continue }

@@ -179,7 +179,7 @@ extension WatchHub {
             }
             if !read.hasBegun, !events.isEmpty { sink.announce(textSize: read.textSize, for: id) }
             read.sent = sent
-            watchers[member.slot]?.noteEvent(at: member.next)
+            watchers[member.slot]?.isIdle = false
             if !events.isEmpty { sink.deliver(id, revision: header, part: events, of: read.size) }
         } else if isRead, isWhole || read.size + events.byteCount == 0 {
             read.sent = 0

@@ -293,13 +293,6 @@ package final class WatchHub {
         return watcher.isIdle && isCurrent(watcher) ? nextRevision - 1 : nil
     }
 
-    /// The revision up to which a watcher has seen everything, if it has begun before `revision` and has had
-    /// no event from there on. Nil too while it is behind.
-    package func revision(of id: WatcherID, ifIdleSince revision: Int64) -> Int64? {
-        guard let watcher = live(id), isCurrent(watcher) else { return nil }
-        return max(watcher.firstRevision - 1, watcher.lastEventRevision) < revision ? nextRevision - 1 : nil
-    }
-
     /// Goes on after the state was replaced by a later one (`Keyspace.replace`): synced watchers that want
     /// revisions from before read on by themselves, or are ended when those are compacted.
     func rejoin(_ floor: WatchFloor) {

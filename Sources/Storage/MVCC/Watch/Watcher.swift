@@ -69,7 +69,6 @@ struct Watcher: BitwiseCopyable {
     let firstRevision: Int64
     /// True when no event was delivered since the last progress response.
     var isIdle = true
-    private(set) var lastEventRevision: Int64 = 0
 
     init(id: WatcherID, options: WatchOptions, progress: Progress, firstRevision: Int64) {
         self.id = id
@@ -81,8 +80,6 @@ struct Watcher: BitwiseCopyable {
         self.progress = progress
         self.firstRevision = firstRevision
     }
-
-    mutating func noteEvent(at revision: Int64) { (isIdle, lastEventRevision) = (false, revision) }
 
     func wants(isTombstone: Bool) -> Bool { isTombstone ? wantsDeletes : wantsPuts }
 }

@@ -12,7 +12,9 @@ import Wire
 ///    an event twice.
 /// 3. A follower whose client reads too slowly, or has had its share of a pass, leaves. It comes back with
 ///    its own `next`.
-final class SharedWatch: GRPCResponseHandler {
+/// 4. A stream at a member that does not serve stays until one at another member has gone on. That may have
+///    compacted the revisions which the first would still send when it recovers.
+final class SharedWatch: StayingHandler {
     private unowned let watches: SharedWatches
     let subject: WatchSubject
     /// The first revision that was not told; 0: the watch begins with whatever is new.
@@ -22,6 +24,8 @@ final class SharedWatch: GRPCResponseHandler {
     private(set) var hasBegun = false
     private var header = AnswerHeader()
     private var call: GRPCClientCall?
+    /// The stream that is to replace `call`. It has told the followers nothing yet.
+    private var successor: GRPCClientCall?
     private var pause = pauseMin
     /// Who wants to know how far the watch is, and since when the cluster is asked.
     private var askers: [ObjectIdentifier: ClientWatches] = [:]
@@ -40,9 +44,43 @@ final class SharedWatch: GRPCResponseHandler {
 
     func open() {
         guard !followers.isEmpty else { return }
+        call = openStream()
+    }
+
+    private func openStream() -> GRPCClientCall {
         let call = watches.members.open(.watch, as: subject.caller, self)
-        self.call = call
         call.send(subject.creation(from: next))
+        return call
+    }
+
+    func stays(_ call: GRPCClientCall) -> Bool {
+        guard call === self.call, hasBegun, !isWithinRevision else { return false }
+        trySuccessor(of: call, after: .zero)
+        return true
+    }
+
+    private func trySuccessor(of call: GRPCClientCall, after pause: Duration) {
+        watches.members.loop.schedule(after: pause) { [self] in
+            if call === self.call, successor == nil, !isWithinRevision { successor = openStream() }
+        }
+    }
+
+    /// Returns whether the successor has taken over with this response.
+    private func isReplaced(by answer: WatchAnswer) -> Bool {
+        if answer.isCanceled {
+            cancel(successor.take())
+        } else if answer.isCreated {
+            // A compaction is told only after this. Progress proves that there was none.
+            successor?.send(Self.progressRequest)
+        } else {
+            cancel(exchange(&call, with: successor.take()))
+            return true
+        }
+        return false
+    }
+
+    private func cancel(_ stream: GRPCClientCall?) {
+        if let stream { watches.members.cancellations.cancel(stream: stream) }
     }
 
     // Followers.
@@ -78,7 +116,8 @@ final class SharedWatch: GRPCResponseHandler {
 
     private func close() {
         watches.forget(self)
-        if let call = call.take() { watches.members.cancellations.cancel(stream: call) }
+        cancel(call.take())
+        cancel(successor.take())
     }
 
     private func begin(_ follower: Follower, at revision: Int64) {
@@ -95,9 +134,13 @@ final class SharedWatch: GRPCResponseHandler {
         let now = watches.members.loop.now
         if let asked, now - asked < Self.progressInterval { return }
         asked = now
+        call?.send(Self.progressRequest)
+    }
+
+    private static var progressRequest: [UInt8] {
         var request: [UInt8] = []
         request.appendField(3, always: [UInt8]())
-        call?.send(request)
+        return request
     }
 
     /// Whoever asks sooner shares the answer.
@@ -106,9 +149,14 @@ final class SharedWatch: GRPCResponseHandler {
     // From the cluster.
 
     func message(_ call: GRPCClientCall, _ bytes: borrowing RawSpan) {
-        guard call === self.call else { return }
+        guard call === self.call || call === successor else { return }
         do {
             let answer = try WatchAnswer(bytes)
+            if call === successor, !isReplaced(by: answer) { return }
+            if !answer.events.isEmpty, let outrun = successor.take() {
+                cancel(outrun)
+                trySuccessor(of: call, after: Self.pauseMax)
+            }
             pause = Self.pauseMin
             watches.heard(answer.header)
             if answer.header.revision > 0 { header = answer.header }
@@ -197,8 +245,13 @@ final class SharedWatch: GRPCResponseHandler {
     }
 
     func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
+        if call === successor {
+            successor = nil
+            if let staying = self.call { trySuccessor(of: staying, after: Self.pauseMax) }
+        }
         guard call === self.call else { return }
         self.call = nil
+        cancel(successor.take())
         let isLost = status.code == .unavailable || status.code == .internal || status.code == .ok
         // Who has half of a revision has to begin again by himself.
         if !isLost || isWithinRevision || status.isLeaderless && subject.caller.requiresLeader {
