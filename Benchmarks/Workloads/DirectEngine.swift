@@ -21,14 +21,14 @@ final class DirectEngine: Engine {
         waiting.withLock { swap(&$0, &emptied) }
     }
 
-    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
+    func propose(_ id: UInt64, _ data: [UInt8]) {
         waiting.withLock { $0.entries.append(Entry(id: .zero, data: data)) }
     }
 
     func readIndex(_ token: UInt64) { waiting.withLock { $0.tokens.append(token) } }
 
     func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8]) {
-        propose(id, data, hasFewKeys: false)
+        propose(id, data)
     }
 
     func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) { refuse() }

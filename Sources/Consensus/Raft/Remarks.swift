@@ -8,7 +8,7 @@ package struct Remarks: Equatable, Sendable {
     package var applied: LogIndex?
     /// From a follower: it has the leader's entries up to this index, but not yet on its disk.
     package var received: LogIndex?
-    /// Whether a write of the member's WAL does not return. It is then no part of any quorum.
+    /// Whether a disk of the member hangs, so that no quorum should count on it.
     package var isDiskStalled = false
     /// From a follower: it is getting the snapshot at this index, and needs no other.
     package var incomingSnapshot: LogIndex?
@@ -57,7 +57,7 @@ extension Node {
             told.isSendingSnapshot = roster.progress.contains { $0.ownSnapshotTicks != nil }
             if healing != nil || applying.restore != nil { told.isUnfit = true }
             if case .heartbeatResponse = payload { told.received = toldReceipt }
-            told.isDiskStalled = impediment == .disk
+            if impediment == .disk { told.isDiskStalled = true }
             return told
         case .transferLeadership where healing != nil:
             var told = Remarks()

@@ -42,8 +42,6 @@ package enum ApplyInput: Sendable {
 
 /// What arrives at the journal thread.
 package enum JournalInput: Sendable {
-    /// The journal thread owns the log from now on.
-    case adopt(OwnershipTransfer<Journaler>)
     case write(Write)
     /// The snapshot file of this position is complete. It has to be recorded, and then older segments may be
     /// removed.

@@ -1,5 +1,4 @@
 import Raft
-import Replication
 import Store
 import Synchronization
 
@@ -17,17 +16,13 @@ package final class MemberStatus: Sendable {
         package fileprivate(set) var leaderSince: Instant?
         package fileprivate(set) var hasOfferedLeadership = false
         package fileprivate(set) var healing: HealingStage?
-        package fileprivate(set) var unavailability: Unavailability?
-        /// `Availability.expectedWait`, in seconds.
-        package fileprivate(set) var expectedWait = 0.0
+        package fileprivate(set) var health = Health()
         /// How often a leader has asked this member to take over.
         fileprivate(set) var handoverCount = 0
     }
 
     /// The driver requests a stop that waits for the quorum, and the supervisor grants it.
     package enum StopStage: Sendable { case running, requested, granted }
-
-    package enum HungDisk: Sendable { case wal, database }
 
     private struct State {
         var standing = Standing()
@@ -40,7 +35,6 @@ package final class MemberStatus: Sendable {
         /// On a leader: the index up to which the log of each member equals its own.
         var progress: [MemberID: LogIndex] = [:]
         var stalledPeers: [MemberID] = []
-        var hungDisk: HungDisk?
     }
 
     /// Protects the status of Raft. It is locked only for a copy.
@@ -48,8 +42,6 @@ package final class MemberStatus: Sendable {
     /// Index of the last entry applied.
     private let applied = Atomic<UInt64>(0)
     private let durable = Atomic<UInt64>(0)
-    private let diskStalled = Atomic(false)
-    private let databaseStalled = Atomic(false)
     private let replayed = Atomic<UInt64>(0)
     private let applyPaused = Atomic(false)
     private let walAllowance = Atomic(0)
@@ -58,12 +50,17 @@ package final class MemberStatus: Sendable {
     private let lostDirectory = Atomic(false)
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
-    private let expiryPassCount = Atomic<UInt64>(0)
     private let diverged = Atomic(false)
     private let unproved = Atomic(false)
     private let stopStage = Mutex(StopStage.running)
 
-    package init() {}
+    /// The steps of the threads that may wait for the database's disk.
+    package let paging = Activity()
+    package let flush = Activity()
+    /// The ticks of each event loop. Those of the first search for expired leases.
+    package let loops: [Activity]
+
+    package init(loopCount: Int = 1) { loops = (0..<loopCount).map { _ in Activity() } }
 
     /// Whether this member has found that its state is not that of the cluster. It then serves no data.
     package var hasDiverged: Bool {
@@ -118,32 +115,12 @@ package final class MemberStatus: Sendable {
 
     func publishDurable(_ index: LogIndex) { durable.store(index.rawValue, ordering: .releasing) }
 
-    /// Whether a write of the WAL does not return. The member may serve, but is no part of any quorum.
-    package internal(set) var isDiskStalled: Bool {
-        get { diskStalled.load(ordering: .relaxed) }
-        set { diskStalled.store(newValue, ordering: .relaxed) }
-    }
+    package var health: Health { state.withLock { $0.standing.health } }
 
-    /// On a leader: the other members that say so of themselves.
+    func publish(_ health: Health) { state.withLock { $0.standing.health = health } }
+
+    /// On a leader: the other members that do not count for a quorum by their own `Health`.
     package var stalledPeers: [MemberID] { state.withLock { $0.stalledPeers } }
-
-    /// Whether a read of the database has not returned for an election timeout.
-    package var isDatabaseStalled: Bool {
-        get { databaseStalled.load(ordering: .relaxed) }
-        set { databaseStalled.store(newValue, ordering: .relaxed) }
-    }
-
-    /// The disk that has not returned from a call for seconds. The member does not pass for healthy then.
-    package var hungDisk: HungDisk? {
-        get { state.withLock { $0.hungDisk } }
-        set { state.withLock { $0.hungDisk = newValue } }
-    }
-
-    func publish(_ unavailability: Unavailability?, expectedWait: Double) {
-        state.withLock {
-            ($0.standing.unavailability, $0.standing.expectedWait) = (unavailability, expectedWait)
-        }
-    }
 
     /// The last entry that was committed before this member got it, or before its start.
     var replayEnd: LogIndex {
@@ -230,11 +207,6 @@ package final class MemberStatus: Sendable {
     func leads(_ term: Term, localID: MemberID) -> Bool {
         state.withLock { $0.standing.leader == localID && $0.standing.term == term }
     }
-
-    /// The number of searches for expired leases since the start.
-    var expiryPasses: UInt64 { expiryPassCount.load(ordering: .relaxed) }
-
-    package func countExpiryPass() { expiryPassCount.add(1, ordering: .relaxed) }
 
     func publishApplied(_ index: LogIndex) { applied.store(index.rawValue, ordering: .releasing) }
 

@@ -19,18 +19,8 @@ import Synchronization
 final class EngineLink: Engine {
     private struct Gathered {
         var proposals: [ProposedEntry] = []
-        /// Whether the last proposal is small and quickly applied.
-        var hasFewKeys = false
         /// Reads that may be answered in this pass (`MemberStatus.allowsLocalReads`).
         var readableNow: [UInt64] = []
-    }
-
-    /// The answers that an event loop gets in the same pass.
-    struct PassOutcome {
-        /// Reads that may be answered.
-        var readable: [UInt64]
-        /// Set when `ShortPath` has handled the proposal. The loop treats it like a message from its mailbox.
-        var applied: AppliedBatch?
     }
 
     let guests: GuestTurns
@@ -38,7 +28,6 @@ final class EngineLink: Engine {
     private let memberStatus: MemberStatus
     private let sizes: BackendSizes
     private let links = Mutex<PeerLinks?>(nil)
-    let shortPath = Mutex<ShortPathDriver?>(nil)
     private let passwordTimeout: Duration
     /// One for each loop number. Only that loop uses it, so that no thread ever waits for the lock.
     private let gathered: [Slot]
@@ -69,22 +58,15 @@ final class EngineLink: Engine {
 
     var peerPrograms: [MemberID: PeerProgram?] { links.withLock { $0 }?.programs ?? [:] }
 
-    /// Has to be called after each search for expired leases.
-    func countExpiryPass() { memberStatus.countExpiryPass() }
+    /// Has to be called at each tick of that event loop.
+    func beat(loop: Int) { memberStatus.loops[loop].beat() }
 
     /// Sets the connections to the other members.
     func connect(_ links: PeerLinks) { self.links.withLock { $0 = links } }
 
-    /// Sets the workers, for the short path and for guests.
-    func connect(_ path: ShortPathDriver) {
-        shortPath.withLock { $0 = path }
-        guests.connect(path)
-    }
-
-    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
+    func propose(_ id: UInt64, _ data: [UInt8]) {
         gathered[RequestIDs.loop(of: id)].gathered.withLock {
             $0.proposals.append(ProposedEntry(tag: id, data: data))
-            $0.hasFewKeys = hasFewKeys
         }
     }
 
@@ -138,28 +120,19 @@ final class EngineLink: Engine {
         switchboard.deliver(.event(.handOver(.leaving, among: heirs)), to: switchboard.replica)
     }
 
-    /// Sends the proposals of this pass. With `mayWait` the pass has served a single connection, and the loop
-    /// may do the work of the other threads itself (`ShortPath`).
-    func endOfPass(loop: Int, mayWait: Bool) -> PassOutcome {
+    /// Sends the proposals of this pass, and returns the reads that may be answered in it.
+    func endOfPass(loop: Int) -> [UInt64] {
         let pass: Gathered? = gathered[loop].gathered.withLock { slot in
             if slot.proposals.isEmpty && slot.readableNow.isEmpty { return nil }
             var taken = Gathered()
             swap(&slot, &taken)
             return taken
         }
-        guard let pass else { return PassOutcome(readable: []) }
-        var outcome = PassOutcome(readable: pass.readableNow)
-        guard let first = pass.proposals.first else { return outcome }
-        if mayWait, pass.hasFewKeys, pass.readableNow.isEmpty, let shortPath = shortPath.withLock({ $0 }) {
-            outcome.applied = shortPath.take(pass.proposals, for: loop)
-        }
-        guard outcome.applied == nil else { return outcome }
-        let input = ReplicaInput.proposals(pass.proposals)
-        let isTaken = decidesAlone ? switchboard.replica.push(input) : guests.give(input, as: .loop)
-        if !isTaken {
+        guard let pass else { return [] }
+        if let first = pass.proposals.first, !guests.give(.proposals(pass.proposals), as: .loop) {
             switchboard.tell(waiterOf: first.tag, .dropped(pass.proposals.map(\.tag), .tooManyRequests))
         }
-        return outcome
+        return pass.readableNow
     }
 }
 

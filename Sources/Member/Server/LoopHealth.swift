@@ -68,7 +68,7 @@ final class LoopHealth: HealthSource {
         guard isServing else { return completion("member does not serve clients yet") }
         if status.hasLostDirectory { return completion("member has lost its data directory") }
         if status.hasDiverged { return completion("member holds other data than the cluster") }
-        switch status.hungDisk {
+        switch status.health.hungDisk {
         case .wal: completion(HealthProbe.hangingWAL)
         case .database: completion("the disk of the database hangs")
         case nil: probe.readLinearizable(completion)

@@ -65,7 +65,7 @@ struct DiskDamage {
         if member.running != nil { member.cluster.startLater(member) }
         let flushed = member.flushedIndex
         // A write that the kill interrupts is not marked as synced, and may be lost unnoticed.
-        let isWriting = member.running.map { $0.replicaWorker.isWriteDue || !$0.journaling.isEmpty } == true
+        let isWriting = member.running?.journaling.isEmpty == false
         member.die(chance.pick([.stopped, .killed] + (part == .logZeroed ? [] : [.powerless])))
         // Without an entry in the database, a lost log would leave no trace.
         guard flushed > LogIndex(0) else { return }

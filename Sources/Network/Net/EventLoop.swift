@@ -36,7 +36,7 @@ struct Readiness: OptionSet {
 @safe package final class EventLoop {
     /// The doorbell of the mailboxes that this loop reads.
     package let doorbell: Doorbell
-    /// The time at which this pass began, or continued after a wait (`answerDoorbell`).
+    /// The time at which this pass began.
     package private(set) var now = MonotonicTime.now()
     /// While true, a socket is read in small pieces, so that a connection can be paused before much has come.
     package var readsLittle = false
@@ -67,9 +67,6 @@ struct Readiness: OptionSet {
     private var alarm: MonotonicTime?
     private var loan: LoopLoan?
     private var events: [platform_event]
-    private var loneConnection = LoneConnectionDetector()
-    /// True if the doorbell was rung before this pass.
-    private var wasRung = false
     /// The buffers are shared by all connections of the loop, because input is processed and output written
     /// or copied in the same pass.
     let readBuffer: UnsafeMutableRawBufferPointer
@@ -156,8 +153,7 @@ struct Readiness: OptionSet {
     package func runPass() {
         let count = poll()
         now = MonotonicTime.now()
-        loneConnection.beginPass(at: now)
-        wasRung = doorbell.endSleep()
+        let wasRung = doorbell.endSleep()
         share.begin(at: now)
         dispatch(count)
         resumeReading()
@@ -209,22 +205,8 @@ struct Readiness: OptionSet {
         for index in 0..<count {
             let event = events[index]
             guard let handler = registrations.handler(event.data) else { continue }
-            loneConnection.heard(event.data)
             handler.ready(Readiness(rawValue: event.events))
         }
-    }
-
-    /// Whether this pass serves a single connection, and no other is likely to need the loop soon: only one
-    /// socket was ready, it was also the only one in the passes before or came after a quiet time, the
-    /// doorbell was not rung, and no connection has unread input.
-    package var isForOneConnection: Bool { loneConnection.isForOneConnection && !wasRung && unread.isEmpty }
-
-    /// Reads the clock again and runs the `onWake` hooks now if the doorbell was rung in this pass. It is
-    /// meant for an end-of-pass hook that has waited for an answer.
-    package func answerDoorbell() {
-        now = MonotonicTime.now()
-        loneConnection.waited(until: now)
-        if doorbell.endSleep() { callWakeHooks() }
     }
 
     private func callWakeHooks() { for place in wakeHooks.indices { wakeHooks[place]() } }

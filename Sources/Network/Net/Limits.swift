@@ -20,12 +20,6 @@ package enum NetLimits {
     static let writesPerPass = 4
     /// The number of events read from epoll at a time.
     static let eventsPerPass = 256
-    /// The number of passes with the same single socket after which a loop assumes that there is only one
-    /// client.
-    static let lonePasses = 8
-    /// The time without a ready socket after which a loop assumes that the next ready socket is the only one
-    /// for a moment.
-    static let quietTime: Duration = .milliseconds(2)
     /// The pause of a listener when descriptors or connections have run out.
     static let acceptPause: Duration = .milliseconds(100)
     /// The time for which a connection that this side ends tries to send its last bytes to a peer that does

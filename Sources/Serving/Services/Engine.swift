@@ -27,9 +27,8 @@ import Store
 /// start.
 package protocol Engine: AnyObject, Sendable {
     /// Proposes one normal entry. `data` is an InternalRaftRequest whose header (field 100) carries `id`.
-    /// Server sends all proposals of a pass as one batch. `hasFewKeys` says that the entry changes a few keys
-    /// only, so that an event loop may wait until it is applied.
-    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool)
+    /// Server sends all proposals of a pass as one batch.
+    func propose(_ id: UInt64, _ data: [UInt8])
 
     /// As `propose`, for decisions that only the leader of `term` may make. The entry is dropped unless this
     /// member is that leader.
@@ -124,12 +123,15 @@ package struct EngineStatus: Equatable, Sendable {
     /// The seconds for which a call that needs the cluster would wait now. It is 0 while the member is
     /// available, and infinite while it makes no progress.
     package var expectedWait: Double
+    /// The number of an event loop that hangs. Any other one may get a probe, and would not notice that.
+    package var hungLoop: Int?
 
     package init(
         leader: MemberID? = nil, term: Term = Term(0), committed: LogIndex = LogIndex(0),
         applied: LogIndex = LogIndex(0), leaderSince: MonotonicTime? = nil,
         hasOfferedLeadership: Bool = false,
-        durable: LogIndex = LogIndex(.max), unavailability: Unavailability? = nil, expectedWait: Double = 0
+        durable: LogIndex = LogIndex(.max), unavailability: Unavailability? = nil, expectedWait: Double = 0,
+        hungLoop: Int? = nil
     ) {
         self.leader = leader
         self.term = term
@@ -140,6 +142,7 @@ package struct EngineStatus: Equatable, Sendable {
         self.durable = durable
         self.unavailability = unavailability
         self.expectedWait = expectedWait
+        self.hungLoop = hungLoop
     }
 }
 

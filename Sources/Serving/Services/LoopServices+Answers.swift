@@ -141,7 +141,6 @@ extension LoopServices {
         requests.retryReads()
         responder.clients.tick()
         kv.tick()
-        loops.tick()
         auth.tick()
         expiry?.tick()
         leases.tick(loop: index)

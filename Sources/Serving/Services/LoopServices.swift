@@ -64,7 +64,6 @@ package final class LoopServices: GRPCApplication {
     let auth: AuthService
     let concurrency: ConcurrencyService
     let health: HealthService
-    let loops: LoopWatchdog
 
     private var unary: UnaryHandlers?
     private var publishDue: MonotonicTime
@@ -90,15 +89,12 @@ package final class LoopServices: GRPCApplication {
         maintenance = MaintenanceService(context, responder, requests)
         auth = AuthService(context, responder, requests, access)
         concurrency = ConcurrencyService(context, responder, requests, access, kv, watches, leases)
-        loops = LoopWatchdog(context.metrics.pulses, loop: index)
-        health = HealthService(responder, loops)
+        health = HealthService(responder, context.engine)
         publishDue = requests.now + Self.publishInterval
         unary = UnaryHandlers(services: self)
     }
 
-    /// Whether this event loop searches for expired leases.
-    package var drivesExpiry: Bool { expiry != nil }
-    package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader, loops: loops) }
+    package var probe: HealthProbe { HealthProbe(requests: requests, reader: kv.reader) }
     package var watchHub: WatchHub { watches.watchers.hub }
     /// The calls that wait for the database's disk, by the addresses of their clients.
     package var diskWaits: [(peer: String, wait: DiskWait)] { kv.readsAtDisk.map { ($0.call.peer, $0.disk) } }

@@ -2,8 +2,6 @@
 package struct DiskMetrics: Sendable {
     package let walFsyncDuration: Histogram
     package let walWriteDuration: Histogram
-    /// The write or sync of the WAL that is under way.
-    package let walCall = BlockingWork()
     /// A gauge in etcd, and so here.
     package let walWriteBytes: Gauge
     package let commitDuration: Histogram

@@ -1,7 +1,6 @@
-"""A client that is alone: its writes go the short way (`ShortPath`), and are what they are on the long one."""
+"""A client that is alone: its writes need few threads (`GuestTurns`), and are as safe as any other."""
 
 import os
-import re
 import signal
 import threading
 
@@ -31,14 +30,6 @@ def turns(server, thread):
     return int((server.threads(f"{thread}\n")[0] / "schedstat").read_text().split()[2])
 
 
-def sync_seconds(server):
-    """What a sync of the log has taken, in the mean."""
-    text = server.get("/metrics")[1]
-    total, count = (float(re.search(rf"^etcd_disk_wal_fsync_duration_seconds_{name} (\S+)$", text, re.M).group(1))
-                    for name in ("sum", "count"))
-    return total / count
-
-
 @pytest.mark.timed
 def test_one_client_has_no_need_of_the_apply_thread(server):
     client = Client(server.endpoint)
@@ -49,12 +40,10 @@ def test_one_client_has_no_need_of_the_apply_thread(server):
         assert get(client, b"k") == b"%d" % number
     used = turns(server, "apply") - before
     client.close()
-    if sync_seconds(server) > 0.0005:
-        pytest.skip("the disk is too slow for the short way")
     assert used < 200
 
 
-def test_what_goes_the_short_way_is_seen_by_watchers_and_txns(server):
+def test_what_a_lone_client_writes_is_seen_by_watchers_and_txns(server):
     client = Client(server.endpoint)
     requests = iter([message("WatchRequest")(create_request=message("WatchCreateRequest")(key=b"k"))])
     stream = client.stream("etcdserverpb.Watch", "Watch", requests, "WatchRequest", "WatchResponse", timeout=60)

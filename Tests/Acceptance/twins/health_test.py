@@ -12,17 +12,11 @@ from framework.host.cloud_volumes import cloud_volume, delayed
 from framework.members.clusters import Cluster
 from framework.members.metrics import Metrics
 from framework.members.servers import eventually
-from twins.open_differences import unless_open
 
 __all__ = ["shim"]
 
-# A member has so long to notice a hang.
-NOTICE_SECONDS = 10
-
-
-@pytest.fixture(autouse=True)
-def known_to_fail(request):
-    request.applymarker(unless_open(request.node.name))
+# A member has so long to notice a hang. A flush begins within 5 s, and may take 7.
+NOTICE_SECONDS = 20
 
 
 @pytest.mark.release

@@ -6,7 +6,6 @@ from framework.clients.go_clients import GO_WITH_3_5, build
 from framework.host.rights import needs_namespaces
 from twins.drawing import draw
 from twins.kept import STORIES
-from twins.open_differences import unless_open
 from twins.playing import report_of
 
 pytestmark = needs_namespaces
@@ -28,7 +27,7 @@ def test_a_drawn_story_shows_no_difference(program, seed):
 
 
 @pytest.mark.parametrize("name", [
-    pytest.param(name, marks=[unless_open(name), pytest.mark.release if story.needs_devices else pytest.mark.slow])
+    pytest.param(name, marks=pytest.mark.release if story.needs_devices else pytest.mark.slow)
     for name, story in STORIES.items()])
 def test_a_kept_story_shows_no_difference(program, name):
     assert not (report := report_of(STORIES[name], program)), report

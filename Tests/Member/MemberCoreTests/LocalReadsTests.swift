@@ -1,4 +1,3 @@
-import Journal
 import Raft
 import Replication
 import Store
@@ -11,7 +10,7 @@ import Testing
 @Suite struct LocalReadsTests {
     @Test(arguments: [[], [MemberID(2)]])
     func `a leader reads without a read point only while it has no learner`(learners: [MemberID]) throws {
-        let (home, id, now) = (try MemberHome(), MemberID(1), Instant(nanoseconds: 1))
+        let (id, now) = (MemberID(1), Instant(nanoseconds: 1))
         let settings = Replica.Settings(
             node: Node.Settings(id: id, seed: 1), snapshotCount: 1000, lastSnapshot: LogIndex(0))
         let snapshot = SnapshotMetadata(
@@ -23,15 +22,11 @@ import Testing
         replica.handle(.persisted(effects.node.write.sequence), into: &effects)
         try #require(replica.status.role == .leader)
 
-        let log = try DurableLog.create(
-            in: home.directory.wal, metadata: LogMetadata(memberID: id, clusterID: 7),
-            options: LogOptions(segmentSize: 1024, preparation: .onTheSpot))
         let status = MemberStatus()
         var worker = ReplicaWorker(
             MemberSettings(
                 replica: settings, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1)),
-            replica: replica, journaler: Journaler(log: log, walsMax: 0, written: Gauge()),
-            lessor: Lessor(minimumTTL: 2), status: status, pacer: ManualClock().makePacer(),
+            replica: replica, lessor: Lessor(minimumTTL: 2), status: status, pacer: ManualClock().makePacer(),
             logger: LoggedLines().logger,
             lateHeartbeats: Counter(), at: now)
         var outbox = Outbox()

@@ -1,4 +1,3 @@
-import MVCC
 import MemberCore
 import Net
 import Raft
@@ -7,6 +6,7 @@ import Store
 import Testing
 
 @testable import Backend
+@testable import MVCC
 @testable import Server
 
 @Suite(.serialized) struct GuestTurnsTests {
@@ -21,16 +21,21 @@ import Testing
         return ids
     }
 
-    @Test func `a guest turns the replica only when another thread writes the WAL`() throws {
-        #expect(!guests.turnReplica(as: .loop))
-        try loop.addLearner()
-        // A tick may be in the way.
-        let end = MonotonicTime.now() + .seconds(10)
-        while !guests.turnReplica(as: .loop) { try #require(MonotonicTime.now() < end) }
+    @Test func `a loop is told of new revisions only while it has watchers`() {
+        func isToldOfPut() -> Bool {
+            let before = loop.visibleCount
+            #expect(guests.give(.proposals([loop.put()]), as: .loop) && loop.awaitReplies().count == 1)
+            return loop.visibleCount > before
+        }
+        let hub = WatchHub(reader: loop.member.store.keyspace.makeReader(), number: 0)
+        #expect(!isToldOfPut())
+        let watcher = hub.create(WatchOptions(range: KeyRange(key: [1]))).watcher
+        #expect(isToldOfPut())
+        hub.cancel(watcher)
+        #expect(!isToldOfPut())
     }
 
-    @Test func `batches on both sides of its limits are applied once, and in their order`() throws {
-        try loop.addLearner()
+    @Test func `batches on both sides of its limits are applied once, and in their order`() {
         var (chance, count) = (SeededGenerator(seed: 1), 0)
         for _ in 0..<30 {
             let batches = (0...chance.below(3)).map { _ in
@@ -46,13 +51,12 @@ import Testing
     }
 
     @Test func `a guest waits for no worker, and what it leaves is done by the worker's own thread`() throws {
-        try loop.addLearner()
         let puts = [loop.put(), loop.put()]
-        try loop.path.apply.work { _ in
+        try loop.workers.apply.work { _ in
             #expect(guests.give(.proposals([puts[0]]), as: .loop))
             #expect(loop.replies().isEmpty)
         }
-        try loop.path.replica.work { _ in #expect(guests.give(.proposals([puts[1]]), as: .loop)) }
+        try loop.workers.replica.work { _ in #expect(guests.give(.proposals([puts[1]]), as: .loop)) }
         #expect(replies(count: 2) == puts.map(\.tag))
     }
 

@@ -23,6 +23,8 @@ final class Loopless {
     private let scratch = Scratch()
     private var ids: RequestIDs
     private let bell: Doorbell
+    /// How often the loop was told of a new revision.
+    private(set) var visibleCount = 0
 
     init() throws {
         let root = scratch.database
@@ -51,25 +53,12 @@ final class Loopless {
         {
             bell.wait(timeout: .milliseconds(5))
         }
-        // Beside other tests the disk is slow.
-        try path.replica.work { $0.worker.shortPath.writeTimeMax = .max }
     }
 
     deinit { member.stop() }
 
-    var path: ShortPathDriver {
-        get throws { try #require(member.links.engine.shortPath.withLock { $0 }) }
-    }
-
-    /// Makes it a member of a cluster, whose WAL the journal thread writes. It still commits alone.
-    func addLearner() throws {
-        let learner = ClusterMember(
-            id: MemberID(2), peerURLs: ["unix://\(scratch.database).absent"], isLearner: true)
-        let id = ids.draw()
-        let change = MembershipChange.add(learner).proposal(id: id)
-        member.links.switchboard.replica.push(.event(.proposeConfigurationChange(tag: id, change)))
-        try #require(awaitReplies() == [id])
-        while try !path.replica.work({ $0.worker.hasJournal }) { bell.wait(timeout: .milliseconds(5)) }
+    var workers: GuestTurns.Workers {
+        get throws { try #require(member.links.guests.workers.load()) }
     }
 
     /// A Put of this loop.
@@ -92,8 +81,9 @@ final class Loopless {
         member.links.switchboard.loops[0].drain(into: &batch)
         if let own { batch.append(.applied(own)) }
         return batch.flatMap { (input) -> [UInt64] in
-            if case .applied(let applied) = input { return applied.replies.map(\.id) }
-            return []
+            guard case .applied(let applied) = input else { return [] }
+            if applied.visible != nil { visibleCount += 1 }
+            return applied.replies.map(\.id)
         }
     }
 
@@ -106,24 +96,5 @@ final class Loopless {
             bell.wait(timeout: .milliseconds(5))
         }
         return []
-    }
-
-    /// The short path's answer, as ids; nil when it did not take the proposal.
-    func take(_ proposal: ProposedEntry) throws -> [UInt64]? {
-        try path.take([proposal], for: 0)?.replies.map(\.id)
-    }
-
-    /// Takes the short path as soon as it is free: a tick may be in the way.
-    func batchWhenFree(_ proposal: ProposedEntry) throws -> AppliedBatch? {
-        for _ in 0..<2000 {
-            if let batch = try path.take([proposal], for: 0) { return batch }
-            bell.wait(timeout: .milliseconds(5))
-        }
-        return nil
-    }
-
-    /// The same, the answer as ids.
-    func takeWhenFree(_ proposal: ProposedEntry) throws -> [UInt64]? {
-        try batchWhenFree(proposal)?.replies.map(\.id)
     }
 }

@@ -135,17 +135,3 @@ import Testing
         #expect(rows.count == PrefixCensus.rowsMax && rows.prefix(2) == [" 9001 9001", "4-4/ 2 2"])
     }
 }
-
-@Suite struct LoopWatchdogTests {
-    @Test func `a loop that has no ticks is reported by the others until it goes on`() {
-        let pulses = LoopPulses(loops: 2)
-        let loops = (0..<2).map { LoopWatchdog(pulses, loop: $0) }
-        for _ in 0..<100 { for loop in loops { loop.tick() } }
-        for _ in 0..<LoopWatchdog.ticksMax { loops[0].tick() }
-        #expect(loops[0].hanging == nil)
-        loops[0].tick()
-        #expect(loops[0].hanging == 1)
-        for loop in loops.reversed() { loop.tick() }
-        #expect(loops.allSatisfy { $0.hanging == nil })
-    }
-}

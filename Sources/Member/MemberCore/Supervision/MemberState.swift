@@ -16,8 +16,7 @@ package struct MemberState {
     var progress: [MemberID: LogIndex] = [:]
     /// What Raft waits for while it heals.
     var healing: HealingStage?
-    /// Whether a write of the WAL does not return.
-    var isDiskStalled = false
+    var health = Health()
     var isStopRequested = false
     /// How often a leader has asked this member to take over.
     var handoverCount = 0
@@ -49,7 +48,7 @@ package struct MemberState {
         let (standing, keyspace) = (status.standing, store.keyspace)
         self.init(store.membership, leader: standing.leader)
         history = status.toldHistory(of: store.membership)
-        (progress, healing, isDiskStalled) = (status.progress, standing.healing, status.isDiskStalled)
+        (progress, healing, health) = (status.progress, standing.healing, standing.health)
         (isStopRequested, handoverCount) = (status.stop != .running, standing.handoverCount)
         revisions = Revisions(
             keys: keyspace.currentRevision, compaction: keyspace.compactedRevision, auth: store.auth.revision)

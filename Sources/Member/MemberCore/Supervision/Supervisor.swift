@@ -103,7 +103,7 @@ package struct Supervisor {
         (report.history, report.forcedRemovals) = (state.history, state.membership.forcedRemovals)
         (report.hasRoom, report.isReclaiming) = (state.space.hasRoom, reclaiming?.isClaimed == true)
         (report.listChecksum, report.departure) = (state.list?.checksum, departure?.announcement ?? .staying)
-        report.reached = state.healing == nil && !state.isDiskStalled ? state.connected : []
+        report.reached = state.healing == nil && state.health.countsForQuorum ? state.connected : []
         report.replacesMembers = state.obstacleToSuccessors == nil
         report.leaderPriority = preference.toldPriority(state)
         report.pinsLeader = preference.pinsLeader(state, at: now)
@@ -154,7 +154,8 @@ package struct Supervisor {
         checks.tick(state, at: now, into: &actions)
         reclaiming?.sample(state.space, at: now)
         reconfiguration.tick(state, at: now, into: &actions)
-        let isServing = housekeeping.isReady && !hasDiverged && departure == nil && !state.isDiskStalled
+        let isServing =
+            housekeeping.isReady && !hasDiverged && departure == nil && state.health.countsForQuorum
         preference.tick(state, isServing: isServing, at: now, into: &actions)
         diagnosis.tick(reports, state, isReady: housekeeping.isReady, at: now)
         if round == nil { beginRoundIfDue(state, at: now, into: &actions) }

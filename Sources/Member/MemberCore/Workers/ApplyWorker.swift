@@ -78,7 +78,7 @@ package struct ApplyWorker: ~Copyable {
         answer(applied: applied, into: &outbox)
     }
 
-    /// As above for the `ShortPath`: the answers for the event loop of this number are returned, not sent.
+    /// As above, but the answers for the event loop of this number are returned, not sent.
     package mutating func endTurn(
         applied: Instant, answering loop: Int, into outbox: inout Outbox
     ) -> AppliedBatch {

@@ -1,20 +1,18 @@
 import Raft
 import Replication
 
-/// Writes the log of a member with peers, so that heartbeats never wait for a disk.
-///
-/// It has nothing to do until the `ReplicaWorker` gives it the log. Then it makes one write and one sync for
-/// all that the replica has gathered during the one before.
+/// Writes the log, so that ticks and heartbeats never wait for a disk. It makes one write and one sync for all
+/// that the replica has gathered during the one before.
 package struct JournalWorker: ~Copyable {
+    /// Nil once the log is closed.
     private var journaler: Journaler?
     package private(set) var isStopping = false
 
-    package init() { journaler = nil }
+    package init(_ journaler: consuming Journaler) { self.journaler = consume journaler }
 
     /// Returns when the disk has done what the input asks for.
     package mutating func take(_ input: JournalInput, into outbox: inout Outbox) throws(MemberFailure) {
         switch input {
-        case .adopt(let transfer): journaler = transfer.take()
         case .write(let write):
             try journaler?.save(write)
             outbox.send(.replica(.event(.persisted(write.sequence))))
@@ -24,7 +22,7 @@ package struct JournalWorker: ~Copyable {
         }
     }
 
-    /// Closes the log if this worker has got it.
+    /// Closes the log.
     package mutating func end() throws(MemberFailure) {
         if let journaler = journaler.take() { try journaler.close() }
     }

@@ -2,7 +2,7 @@ import Journal
 import Raft
 import Telemetry
 
-/// The log, and the rules by which it is written. One thread at a time owns it.
+/// The log, and the rules by which it is written.
 ///
 /// A failed write ends the member: it is then unknown what is on the disk, and nothing may be acknowledged
 /// any more.

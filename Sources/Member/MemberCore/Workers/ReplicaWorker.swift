@@ -1,4 +1,3 @@
-import Invariants
 import Logging
 import Pacing
 import Raft
@@ -9,23 +8,16 @@ import Telemetry
 /// The work of the replica thread: gives every event to the `Replica`, then carries out its effects or
 /// addresses them to the workers that do.
 ///
-/// A member that is alone in its cluster sends no heartbeats. This worker then owns the log and writes it
-/// itself; what arrives during a write is the next batch. Handing each write to a second thread and back
-/// would cost a lone client two more thread changes per request. As soon as there is another member, the log
-/// moves to the journal thread and stays there. One write is then in flight at a time, and the next one
-/// gathers in `effects`. Either way the batches grow with the load and with the time of a sync. A write
-/// for the journal thread may also wait for more entries (`GroupCommit`).
-///
-/// After each call the driver delivers the outbox. Then, while `isWriteDue`, it calls `write` and `written`
-/// and delivers again.
+/// It waits for no disk. One write of the WAL is in flight at the journal thread at a time, and the next one
+/// gathers in `effects`, so the batches grow with the load and with the time of a sync. A write may also wait
+/// for more entries (`GroupCommit`). After each call the driver delivers the outbox.
 package struct ReplicaWorker: ~Copyable {
     package internal(set) var replica: Replica
-    /// Nil after the log has moved to the journal thread.
-    private var journaler: Journaler?
     private let localID: MemberID
     private let heartbeatInterval: Duration
     private let lessor: Lessor
     private let status: MemberStatus
+    private let logger: Logger
     var effects = Replica.Effects()
     /// The write that the journal thread is working on. Nil while there is none, or none that needs a sync.
     private var writing: WriteSequence?
@@ -33,8 +25,7 @@ package struct ReplicaWorker: ~Copyable {
     private var isWriteOverdue = false
     /// Whether a tick has passed since the journal thread was told the claims.
     private var areClaimsDue = false
-    private var stalls: StallWatch
-    private var availability: AvailabilityWatch
+    private var judge: HealthJudge
     private var pace: PaceExchange
     private var leadership: LeadershipLog
     /// The last entry sent to the apply thread.
@@ -42,6 +33,8 @@ package struct ReplicaWorker: ~Copyable {
     private var applied = LogIndex(0)
     private var isLeading = false
     private var isAlone = false
+    /// A member that waits for its first leader has no clients yet.
+    private var hasHadLeader = false
     private var connected: Set<MemberID> = []
     /// Snapshot messages by their receiver, until the snapshot thread has a file for them.
     var snapshotsAsked: [MemberID: Message] = [:]
@@ -49,25 +42,23 @@ package struct ReplicaWorker: ~Copyable {
     private(set) var etcdPeers: EtcdPeers
     private var notices = CommitNotices()
     private var groupCommit = GroupCommit()
-    package var shortPath = ShortPath()
     package private(set) var isStopping = false
 
     /// `lateHeartbeats` counts the heartbeats that were sent too late.
     package init(
-        _ settings: MemberSettings, replica: Replica, journaler: consuming Journaler, lessor: Lessor,
-        status: MemberStatus, pacer: Pacer, logger: Logger, lateHeartbeats: Counter, at now: Instant
+        _ settings: MemberSettings, replica: Replica, lessor: Lessor, status: MemberStatus,
+        pacer: Pacer, logger: Logger, lateHeartbeats: Counter, at now: Instant
     ) {
         self.replica = replica
         self.replica.remarks.priority = UInt64(settings.leaderPriority)
         heartbeatInterval = settings.heartbeatInterval
-        self.journaler = consume journaler
         localID = settings.localID
         self.lessor = lessor
-        self.status = status
-        stalls = StallWatch(
+        (self.status, self.logger) = (status, logger)
+        let stalls = StallWatch(
             electionTicks: settings.replica.node.electionTicks, tick: settings.heartbeatInterval,
             logger: logger)
-        availability = AvailabilityWatch(settings, status: status, logger: logger)
+        judge = HealthJudge(settings, stalls: stalls)
         pace = PaceExchange(settings, pacer: pacer)
         claims = SegmentClaims(settings.replica)
         etcdPeers = EtcdPeers(logger: logger)
@@ -80,10 +71,9 @@ package struct ReplicaWorker: ~Copyable {
     /// Has to be called once, before the first turn.
     package mutating func begin(at now: Instant, into outbox: inout Outbox) throws(MemberFailure) {
         if replica.status.committed > replica.status.applied { status.replayEnd = replica.status.committed }
-        followConfiguration(into: &outbox)
-        publish(replica.status, at: now, into: &outbox)
+        followConfiguration(at: now, into: &outbox)
         // A member that decides alone disturbs no other by its election: it begins at once.
-        if journaler != nil { replica.handle(.campaign, into: &effects) }
+        if isAlone { replica.handle(.campaign, into: &effects) }
         try act(at: now, into: &outbox)
     }
 
@@ -94,35 +84,56 @@ package struct ReplicaWorker: ~Copyable {
         isWriteOverdue = !effects.node.write.isEmpty
         replica.handle(.tick, into: &effects)
         if isHealing { status.publish(replica.stalemate) }
-        // A member that is alone has no progress to publish, and no other that could lead in its place.
-        guard journaler == nil else { return }
-        leadership.tick(at: now)
+        judgeHealth(at: now)
         let progress = isLeading ? replica.progress : []
         claims.tick(progress, first: replica.status.first)
         areClaimsDue = true
+        // A member that is alone has no progress to publish, and its own backlog decides its pace.
+        guard !isAlone else { return pace.follow(Remarks()) }
+        leadership.tick(at: now)
         if isLeading {
             status.publish(progress)
             leadership.heartbeatsLeft(late: late, isDiskBusy: writing != nil, at: now)
         }
-        let state = StallWatch.State(
-            write: writing, decided: handedOn, applied: status.appliedIndex,
-            expiryPasses: status.expiryPasses, isLeading: isLeading,
-            isApplyPaused: status.isApplyPaused || isLeading && availability.verdict != nil)
-        if let impediment = stalls.look(state, at: now) {
-            replica.handle(.impeded(impediment), into: &effects)
-            status.isDiskStalled = impediment == .disk
-        }
-        availability.look(at: replica, backlogs: pace.backlogs)
-        replica.remarks.isLeftBehind = availability.verdict != nil
-        pace.tick(&replica, progress, lag: availability.lag)
-        (replica.remarks.claim, replica.remarks.stallTicks) = (claims.announced, stalls.recentTicks)
-        replica.remarks.isUnfit = stalls.told != nil || status.hasDiverged
+        pace.tick(&replica, progress, lag: judge.lag)
+        replica.remarks.claim = claims.announced
         countReach()
-        if stalls.takeOverload() {
+        if judge.stalls.takeOverload() {
             // A leader that cannot keep up slows the clients of all members. etcd tells of no stalls.
             let heirs = progress.map(\.id).filter { !etcdPeers.contains($0) }
             replica.handle(.handOver(.overload, among: heirs), into: &effects)
         }
+    }
+
+    /// Tells Raft, the peers, the other threads and the operator what the judge decides.
+    private mutating func judgeHealth(at now: Instant) {
+        let before = judge.verdict
+        hasHadLeader = hasHadLeader || replica.status.leader != nil
+        judge.tick(observation, at: now)
+        let health = judge.verdict
+        status.publish(health)
+        if health.impediment != before.impediment { replica.handle(.impeded(health.impediment), into: &effects) }
+        replica.remarks.isDiskStalled = !health.countsForQuorum
+        replica.remarks.isLeftBehind = health.unavailability != nil
+        replica.remarks.isUnfit = !health.mayLead || status.hasDiverged
+        replica.remarks.stallTicks = judge.stalls.recentTicks
+        guard health.unavailability != before.unavailability else { return }
+        guard let reason = health.unavailability else { return logger.info("serving all clients again") }
+        logger.warning("sending clients on to other members", metadata: ["reason": "\(reason.rawValue)"])
+    }
+
+    private var observation: HealthJudge.Observation {
+        let loops = status.loops.map(\.mark)
+        let work = StallWatch.State(
+            write: writing, decided: handedOn, applied: status.appliedIndex, expiryPasses: loops[0] ?? 0,
+            isLeading: isLeading,
+            isApplyPaused: status.isApplyPaused || isLeading && judge.verdict.unavailability != nil,
+            isAlone: isAlone)
+        var cluster = replica.observation
+        (cluster.applied, cluster.backlogs) = (max(cluster.applied, work.applied), pace.backlogs)
+        return HealthJudge.Observation(
+            work: work, cluster: hasHadLeader ? cluster : nil, paging: status.paging.mark,
+            flush: status.flush.mark, loops: loops)
     }
 
     /// The leader counts even if it cannot be dialled, because it is heard.
@@ -144,26 +155,6 @@ package struct ReplicaWorker: ~Copyable {
         try act(at: now, into: &outbox)
     }
 
-    /// Proposes these entries directly, without the mailbox, if this member decides alone and the last syncs
-    /// were fast. Otherwise it does nothing and returns false. `isMailWaiting`: this worker or the apply
-    /// worker has inputs that it has not taken yet.
-    package mutating func beginShortPath(
-        _ proposals: [ProposedEntry], isMailWaiting: Bool, at now: Instant, into outbox: inout Outbox
-    ) throws(MemberFailure) -> Bool {
-        guard journaler != nil, !isStopping, shortPath.begin(isMailWaiting: isMailWaiting) else {
-            return false
-        }
-        if let index = newlyApplied() { replica.applied(index) }
-        replica.handle(.propose(proposals), into: &effects)
-        try act(at: now, into: &outbox)
-        return true
-    }
-
-    /// `isApplied`: the driver has given `shortPath.decided` to the apply worker. Otherwise it is sent there.
-    package mutating func endShortPath(isApplied: Bool, into outbox: inout Outbox) {
-        shortPath.end(isApplied: isApplied, into: &outbox)
-    }
-
     /// When the driver has to make a turn even without an input.
     package var turnDue: Instant? {
         guard let notice = notices.due, let write = groupCommit.due else {
@@ -172,42 +163,9 @@ package struct ReplicaWorker: ~Copyable {
         return notice.nanoseconds < write.nanoseconds ? notice : write
     }
 
-    /// Whether this worker leaves the log to the journal worker, so that no turn waits for a disk.
-    package var hasJournal: Bool { journaler == nil }
-
-    /// What kept this member from the work of a leader at its last tick.
-    package var impediment: Impediment? { stalls.told }
-
-    /// Whether this worker owns the log and has something to write. It takes no other call until it has.
-    package var isWriteDue: Bool { journaler != nil && hasWrite }
-
     /// A commit index alone waits a tick for entries, with which it needs no request of its own to the disk.
     private var hasWrite: Bool {
         !effects.node.write.isEmpty && (effects.node.write.mustSync || isWriteOverdue || isStopping)
-    }
-
-    /// Makes the write that is due, and returns when it is durable. `written` has to follow.
-    package mutating func write() throws(MemberFailure) {
-        invariant(isWriteDue, "The replica worker was told to write the log, but no write is due.")
-        try journaler?.save(effects.node.write)
-    }
-
-    /// Tells the replica of that write, and carries out the effects.
-    package mutating func written(
-        since began: Instant, at now: Instant, into outbox: inout Outbox
-    ) throws(MemberFailure) {
-        let sequence = effects.node.write.sequence
-        if effects.node.write.mustSync {
-            shortPath.synced(inNanoseconds: now.nanoseconds - began.nanoseconds)
-        }
-        effects.node.write.removeAll()
-        replica.handle(.persisted(sequence), into: &effects)
-        try act(at: now, into: &outbox)
-    }
-
-    /// Closes the log if this worker still owns it.
-    package mutating func end() throws(MemberFailure) {
-        if let journaler = journaler.take() { try journaler.close() }
     }
 
     /// The applied index if it has grown. The apply thread publishes it, but wakes this thread only now and
@@ -249,14 +207,9 @@ package struct ReplicaWorker: ~Copyable {
         case .snapshotForPeer(let answer): take(answer, into: &outbox)
         case .record(let metadata):
             claims.record(metadata.id.index)
-            if journaler != nil {
-                try journaler?.record(metadata, into: &outbox)
-            } else {
-                sendClaims(into: &outbox)
-                outbox.send(.journal(.snapshot(metadata)))
-            }
-        case .archiveAdvanced:
-            if hasJournal { outbox.send(.journal(.claims(claims.indexes))) } else { try journaler?.keep([]) }
+            sendClaims(into: &outbox)
+            outbox.send(.journal(.snapshot(metadata)))
+        case .archiveAdvanced: outbox.send(.journal(.claims(claims.indexes)))
         case .logDamaged(let reason): throw .logDamaged(reason: reason, replica.promises)
         case .stop: isStopping = true
         }
@@ -310,7 +263,7 @@ package struct ReplicaWorker: ~Copyable {
             effects.node.logReads.removeAll(keepingCapacity: true)
         }
         handOn(at: now, into: &outbox)
-        if journaler == nil { startWrite(at: now, into: &outbox) }
+        startWrite(at: now, into: &outbox)
         if let index = effects.snapshotWanted {
             outbox.send(.snapshot(.wanted(index)))
             effects.snapshotWanted = nil
@@ -320,16 +273,16 @@ package struct ReplicaWorker: ~Copyable {
     /// Sends committed entries and readers to the apply thread.
     private mutating func handOn(at now: Instant, into outbox: inout Outbox) {
         if let metadata = effects.node.restore {
-            tellApply(.restore(metadata), into: &outbox)
+            outbox.send(.apply(.restore(metadata)))
             effects.node.restore = nil
         }
         if let last = effects.node.committed.last {
             handedOn = last.index
-            tellApply(.committed(effects.node.committed, at: now), into: &outbox)
+            outbox.send(.apply(.committed(effects.node.committed, at: now)))
             effects.node.committed.removeAll(keepingCapacity: true)
         }
         if !effects.readable.isEmpty {
-            tellApply(.readable(effects.readable), into: &outbox)
+            outbox.send(.apply(.readable(effects.readable)))
             effects.readable.removeAll(keepingCapacity: true)
         }
         if !effects.droppedReads.isEmpty {
@@ -337,21 +290,14 @@ package struct ReplicaWorker: ~Copyable {
             effects.droppedReads.removeAll(keepingCapacity: true)
         }
         if !effects.node.configurations.isEmpty {
-            followConfiguration(into: &outbox)
-            publish(replica.status, at: now, into: &outbox)
+            followConfiguration(at: now, into: &outbox)
             effects.node.configurations.removeAll(keepingCapacity: true)
         }
     }
 
-    private mutating func tellApply(_ input: consuming ApplyInput, into outbox: inout Outbox) {
-        if shortPath.isUnderWay { shortPath.keep(input) } else { outbox.send(.apply(input)) }
-    }
-
-    /// Notes whether there are other members, and hands the log to the journal worker if there are.
-    private mutating func followConfiguration(into outbox: inout Outbox) {
+    private mutating func followConfiguration(at now: Instant, into outbox: inout Outbox) {
         isAlone = replica.configuration.members.allSatisfy { $0 == localID }
-        guard !isAlone, let journaler = journaler.take() else { return }
-        outbox.send(.journal(.adopt(OwnershipTransfer(journaler))))
+        publish(replica.status, at: now, into: &outbox)
     }
 
     private mutating func startWrite(at now: Instant, into outbox: inout Outbox) {
@@ -374,7 +320,7 @@ package struct ReplicaWorker: ~Copyable {
         var messages = effects.node.messages
         effects.node.messages.removeAll(keepingCapacity: true)
         if let index = etcdPeers.withhold(from: &messages) { replica.forget(through: index) }
-        if stalls.told == .disk { etcdPeers.withholdHeartbeatResponses(from: &messages) }
+        if judge.verdict.isWALStalled { etcdPeers.withholdHeartbeatResponses(from: &messages) }
         for message in messages {
             if case .snapshot(let named) = message.payload { askForFile(of: message, named, into: &outbox) }
         }
@@ -385,7 +331,9 @@ package struct ReplicaWorker: ~Copyable {
 
     private mutating func publish(_ news: Node.Status, at now: Instant, into outbox: inout Outbox) {
         // Of a status that says nothing new of the leadership nothing is asked: one comes with every batch.
-        if leadership.isNews(news) { leadership.changed(to: news, stall: stalls.present(at: now), at: now) }
+        if leadership.isNews(news) {
+            leadership.changed(to: news, stall: judge.stalls.present(at: now), at: now)
+        }
         if status.publish(news, isAlone: isAlone, at: now) { outbox.send(.leaderChanged) }
         // This follows the status, because the apply thread makes the lessor primary and then reads the
         // status again.

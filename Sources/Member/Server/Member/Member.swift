@@ -108,7 +108,9 @@ final class Member: Sendable {
                 in: directory.snapshots, on: links.cachedDisk, status: links.status, logger: telemetry.logger)
         )
         try threads.start("paging") { [store, links, locksPages = configuration.storage.memoryLock] in
-            links.paging.run(store.keyspace.environment, pacer: links.backlogs.pacer, locksPages: locksPages)
+            links.paging.run(
+                store.keyspace.environment, pacer: links.backlogs.pacer, activity: links.status.paging,
+                locksPages: locksPages)
         }
         for index in 0..<loopCount { try threads.start("loop-\(index)") { setup.runLoop(index) } }
     }
@@ -132,22 +134,19 @@ final class Member: Sendable {
         let needsFile = booted.isHealing ? false : booted.lastSnapshot > LogIndex(0)
         let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
         try startCatchUp(booted.metadata)
-        let journaler = journaler(of: booted.intoLog())
+        let journaler = OwnershipTransfer(journaler(of: booted.intoLog()))
         let replicaWorker = SharedWorker(
             ReplicaDriver(
                 ReplicaWorker(
-                    settings, replica: replica, journaler: journaler, lessor: store.lessor,
+                    settings, replica: replica, lessor: store.lessor,
                     status: links.status, pacer: links.backlogs.pacer, logger: telemetry.logger,
                     lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures, at: .now()),
                 switchboard: links.switchboard, fail: fail))
         try threads.start("journal") { [links] in
-            JournalThread(switchboard: links.switchboard, guests: links.guests, fail: fail).run()
+            JournalThread(switchboard: links.switchboard, guests: links.guests, fail: fail).run(journaler.take())
         }
         let applyWorker = try startApplying(settings, state: state, environment: environment, fail: fail)
-        links.engine.connect(
-            ShortPathDriver(
-                switchboard: links.switchboard, replica: replicaWorker, apply: applyWorker,
-                backlogs: links.backlogs))
+        links.guests.connect(GuestTurns.Workers(replica: replicaWorker, apply: applyWorker))
         let snapshots = SnapshotDirectory(
             directory.snapshots, disk: MeasuringDisk(snapshots: telemetry.metrics.snapshots, over: links.disk)
         )

@@ -26,6 +26,7 @@ extension MemberStatus {
         return EngineStatus(
             leader: now.leader, term: now.term, committed: now.committed, applied: appliedIndex,
             leaderSince: now.leaderSince?.monotonic, hasOfferedLeadership: now.hasOfferedLeadership,
-            durable: durableIndex, unavailability: now.unavailability, expectedWait: now.expectedWait)
+            durable: durableIndex, unavailability: now.health.unavailability,
+            expectedWait: now.health.expectedWait, hungLoop: now.health.hungLoop)
     }
 }

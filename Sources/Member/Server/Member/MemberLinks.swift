@@ -6,22 +6,19 @@ import Net
 import Pacing
 import Raft
 import Store
-import Telemetry
 import Transfer
 
 /// How a thread of a member reaches the others: their mailboxes, and the values that they publish.
 struct MemberLinks: Sendable {
     let switchboard: Switchboard
     let guests: GuestTurns
-    let status = MemberStatus()
+    let status: MemberStatus
     let backlogs: Backlogs
     /// The file system, for work that shares it with the WAL. Its files do not stay in the page cache.
     let disk: SystemDisk
     /// The same for files that an event loop reads, which has to find them in memory.
     let cachedDisk: SystemDisk
     let paging: PagingThread
-    /// The step of the flush thread that is under way.
-    let flushStep = BlockingWork()
     let sizes: BackendSizes
     let loadedSnapshot: LoadedSnapshot
     let engine: EngineLink
@@ -31,6 +28,7 @@ struct MemberLinks: Sendable {
     init(store: MemberStore, pacer: Pacer, loopCount: Int, flushing: FlushPolicy, requestTimeout: Duration)
         throws
     {
+        status = MemberStatus(loopCount: loopCount)
         switchboard = try Switchboard(
             loopCount: loopCount, passwordThreads: Processors.passwordThreads, keyspace: store.keyspace,
             flushing: flushing)
@@ -46,7 +44,7 @@ struct MemberLinks: Sendable {
             passwordTimeout: requestTimeout)
     }
 
-    /// Since when each other member is connected, without those that tell their leader of a stalled WAL. Only
+    /// Since when each other member is connected, without those that tell their leader of a hung disk. Only
     /// these count for a quorum.
     var soundPeers: [MemberID: MonotonicTime] {
         let stalled = status.stalledPeers

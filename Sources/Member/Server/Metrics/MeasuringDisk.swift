@@ -14,7 +14,6 @@ final class MeasuringDisk: Disk {
     private let disk: any Disk
     private let writes: Histogram?
     private let syncs: Histogram
-    private let call: BlockingWork?
     /// The nanoseconds of writes to the log since its last sync.
     private let unsynced = Atomic<Int64>(0)
     private let unsyncedBytes = Atomic(0)
@@ -35,7 +34,6 @@ final class MeasuringDisk: Disk {
         self.logger = logger
         self.disk = disk
         self.now = now
-        call = metrics.walCall
         writes = metrics.walWriteDuration
         syncs = metrics.walFsyncDuration
         suffix = Array(".wal".utf8)
@@ -46,7 +44,6 @@ final class MeasuringDisk: Disk {
         self.disk = disk
         logger = nil
         now = MonotonicTime.now
-        call = nil
         writes = nil
         syncs = areReceived ? metrics.databaseFsyncDuration : metrics.fsyncDuration
         suffix = []
@@ -62,8 +59,6 @@ final class MeasuringDisk: Disk {
     func write(_ file: OpenFile, at offset: UInt64, _ bytes: borrowing RawSpan) throws(DiskError) {
         guard let writes, isMeasured(file) else { return try disk.write(file, at: offset, bytes) }
         let began = now()
-        call?.begin(at: began.nanoseconds)
-        defer { call?.end() }
         try disk.write(file, at: offset, bytes)
         let nanoseconds = now().nanoseconds - began.nanoseconds
         writes.observe(nanoseconds: UInt64(nanoseconds))
@@ -74,8 +69,6 @@ final class MeasuringDisk: Disk {
     func sync(_ file: OpenFile) throws(DiskError) {
         guard isMeasured(file) else { return try disk.sync(file) }
         let began = now()
-        call?.begin(at: began.nanoseconds)
-        defer { call?.end() }
         try disk.sync(file)
         let nanoseconds = now().nanoseconds - began.nanoseconds + unsynced.exchange(0, ordering: .relaxed)
         syncs.observe(nanoseconds: UInt64(nanoseconds))

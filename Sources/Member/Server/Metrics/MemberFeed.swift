@@ -82,9 +82,10 @@ final class MemberFeed: Sendable {
         metrics.member.hasLeader.set(now.leader != nil)
         metrics.member.isLeader.set(now.leader == store.membership.localID)
         metrics.member.isLearner.set(store.membership.isLocalLearner)
-        metrics.member.isDiskStalled.set(links.status.isDiskStalled || links.status.hungDisk == .wal)
+        let health = links.status.health
+        metrics.member.isDiskStalled.set(health.isWALStalled || health.hungDisk == .wal)
         for reason in Unavailability.allCases {
-            metrics.member.sendsClientsOn.with(reason.rawValue).set(now.unavailability == reason)
+            metrics.member.sendsClientsOn.with(reason.rawValue).set(health.unavailability == reason)
         }
         metrics.member.leaderChanges.raise(to: links.status.leaderChanges)
         metrics.proposals.committed.set(Double(now.committed.rawValue))

@@ -42,7 +42,6 @@ final class SupervisorDriver {
     private let electionTimeout: Duration
     private let caller: [WebHeader]
     private var waits: WaitReporter
-    private var disks: HungDiskWatch
     /// The id under which the flush thread responds to a defragmentation.
     private var defragmentation: UInt64?
     /// The reason for which each learner was not promoted, as it was logged.
@@ -56,7 +55,6 @@ final class SupervisorDriver {
             start, store, links, port, telemetry
         )
         electionTimeout = configuration.consensus.electionTimeout
-        disks = HungDiskWatch(store, links, telemetry, configuration)
         caller = PeerReport.headers(
             ofCaller: NamedPeer(configuration).urls, cluster: store.membership.clusterID)
         requests = OwnRequests(
@@ -77,6 +75,13 @@ final class SupervisorDriver {
         return state
     }
 
+    private func keepLoopsOffTheDisk() {
+        let (health, cache) = (links.status.health, store.keyspace.environment.cache)
+        cache.isDiskStalled = health.isWALStalled
+        // A loop has touched an evicted page before the hang was known. The others ask before they read now.
+        if health.isLoopBlocked { cache.markCold() }
+    }
+
     /// Ticks for as long as the loop runs.
     func tick() {
         let replaced = supervisor.toReplace
@@ -86,7 +91,7 @@ final class SupervisorDriver {
         waits.report(absent: supervisor.absentPeers)
         store.keyspace.needed.setSpaceShort(!start.disk.space.hasRoom)
         links.status.hasDiverged = supervisor.hasDiverged
-        disks.tick(at: port.loop.now)
+        keepLoopsOffTheDisk()
         if supervisor.toReplace != replaced {
             let metric = telemetry.metrics.member.toReplace
             metric.removeAll()

@@ -50,19 +50,10 @@ struct ApplyDriver: ~Copyable {
     private mutating func takeInputs(answering loop: Int?) -> AppliedBatch {
         for input in inputs { take(input) }
         inputs.removeAll(keepingCapacity: true)
-        if let loop { return turn(for: [], answering: loop) }
+        defer { switchboard.deliver(&outbox) }
+        if let loop { return worker.endTurn(applied: lastApplied, answering: loop, into: &outbox) }
         worker.endTurn(applied: lastApplied, into: &outbox)
-        switchboard.deliver(&outbox)
         return AppliedBatch()
-    }
-
-    /// Applies these inputs directly, without the mailbox. The message for the given event loop is returned;
-    /// those for other loops are sent to their mailboxes.
-    mutating func turn(for inputs: [ApplyInput], answering loop: Int) -> AppliedBatch {
-        for input in inputs { take(input) }
-        let batch = worker.endTurn(applied: lastApplied, answering: loop, into: &outbox)
-        switchboard.deliver(&outbox)
-        return batch
     }
 
     private mutating func take(_ input: ApplyInput) {

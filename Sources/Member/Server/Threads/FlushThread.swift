@@ -78,9 +78,8 @@ struct FlushThread: ~Copyable {
             environment.clearDeadReaders()
         }
         do throws(MVCCError) {
-            links.flushStep.begin(at: MonotonicTime.now().nanoseconds)
-            defer { links.flushStep.end() }
-            switch try worker.step() {
+            let activity = links.status.flush
+            switch try activity.during({ () throws(MVCCError) in try worker.step() }) {
             case .flushed(let report): flushed(report)
             case .searched(let report): measure(report)
             case nil: break

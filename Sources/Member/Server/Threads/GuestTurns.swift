@@ -32,6 +32,15 @@ final class GuestTurns: Sendable {
         case peers
     }
 
+    final class Workers: Sendable {
+        let replica: SharedWorker<ReplicaDriver>
+        let apply: SharedWorker<ApplyDriver>
+
+        init(replica: SharedWorker<ReplicaDriver>, apply: SharedWorker<ApplyDriver>) {
+            (self.replica, self.apply) = (replica, apply)
+        }
+    }
+
     /// A guest handles batches of at most so many entries or messages, and writes at most so many bytes of
     /// entries to the sockets.
     private static let countMax = 16
@@ -41,7 +50,7 @@ final class GuestTurns: Sendable {
     private let backlogs: Backlogs
     private let boot: RequestIDs.Boot
     /// Nil until the workers exist.
-    private let workers = AtomicLazyReference<ShortPathDriver>()
+    let workers = AtomicLazyReference<Workers>()
 
     init(switchboard: Switchboard, backlogs: Backlogs, boot: RequestIDs.Boot) {
         self.switchboard = switchboard
@@ -49,7 +58,7 @@ final class GuestTurns: Sendable {
         self.boot = boot
     }
 
-    func connect(_ path: ShortPathDriver) { _ = workers.storeIfNil(path) }
+    func connect(_ workers: Workers) { _ = self.workers.storeIfNil(workers) }
 
     /// Gives the replica an input, and makes its turn if that is possible. False when its mailbox is full.
     func give(_ input: ReplicaInput, as guest: Guest) -> Bool {

@@ -7,9 +7,9 @@ struct JournalThread {
     let guests: GuestTurns
     let fail: FailureEnd
 
-    /// Runs until `stop` arrives. Closes the log if the worker has got it.
-    func run() {
-        var worker = JournalWorker()
+    /// Runs until `stop` arrives. Then it closes the log.
+    func run(_ journaler: consuming Journaler) {
+        var worker = JournalWorker(journaler)
         var outbox = Outbox()
         var batch: [JournalInput] = []
         do throws(MemberFailure) {

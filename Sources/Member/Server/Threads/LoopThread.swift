@@ -66,7 +66,7 @@ final class LoopThread {
 
     private func tick() {
         services.tick(now: loop.now)
-        if services.drivesExpiry { link.countExpiryPass() }
+        link.beat(loop: index)
         var interval = Self.endingTickInterval
         switch phase {
         case .serving: interval = Self.tickInterval
@@ -87,19 +87,12 @@ final class LoopThread {
     private func endPass() {
         var hasMore = services.endOfPass()
         // An answer may lead to a new request, such as the next step of a Lock. It belongs to this pass, too.
-        while goOn(hasMore: hasMore) { hasMore = services.endOfPass() || hasMore }
+        while case let readable = link.endOfPass(loop: index), !readable.isEmpty {
+            services.readable(readable)
+            hasMore = services.endOfPass() || hasMore
+        }
         // Lagging watchers or long reads have more to read: the next pass begins at once.
         if hasMore { loop.doorbell.ring() }
-    }
-
-    /// Sends the requests of this pass to the other threads. True when some were answered at once.
-    private func goOn(hasMore: Bool) -> Bool {
-        let outcome = link.endOfPass(loop: index, mayWait: loop.isForOneConnection && !hasMore)
-        if !outcome.readable.isEmpty { services.readable(outcome.readable) }
-        guard let batch = outcome.applied else { return !outcome.readable.isEmpty }
-        loop.answerDoorbell()
-        handle(batch)
-        return true
     }
 
     private func drainInbox() {

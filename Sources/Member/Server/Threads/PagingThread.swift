@@ -1,14 +1,12 @@
 import Backend
+import MemberCore
 import Net
 import Pacing
 import Synchronization
-import Telemetry
 
 /// The thread of the `PageLoader`, which waits for the database's disk so that no event loop has to.
 final class PagingThread: Sendable {
     let requests: PageRequests
-    /// The step that is under way.
-    let step = BlockingWork()
     private let bell: Doorbell
     private let isStopping = Atomic(false)
 
@@ -18,16 +16,13 @@ final class PagingThread: Sendable {
     }
 
     /// Runs until `stop` is called. `locksPages` is --memory-mlock.
-    func run(_ environment: Environment, pacer: Pacer, locksPages: Bool) {
+    func run(_ environment: Environment, pacer: Pacer, activity: Activity, locksPages: Bool) {
         let lockedSizeMax: (() -> PackedSize)? = locksPages ? { DatabaseMemory.lockedSizeMax() } : nil
         var loader = PageLoader(environment, requests, pacer: pacer, lockedSizeMax: lockedSizeMax) {
             PackedSize(DatabaseMemory.room(locksPages: locksPages))
         }
         while !isStopping.load(ordering: .acquiring) {
-            step.begin(at: MonotonicTime.now().nanoseconds)
-            let pause = loader.step()
-            step.end()
-            bell.wait(timeout: pause)
+            bell.wait(timeout: activity.during { loader.step() })
         }
     }
 

@@ -20,7 +20,7 @@ struct ReplicaDriver: ~Copyable {
 
     mutating func begin() {
         do throws(MemberFailure) { try worker.begin(at: .now(), into: &outbox) } catch { fail(error) }
-        deliverAndWrite()
+        switchboard.deliver(&outbox)
     }
 
     /// `tickLate` is nil unless a tick is due, and otherwise says for how long it has been.
@@ -34,13 +34,13 @@ struct ReplicaDriver: ~Copyable {
             switchboard.apply.announce()
         }
         turn(at: now)
-        deliverAndWrite()
+        switchboard.deliver(&outbox)
     }
 
-    /// A turn for the inputs that were left (`GuestTurns`). Does nothing and returns false if it might wait
-    /// for the disk.
+    /// A turn for the inputs that were left (`GuestTurns`). Does nothing and returns false once the member
+    /// stops.
     mutating func turnAsGuest(deliver: ([Letter]) -> Void) -> Bool {
-        guard worker.hasJournal, !worker.isStopping else { return false }
+        guard !worker.isStopping else { return false }
         switchboard.replica.drainLeft(into: &batch)
         switchboard.arrivedEntryBytes.store(0, ordering: .relaxed)
         turn(at: .now())
@@ -53,42 +53,5 @@ struct ReplicaDriver: ~Copyable {
         do throws(MemberFailure) { try worker.turn(batch, at: now, into: &outbox) } catch { fail(error) }
         batch.removeAll(keepingCapacity: true)
         if let due = worker.turnDue { switchboard.replicaAlarm.set(due.monotonic) }
-    }
-
-    /// Returns false when the proposals have to go through the mailbox. Otherwise they are in the log.
-    mutating func beginShortPath(_ proposals: [ProposedEntry], isMailWaiting: Bool) -> Bool {
-        do throws(MemberFailure) {
-            guard
-                try worker.beginShortPath(proposals, isMailWaiting: isMailWaiting, at: .now(), into: &outbox)
-            else { return false }
-        } catch {
-            fail(error)
-        }
-        deliverAndWrite()
-        return true
-    }
-
-    mutating func endShortPath(isApplied: Bool) {
-        worker.endShortPath(isApplied: isApplied, into: &outbox)
-        switchboard.deliver(&outbox)
-    }
-
-    mutating func end() {
-        do throws(MemberFailure) { try worker.end() } catch { fail(error) }
-    }
-
-    /// No letter waits for a write of the log that it does not depend on.
-    private mutating func deliverAndWrite() {
-        switchboard.deliver(&outbox)
-        while worker.isWriteDue {
-            let began = Instant.now()
-            do throws(MemberFailure) {
-                try worker.write()
-                try worker.written(since: began, at: .now(), into: &outbox)
-            } catch {
-                fail(error)
-            }
-            switchboard.deliver(&outbox)
-        }
     }
 }

@@ -7,7 +7,7 @@ struct ReplicaThread {
     let bell: Doorbell
     let tickInterval: Duration
 
-    /// Runs until `stop` arrives. Closes the log if the worker still owns it.
+    /// Runs until `stop` arrives.
     func run() {
         worker.work { $0.begin() }
         var nextTick = MonotonicTime.now() + tickInterval
@@ -28,6 +28,5 @@ struct ReplicaThread {
                 return driver.worker.isStopping
             }
         }
-        worker.work { $0.end() }
     }
 }

@@ -2,7 +2,7 @@ import Synchronization
 
 /// The worker of a thread, behind a lock: another thread may use it while its own thread does not.
 ///
-/// The lock is held for a whole turn, syncs of the disk included. Only the thread of the worker waits for it;
+/// The lock is held for a whole turn. Only the thread of the worker waits for it;
 /// the other user gives up when it is taken (`workIfFree`).
 final class SharedWorker<Worker: ~Copyable>: Sendable {
     /// Locked for the time of a turn.

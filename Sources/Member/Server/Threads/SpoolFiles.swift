@@ -66,7 +66,7 @@ final class SpoolFiles: SpoolSpace {
         (self.directory, self.disk, self.status, self.logger) = (directory, disk, status, logger)
     }
 
-    var isStalled: Bool { status.isDiskStalled }
+    var isStalled: Bool { status.health.isWALStalled }
 
     var hasRoom: Bool {
         // The event loop opens a new file itself.

@@ -49,7 +49,7 @@ struct PaceChecker {
         cluster.referee.expect(
             100 * present >= (scenario.victims == .follower ? 90 : isLeftBehind ? 70 : 45) * sound,
             "a disk with \(scenario.thinPercent) % of the speed leaves \(present) of \(sound) heavy writes")
-        let sendingOn = cluster.members.filter { $0.running?.status.standing.unavailability != nil }.map(
+        let sendingOn = cluster.members.filter { $0.running?.status.health.unavailability != nil }.map(
             \.place)
         guard isLeftBehind || scenario.victims == .all else { return }
         cluster.referee.expect(

@@ -99,7 +99,7 @@ final class Division: ScriptedClient {
     private func stopLeaderAtRest() {
         let isAtRest = cluster.members.allSatisfy { member in
             guard let running = member.running, member.isServing else { return false }
-            return running.replicaWorker.impediment == nil && running.published.rawValue >= lastCommit
+            return running.status.health.impediment == nil && running.published.rawValue >= lastCommit
                 && running.replica.status.leader == leader?.id && running.replica.status.transferee == nil
         }
         lastCommit = cluster.referee.log.count

@@ -21,7 +21,6 @@ extension Member {
         plan(.turn(running.boot), in: chance.skewed(0, cluster.scenario.turnTime))
     }
 
-    /// A tick passes. All ticks that pass during a write of the replica worker count as one.
     func tick(_ running: Running) {
         plan(.tick(running.boot), in: tickInterval)
         running.loop.tick()
@@ -30,20 +29,15 @@ extension Member {
         supervise(running)
         guard self.running != nil else { return }
         running.inbox.append(.connected(Set(linkedPeers.map(\.id))))
-        running.tickDue = running.tickDue ?? now
+        running.replicaWorker.tick(late: .zero, at: now)
+        cluster.referee.expect(
+            running.status.health.impediment != .expiry || cluster.now < disturbedUntil + 2 * tickInterval,
+            "member \(place) finds the expiry of leases stalled, although its event loop runs")
         decide(running)
     }
 
-    /// A turn of the replica worker, unless that is writing the log.
+    /// A turn of the replica worker.
     func decide(_ running: Running) {
-        guard running.ownWriteBegan == nil else { return }
-        if let due = running.tickDue.take() {
-            running.replicaWorker.tick(late: now - due, at: now)
-            let wasDisturbed = cluster.now < disturbedUntil + 2 * tickInterval
-            cluster.referee.expect(
-                running.replicaWorker.impediment != .expiry || wasDisturbed,
-                "member \(place) finds the expiry of leases stalled, although its event loop runs")
-        }
         let inputs = running.inbox
         running.inbox.removeAll(keepingCapacity: true)
         drive(running) { () throws(MemberFailure) in
@@ -51,22 +45,7 @@ extension Member {
         }
     }
 
-    /// Proposes the entries of a pass of the event loop. Half of those that suit the short path try it.
-    func submit(_ entries: [ProposedEntry], haveFewKeys: Bool, _ running: Running) {
-        var isTaken = false
-        if running.ownWriteBegan == nil, haveFewKeys, ShortPath.suits(entries, running.backlogs),
-            chance.happens(500)
-        {
-            let isMailWaiting = !running.inbox.isEmpty || !running.applying.isEmpty
-            drive(running) { () throws(MemberFailure) in
-                isTaken = try running.replicaWorker.beginShortPath(
-                    entries, isMailWaiting: isMailWaiting, at: now, into: &running.outbox)
-            }
-        }
-        if !isTaken { tell(.proposals(entries), running) }
-    }
-
-    /// Makes one call of the replica worker, delivers its letters, and begins the write that is due.
+    /// Makes one call of the replica worker, and delivers its letters.
     func drive(_ running: Running, _ call: () throws(MemberFailure) -> Void) {
         let (before, voters) = (running.replica.status, running.replica.configuration.voters)
         do { try call() } catch { return end(for: error) }
@@ -80,12 +59,6 @@ extension Member {
         if let due = running.replicaWorker.turnDue, due.nanoseconds != running.alarm?.nanoseconds {
             running.alarm = due
             plan(.turn(running.boot), in: UInt64(max(0, due.nanoseconds - now.nanoseconds)) / 1000)
-        }
-        if running.replicaWorker.isWriteDue {
-            running.ownWriteBegan = now
-            plan(.written(running.boot), in: syncTime())
-        } else if running.replicaWorker.shortPath.isUnderWay {
-            endShortPath(running)
         }
     }
 
@@ -116,36 +89,14 @@ extension Member {
         running.leads = leads
     }
 
-    /// Now and then the apply worker is not free, and gets the entries by its mailbox.
-    private func endShortPath(_ running: Running) {
-        let isFree = endOfHang(.apply) == nil && chance.happens(900)
-        cluster.note("member \(place) goes the short path\(isFree ? "" : " up to the log")")
-        if isFree {
-            let decided = running.replicaWorker.shortPath.decided
-            decided.forEach(witness)
-            apply(decided, running)
-            let batch = running.applyWorker.endTurn(applied: now, answering: 0, into: &running.outbox)
-            running.loop.tell(.applied(batch))
-        }
-        running.replicaWorker.endShortPath(isApplied: isFree, into: &running.outbox)
-        deliver(running)
-    }
-
     // The log.
 
     /// The disk has finished: the write is durable, or the member stops.
     func finishWrite(_ running: Running) {
         if let end = endOfHang(.disk) { return cluster.queue.add(.written(running.boot), at: end) }
         do { try write(running) } catch { return end(for: error) }
-        guard let began = running.ownWriteBegan.take() else {
-            if !running.journaling.isEmpty { plan(.written(running.boot), in: syncTime()) }
-            return deliver(running)
-        }
-        drive(running) { () throws(MemberFailure) in
-            try running.replicaWorker.written(since: began, at: now, into: &running.outbox)
-        }
-        // A turn may have been due meanwhile.
-        planTurn(running)
+        if !running.journaling.isEmpty { plan(.written(running.boot), in: syncTime()) }
+        deliver(running)
     }
 
     /// A turn of the catch-up worker. Now and then it was idle for so long that it has closed its segments.
@@ -157,9 +108,8 @@ extension Member {
         deliver(running)
     }
 
-    /// Lets the worker that owns the log do its next piece of work on it.
+    /// Lets the journal worker do its next piece of work.
     func write(_ running: Running) throws(MemberFailure) {
-        if running.replicaWorker.isWriteDue { return try running.replicaWorker.write() }
         let input = running.journaling.removeFirst()
         try running.journalWorker.take(input, into: &running.outbox)
         guard case .write(let write) = input else { return }

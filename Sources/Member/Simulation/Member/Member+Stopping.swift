@@ -23,7 +23,7 @@ extension Member {
         if death == .stopped { settle(running) }
         (self.running, lastHistory) = (nil, running.membership.history)
         cluster.note("member \(place) goes down: \(death)")
-        if running.replicaWorker.isWriteDue || !running.journaling.isEmpty, chance.happens(700) {
+        if !running.journaling.isEmpty, chance.happens(700) {
             // The write stops at one of its steps, or is finished.
             if chance.happens(700) { disk.arm(.crash(step: disk.steps + chance.below(4))) }
             try? write(running)
@@ -74,13 +74,9 @@ extension Member {
     }
 
     private func closeWAL(_ running: Running) throws(MemberFailure) {
-        if running.replicaWorker.hasJournal {
-            try running.replicaWorker.turn([.stop], at: now, into: &running.outbox)
-            deliver(running)
-        }
-        if running.replicaWorker.isWriteDue { try write(running) }
+        try running.replicaWorker.turn([.stop], at: now, into: &running.outbox)
+        deliver(running)
         while !running.journaling.isEmpty { try write(running) }
-        try running.replicaWorker.end()
         try running.journalWorker.end()
         running.status.walClosed()
     }

@@ -24,10 +24,6 @@ final class Running {
     var replicaWorker: ReplicaWorker
     var inbox: [ReplicaInput] = []
     var isTurnPlanned = false
-    /// When the replica worker began the write of its own that keeps it from all other work.
-    var ownWriteBegan: Instant?
-    /// When the tick was due that the next turn begins with.
-    var tickDue: Instant?
     /// The time of the last turn that was planned for what the replica worker holds back.
     var alarm: Instant?
     var leads = false
@@ -40,7 +36,7 @@ final class Running {
     var probedTerm: Term?
     var hasAbandoned = false
 
-    var journalWorker = JournalWorker()
+    var journalWorker: JournalWorker
     /// The disk is working on the first of them.
     var journaling: [JournalInput] = []
     /// The last entry that the journal worker has synced; nil before its first.
@@ -142,11 +138,10 @@ final class Running {
         journaler.closed = { [directory = member.directory, disk = member.disk] identity, promises in
             try? PromiseFile(.stopped, in: directory, on: disk).write(identity, promises)
         }
+        journalWorker = JournalWorker(journaler)
         replicaWorker = ReplicaWorker(
-            settings, replica: replica, journaler: journaler,
-            lessor: store.lessor, status: status, pacer: pacer, logger: Member.logger,
-            lateHeartbeats: Counter(),
-            at: member.now)
+            settings, replica: replica, lessor: store.lessor, status: status, pacer: pacer,
+            logger: Member.logger, lateHeartbeats: Counter(), at: member.now)
         flushDemand = FlushDemand(keyspace: store.keyspace, policy: scenario.flushPolicy)
         flushWorker = FlushWorker(
             Flusher(store.keyspace) { engine.now.nanoseconds }, backlogs: backlogs, demand: flushDemand,

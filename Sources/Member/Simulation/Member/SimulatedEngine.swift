@@ -10,7 +10,7 @@ import Synchronization
 /// Collects what the services of a member ask for in a pass, and tells them the time.
 final class SimulatedEngine: Engine {
     enum Request {
-        case propose(ProposedEntry, hasFewKeys: Bool)
+        case propose(ProposedEntry)
         case proposeWhileLeading(Term, ProposedEntry)
         case readIndex(UInt64)
         case renewAtLeader(UInt64, lease: Int64)
@@ -34,8 +34,8 @@ final class SimulatedEngine: Engine {
 
     func add(_ request: Request) { requests.withLock { $0.append(request) } }
 
-    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
-        add(.propose(ProposedEntry(tag: id, data: data), hasFewKeys: hasFewKeys))
+    func propose(_ id: UInt64, _ data: [UInt8]) {
+        add(.propose(ProposedEntry(tag: id, data: data)))
     }
 
     func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8]) {
@@ -66,8 +66,8 @@ final class SimulatedEngine: Engine {
         return EngineStatus(
             leader: standing.leader, term: standing.term, committed: standing.committed,
             applied: member.appliedIndex, hasOfferedLeadership: standing.hasOfferedLeadership,
-            durable: member.durableIndex, unavailability: standing.unavailability,
-            expectedWait: standing.expectedWait)
+            durable: member.durableIndex, unavailability: standing.health.unavailability,
+            expectedWait: standing.health.expectedWait, hungLoop: standing.health.hungLoop)
     }
 
     var decidesAlone: Bool { member.allowsLocalReads }

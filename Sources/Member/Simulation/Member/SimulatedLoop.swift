@@ -90,7 +90,7 @@ final class SimulatedLoop {
             sinceTick = 0
             connections.removeAll { !$0.isServed }
             services.tick(now: now)
-            running.status.countExpiryPass()
+            running.status.loops[0].beat()
             if running.keyspace.needed.lapsedCount > 0 { cluster.count(.pinLapses) }
         }
         let hasMore = services.endOfPass()
@@ -147,13 +147,12 @@ final class SimulatedLoop {
     }
 
     private func sendRequests(_ running: Running) {
-        var (entries, haveFewKeys) = ([ProposedEntry](), true)
+        var entries: [ProposedEntry] = []
         for request in engine.removeRequests() {
             switch request {
-            case .propose(let entry, let hasFewKeys):
+            case .propose(let entry):
                 cluster.referee.proposedForClient(entry.tag, entry.data)
                 entries.append(entry)
-                haveFewKeys = haveFewKeys && hasFewKeys
             case .proposeWhileLeading(let term, let entry):
                 let lease = cluster.referee.proposedExpiry(entry.tag, entry.data)
                 // The replica is another thread, and may no longer lead when it gets this.
@@ -170,7 +169,7 @@ final class SimulatedLoop {
             case .compacted(let revision): tell(.answered(.compacted(through: revision)))
             }
         }
-        if !entries.isEmpty { member.submit(entries, haveFewKeys: haveFewKeys, running) }
+        if !entries.isEmpty { member.tell(.proposals(entries), running) }
     }
 
     private func perform(_ work: SlowWork) -> SlowResult {

@@ -26,7 +26,7 @@ final class SimulatedSpoolSpace: SpoolSpace {
 
     var byteCount: Int { used.load(ordering: .relaxed) }
     var hasRoom: Bool { byteCount < capacity }
-    var isStalled: Bool { status.isDiskStalled }
+    var isStalled: Bool { status.health.isWALStalled }
 
     func store(_ bytes: [UInt8]) -> Stored? {
         if writeCount.add(1, ordering: .relaxed).newValue.isMultiple(of: Self.writesPerFailure) { return nil }

@@ -100,10 +100,8 @@ package final class CallMetrics: Sendable {
     /// Protects the last published copy of each loop's counters.
     private let published: Mutex<[CallCounters]>
     private let scrapes = Atomic<UInt64>(0)
-    package let pulses: LoopPulses
 
     package init(loops: Int) {
-        pulses = LoopPulses(loops: loops)
         published = Mutex([CallCounters](repeating: CallCounters(), count: loops))
     }
 

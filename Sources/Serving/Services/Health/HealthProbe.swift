@@ -11,13 +11,12 @@ package struct HealthProbe {
 
     let requests: EngineRequests
     let reader: KeyspaceReader
-    let loops: LoopWatchdog
 
     /// Reads from the data of this member. Returns the text of an error, or nil. It is an error if another
     /// event loop hangs, because that loop's clients cannot read. A record that is not in memory is left
     /// on the disk.
     package func readSerializable() -> String? {
-        if let loop = loops.hanging { return "event loop \(loop) hangs" }
+        if let loop = requests.context.engine.status.hungLoop { return "event loop \(loop) hangs" }
         do throws(MVCCError) {
             var options = SelectionOptions()
             options.limit = 1

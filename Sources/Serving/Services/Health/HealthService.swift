@@ -6,13 +6,13 @@ import Wire
 /// grpc.health.v1.Health: only the service "" exists. It serves, unless an event loop hangs.
 final class HealthService {
     private let responder: Responder
-    private let loops: LoopWatchdog
+    private let engine: any Engine
     /// The open calls of Watch, by their ids.
     private(set) var watches: [UInt64: GRPCCall] = [:]
 
-    init(_ responder: Responder, _ loops: LoopWatchdog) {
+    init(_ responder: Responder, _ engine: any Engine) {
         self.responder = responder
-        self.loops = loops
+        self.engine = engine
     }
 
     func dispatch(_ call: GRPCCall, _ method: Method, _ bytes: borrowing RawSpan) {
@@ -37,7 +37,9 @@ final class HealthService {
         }
     }
 
-    private var serving: HealthCheckResponse.ServingStatus { loops.hanging == nil ? .serving : .notServing }
+    private var serving: HealthCheckResponse.ServingStatus {
+        engine.status.hungLoop == nil ? .serving : .notServing
+    }
 
     private static func status(_ value: HealthCheckResponse.ServingStatus) -> [UInt8] {
         HealthCheckResponse.with { $0.status = value }.encoded

@@ -6,7 +6,7 @@ struct CheckedTransaction: Sendable {
     enum Verdict {
         case refused(StoreError)
         case reads(ReadOnlyTransaction)
-        case writes(hasFewKeys: Bool, changes: Int)
+        case writes(changes: Int)
     }
 
     let quotaCost: Int
@@ -29,10 +29,8 @@ struct CheckedTransaction: Sendable {
         }
         if transaction.isReadOnly || (isLong && !forLog && transaction.changesNothing) {
             verdict = .reads(ReadOnlyTransaction(transaction, request: bytes.copied(), isLong: isLong))
-        } else if transaction.hasFewKeys {
-            verdict = .writes(hasFewKeys: true, changes: 1)
         } else {
-            verdict = .writes(hasFewKeys: false, changes: transaction.steps)
+            verdict = .writes(changes: transaction.hasFewKeys ? 1 : transaction.steps)
         }
     }
 }

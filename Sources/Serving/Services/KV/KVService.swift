@@ -41,13 +41,13 @@ final class KVService {
         }
         guard requests.fitsQuota(cost: command.quotaCost) else { return requests.refuseForSpace(call, .put) }
         do { try command.validate() } catch { return responder.finish(call, .put, GRPCStatus(error)) }
-        write(call, .put, .put, bytes, .put(call), listsPairs: command.wantsPrevious, hasFewKeys: true)
+        write(call, .put, .put, bytes, .put(call), listsPairs: command.wantsPrevious)
     }
 
     /// Proposes a write. The memory for its answer is reserved first.
     @inline(__always) private func write(
         _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ bytes: borrowing RawSpan,
-        _ waiter: Waiter, listsPairs: Bool, hasFewKeys: Bool = false, changes: Int = 1
+        _ waiter: Waiter, listsPairs: Bool, changes: Int = 1
     ) {
         let resource: Resource = listsPairs ? .answers : .shortAnswers
         let room = answerBytes(for: call, listsPairs: listsPairs, operations: method == .txn ? changes : 1)
@@ -62,7 +62,7 @@ final class KVService {
             }
         }
         call.reserveAnswer(bytes: room, of: resource)
-        requests.proposeOrRefuse(call, method, kind, bytes, waiter, hasFewKeys: hasFewKeys, changes: changes)
+        requests.proposeOrRefuse(call, method, kind, bytes, waiter, changes: changes)
     }
 
     private func answerBytes(for call: GRPCCall, listsPairs: Bool, operations: Int) -> Int {
@@ -133,10 +133,8 @@ final class KVService {
         guard requests.fitsQuota(cost: checked.quotaCost) else { return requests.refuseForSpace(call, .txn) }
         switch checked.verdict {
         case .refused(let refusal): responder.finish(call, .txn, GRPCStatus(refusal))
-        case .writes(let hasFewKeys, let changes):
-            write(
-                call, .txn, .txn, bytes, .txn(call), listsPairs: checked.listsPairs, hasFewKeys: hasFewKeys,
-                changes: changes)
+        case .writes(let changes):
+            write(call, .txn, .txn, bytes, .txn(call), listsPairs: checked.listsPairs, changes: changes)
         case .reads(let transaction) where transaction.isSerializable:
             let room = requests.scheduler.limits.readAnswerBytes
             if call.admitsAnswer(bytes: room) { return evaluate(call, transaction) }

@@ -70,7 +70,7 @@ extension MaintenanceService {
         let entry = Announcement.noEtcdLeft(.newest).entry(
             id: id, by: context.auth.ownIdentity, isBare: false)
         requests.waiters.insert(.downgrade(call), id: id, deadline: requests.deadline)
-        context.engine.propose(id, entry, hasFewKeys: false)
+        context.engine.propose(id, entry)
     }
 
     /// The members that are not known to run this release. One of etcd would end on the entry.

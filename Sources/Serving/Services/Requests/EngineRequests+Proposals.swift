@@ -13,11 +13,10 @@ extension EngineRequests {
     /// gets the answer.
     ///
     /// Returns nil when the entry is proposed, and otherwise the reason why not. --max-request-bytes limits
-    /// the size of the entry. `hasFewKeys` is explained at `Engine.propose`. The entry of a client takes its
-    /// turn among those of other clients, by the number of its `changes`.
+    /// the size of the entry. The entry of a client takes its turn among those of other clients, by the
+    /// number of its `changes`.
     func propose(
-        _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan, _ waiter: Waiter,
-        hasFewKeys: Bool = false, changes: Int = 1
+        _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan, _ waiter: Waiter, changes: Int = 1
     ) -> GRPCStatus? {
         var asker = AuthIdentity()
         if context.auth.isEnabled {
@@ -36,9 +35,9 @@ extension EngineRequests {
             }
         }
         if let call = waiter.caller {
-            admit(id, data, hasFewKeys: hasFewKeys, changes: changes, of: call)
+            admit(id, data, changes: changes, of: call)
         } else {
-            context.engine.propose(id, data, hasFewKeys: hasFewKeys)
+            context.engine.propose(id, data)
         }
         waiters.insert(waiter, id: id, deadline: deadline)
         return nil
@@ -49,21 +48,21 @@ extension EngineRequests {
     /// Behind the event loop everything is done in the order of arrival, so a write waits for all that was
     /// proposed before it. That is kept short here, where the clients are known. When the queue grows, its
     /// connections are not read.
-    private func admit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool, changes: Int, of call: GRPCCall) {
+    private func admit(_ id: UInt64, _ data: [UInt8], changes: Int, of call: GRPCCall) {
         invariant(call.placeInLog == nil, "A call has proposed an entry before its last one was answered.")
         let share = call.share
         let cost = scheduler.limits.countedCost(ofEntry: max(data.count, changes * Cost.change))
         call.requestMemory = call.reserveRequest(bytes: data.count)
         if share.admits(cost, of: .log) {
             call.placeInLog = Reservation(cost, of: .log, for: share)
-            submit(id, data, hasFewKeys: hasFewKeys)
+            submit(id, data)
         } else {
             call.schedule(QueuedEntry(self, id, data, call), needing: cost, of: .log)
         }
     }
 
-    fileprivate func submit(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
-        context.engine.propose(id, data, hasFewKeys: hasFewKeys)
+    fileprivate func submit(_ id: UInt64, _ data: [UInt8]) {
+        context.engine.propose(id, data)
         portion.bytes += data.count
         if let passes = scheduler.logPasses { return scheduler.logPasses = passes - 1 }
         portion.left -= data.count
@@ -86,10 +85,10 @@ extension EngineRequests {
     /// As `propose`, but a refusal is sent to the client.
     func proposeOrRefuse(
         _ call: GRPCCall, _ method: Method, _ kind: InternalRaftRequest.Kind, _ request: borrowing RawSpan,
-        _ waiter: Waiter, hasFewKeys: Bool = false, changes: Int = 1
+        _ waiter: Waiter, changes: Int = 1
     ) {
         call.times.waiting = .commit
-        if let refusal = propose(kind, request, waiter, hasFewKeys: hasFewKeys, changes: changes) {
+        if let refusal = propose(kind, request, waiter, changes: changes) {
             responder.finish(call, method, refusal)
         }
     }
@@ -163,7 +162,7 @@ private final class QueuedEntry: ScheduledTask {
 
     func resume(_ turn: inout Turn) -> Bool {
         call.placeInLog = turn.grant.take()
-        requests.submit(id, data, hasFewKeys: false)
+        requests.submit(id, data)
         return false
     }
 

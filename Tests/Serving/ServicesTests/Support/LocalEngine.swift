@@ -27,12 +27,12 @@ final class LocalEngine: Engine {
 
     let state = Mutex(State())
 
-    func propose(_ id: UInt64, _ data: [UInt8], hasFewKeys: Bool) {
+    func propose(_ id: UInt64, _ data: [UInt8]) {
         state.withLock { $0.entries.append((id, .normal, data)) }
     }
 
     func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8]) {
-        propose(id, data, hasFewKeys: false)
+        propose(id, data)
     }
 
     func proposeConfigurationChange(_ id: UInt64, _ change: MembershipProposal) {

@@ -164,7 +164,7 @@ final class TestMember: SessionHost {
         request.appendField(1, version)
         var entry: [UInt8] = []
         unsafe entry.appendInternalRaftRequest(.clusterVersionSet, request.span.bytes, id: 1)
-        engine.propose(1, entry, hasFewKeys: false)
+        engine.propose(1, entry)
         run()
     }
 

@@ -2,11 +2,8 @@ import Logging
 import Raft
 
 /// Detects what keeps this member from the work of a leader: a write of the log that does not return, an
-/// entry that is not applied, a search for expired leases that does not run. Called by the replica thread at
-/// each tick.
-///
-/// Time is counted in ticks of that thread. So after a pause of the whole process every wait is one tick old,
-/// and the work gets time to finish. Only the lines of the log have real time.
+/// entry that is not applied, a search for expired leases that does not run. It is a part of the
+/// `HealthJudge`. Only the lines of the log have real time.
 struct StallWatch {
     /// The progress of the other threads, as seen at a tick.
     struct State {
@@ -15,10 +12,11 @@ struct StallWatch {
         /// The last entry sent to the apply thread, and the last one that it has applied.
         var decided: LogIndex
         var applied: LogIndex
-        /// The number of searches for expired leases.
+        /// It changes with each search for expired leases.
         var expiryPasses: UInt64
         var isLeading: Bool
         var isApplyPaused = false
+        var isAlone = false
     }
 
     /// One kind of work, and for how long it has made no progress.
@@ -61,7 +59,7 @@ struct StallWatch {
     private let logger: Logger
     private var waits = Impediment.allCases.map { _ in Wait() }
     /// The impediment that the replica was told last.
-    private(set) var told: Impediment?
+    private var told: Impediment?
     /// Rises by two with each tick at which entries wait for a backlog, and falls by one with any other.
     private var overload: UInt64 = 0
     /// Both count an overload as a stall.
@@ -94,7 +92,7 @@ struct StallWatch {
                 case .apply: state.applied < state.decided ? state.applied.rawValue : nil
                 case .expiry: state.expiryPasses
                 }
-            count(mark, at: place, kind, state.isLeading, now)
+            count(mark, at: place, kind, state, now)
             if impediment == nil, waits[place].ticks >= patience(with: kind, limit) { impediment = kind }
         }
         remember(state)
@@ -130,13 +128,14 @@ struct StallWatch {
 
     /// Counts the ticks for which `mark` has not changed. Nil means that there is no work.
     private mutating func count(
-        _ mark: UInt64?, at place: Int, _ kind: Impediment, _ isLeading: Bool, _ now: Instant
+        _ mark: UInt64?, at place: Int, _ kind: Impediment, _ state: State, _ now: Instant
     ) {
         if let mark, mark == waits[place].mark {
             waits[place].ticks += 1
             if waits[place].ticks == patience(with: kind, electionTicks) {
                 waits[place].isReported = true
-                let consequence = isLeading ? "another member is to lead" : "does not campaign"
+                let consequence =
+                    state.isAlone ? "waits" : state.isLeading ? "another member is to lead" : "does not campaign"
                 report(kind, now - waits[place].since, consequence)
             }
         } else {
