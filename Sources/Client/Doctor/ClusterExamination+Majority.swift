@@ -17,7 +17,19 @@ extension ClusterExamination {
         let unheard = silent.filter { transfer(to: $0) == nil }.map { explained($0.silence, about: $0) }
         let missing = unheard + absent + disconnected()
         if let outage = standstill() { return [outage] + missing }
-        return margin(missing) + members.compactMap(ailment)
+        return margin(missing) + members.compactMap(ailment) + unprotected()
+    }
+
+    /// With three voters, a damaged member heals from the others.
+    private func unprotected() -> [Finding] {
+        guard voters.count < 3 else { return [] }
+        return voters.filter { $0.metrics.value("etcd_disk_snapshot_missing") == 1 }.map {
+            .warning(
+                $0.name,
+                "could not rebuild a damaged database now: it leaves snapshots out under a heavy load, or "
+                    + "without room for them",
+                next: "set --archive-dir or --max-wals=0, or enlarge the volume (docs/operating/sizing.md)")
+        }
     }
 
     private func lostMajority() -> Finding? {

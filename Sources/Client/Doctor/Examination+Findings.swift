@@ -96,7 +96,7 @@ extension Examination {
         var findings: [Finding] = []
         if metrics.value("etcd_disk_snapshot_failing") == 1 {
             let next = Supervisor.local.log(of: name, matching: "snapshot")
-            findings.append(.problem(name, "cannot write a snapshot, so its WAL keeps growing", next: next))
+            findings.append(.problem(name, "cannot write a snapshot", next: next))
         }
         if let missing = metrics.value("etcd_disk_volume_missing_bytes"), missing > 0 {
             let text =

@@ -109,12 +109,6 @@ package struct Replica: Sendable {
         set { node.remarks = newValue }
     }
 
-    /// While this is set, --snapshot-count makes no snapshot due.
-    package var postponesSnapshots: Bool {
-        get { snapshots.isPostponed }
-        set { snapshots.isPostponed = newValue }
-    }
-
     package func checkInvariants() { node.checkInvariants() }
 
     private mutating func tick(into effects: inout Effects) {

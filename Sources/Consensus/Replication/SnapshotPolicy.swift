@@ -9,8 +9,6 @@ struct SnapshotPolicy {
     private var isUnderWay = false
     private var isDemanded = false
     private var retryAt: UInt64 = 0
-    /// While this is set, only a demanded snapshot is due.
-    var isPostponed = false
 
     init(limits: Replica.Limits, last: LogIndex, snapshotCount: UInt64) {
         self.limits = limits
@@ -22,9 +20,7 @@ struct SnapshotPolicy {
     mutating func isDue(applied: LogIndex, at tick: UInt64) -> Bool {
         if isUnderWay || tick < retryAt { return false }
         // A demanded snapshot is due even if nothing was applied since, because the last file may be lost.
-        guard applied >= last, isDemanded || (!isPostponed && applied - last > snapshotCount) else {
-            return false
-        }
+        guard applied >= last, isDemanded || applied - last > snapshotCount else { return false }
         isUnderWay = true
         isDemanded = false
         return true

@@ -9,11 +9,12 @@ extension FlagTable {
             "Directory of the write-ahead log alone."),
         Flag(
             "snapshot-count", .unsigned(\.configuration.consensus.snapshotCount),
-            "Applied entries after which a snapshot is due. Under a heavy load it waits until the WAL has "
-                + "four times the size of the database; on a short volume it comes earlier."),
+            "Applied entries after which the database is flushed, a snapshot is taken and the WAL is purged. "
+                + "Under a heavy load the snapshot is made up later."),
         Flag(
             "max-snapshots", .unsigned(\.configuration.consensus.snapshotsMax),
-            "Snapshot files kept, as far as the volume has room (0: all)."),
+            "Snapshot files kept, as far as the volume has room (0: all). Up to 5, they take at most three "
+                + "copies of the data, or 256 MB."),
         Flag(
             "max-wals", .unsigned(\.configuration.consensus.walsMax),
             "WAL segments kept, as far as the volume has room (0: all)."),

@@ -20,7 +20,7 @@ package enum ReplicaInput: Sendable {
     case connected(Set<MemberID>)
     /// The answer to `SnapshotInput.wantedForPeer`.
     case snapshotForPeer(PeerSnapshot)
-    /// The snapshot file of this position is complete and has to be recorded in the log.
+    /// The database has reached this position, and its file is complete or left out. The log has to record it.
     case record(SnapshotMetadata)
     /// The segments that were kept for the archive can go, without waiting for the next snapshot.
     case archiveAdvanced
@@ -43,8 +43,7 @@ package enum ApplyInput: Sendable {
 /// What arrives at the journal thread.
 package enum JournalInput: Sendable {
     case write(Write)
-    /// The snapshot file of this position is complete. It has to be recorded, and then older segments may be
-    /// removed.
+    /// A checkpoint has to be recorded, and then older segments may be removed.
     case snapshot(SnapshotMetadata)
     /// Other members need the entries from these indexes on, in place of those named before.
     case claims([LogIndex])

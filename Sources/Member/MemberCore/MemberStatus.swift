@@ -35,6 +35,8 @@ package final class MemberStatus: Sendable {
         /// On a leader: the index up to which the log of each member equals its own.
         var progress: [MemberID: LogIndex] = [:]
         var stalledPeers: [MemberID] = []
+        var checkpoint = LogIndex(0)
+        var restoreIndex = LogIndex(0)
     }
 
     /// Protects the status of Raft. It is locked only for a copy.
@@ -44,9 +46,8 @@ package final class MemberStatus: Sendable {
     private let durable = Atomic<UInt64>(0)
     private let replayed = Atomic<UInt64>(0)
     private let applyPaused = Atomic(false)
-    private let walAllowance = Atomic(0)
-    private let snapshotsDeferred = Atomic(false)
-    private let lastSurvey = Mutex<Volume.Survey?>(nil)
+    private let defragmenting = Atomic(false)
+    private let lastSurvey = Mutex<VolumeSurvey?>(nil)
     private let lostDirectory = Atomic(false)
     /// The value of `allowsLocalReads`, written under the lock of `state`. Every request reads it.
     private let readsLocally = Atomic(false)
@@ -131,25 +132,27 @@ package final class MemberStatus: Sendable {
     /// Whether the next entries were committed before this member got them, or before its start.
     var isReplaying: Bool { appliedIndex < replayEnd }
 
-    /// The size of the last snapshot that was received, less the bytes that were applied since. Only the
-    /// apply thread sets it.
-    var bytesUntilOwnSnapshot: Int {
-        get { walAllowance.load(ordering: .relaxed) }
-        set { walAllowance.store(newValue, ordering: .relaxed) }
+    /// The last position that the WAL has recorded and the database has reached. Files up to there are spares.
+    /// Nil while the member heals or installs a snapshot, because it may then need any of them.
+    package var checkpoint: LogIndex? {
+        state.withLock { state in
+            let isWhole = state.standing.healing == nil && state.checkpoint >= state.restoreIndex
+            return isWhole && !isStateUnproved ? state.checkpoint : nil
+        }
     }
 
-    /// The first snapshot after a received one has to compress the whole store. It would hold compactions
-    /// back for minutes, and a replay waits for those. So it waits, until the WAL has cost as much.
-    var postponesSnapshots: Bool { defersSnapshots || (bytesUntilOwnSnapshot > 0 && isReplaying) }
+    func publish(checkpoint: LogIndex) { state.withLock { $0.checkpoint = checkpoint } }
 
-    /// Whether snapshots wait for a heavy load (`VolumeWatch`).
-    package internal(set) var defersSnapshots: Bool {
-        get { snapshotsDeferred.load(ordering: .relaxed) }
-        set { snapshotsDeferred.store(newValue, ordering: .relaxed) }
+    /// Has to be called before the WAL records a snapshot from the leader.
+    func beginRestore(to index: LogIndex) { state.withLock { $0.restoreIndex = index } }
+
+    package var isDefragmenting: Bool {
+        get { defragmenting.load(ordering: .relaxed) }
+        set { defragmenting.store(newValue, ordering: .relaxed) }
     }
 
     /// What the `VolumeWatch` has found last.
-    package internal(set) var volume: Volume.Survey? {
+    package internal(set) var volume: VolumeSurvey? {
         get { lastSurvey.withLock { $0 } }
         set { lastSurvey.withLock { $0 = newValue } }
     }

@@ -4,7 +4,10 @@ import DaemonConfiguration
 /// group holds for all groups below it, so the lowest one on the way to the root counts.
 struct ControlGroup: Equatable {
     /// As of the start of the member.
-    static let own = ControlGroup { try? StartInputs.systemFile($0) }
+    static let own = present
+
+    /// The limits of a running container can be changed.
+    static var present: ControlGroup { ControlGroup { try? StartInputs.systemFile($0) } }
 
     /// The number of processors that the CPU quota keeps busy, rounded up; nil without a quota.
     private(set) var processors: Int?
@@ -22,9 +25,14 @@ struct ControlGroup: Equatable {
             let quota = numbers(folder, "cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us")
             return quota.count == 2 ? (quota[0] - 1) / quota[1] + 1 : nil
         }.min()
+        // A container does not see the groups above its own, whose limit version 1 tells in this line.
+        func inherited(_ folder: String) -> [Int] {
+            (read(folder + "/memory.stat") ?? "").split(separator: "\n").map { $0.split(separator: " ") }
+                .filter { $0.first == "hierarchical_memory_limit" }.compactMap { $0.last.flatMap { Int($0) } }
+        }
         // Version 1 writes "no limit" as a number near 2^63.
         memoryBytes = Self.folders(of: "memory", groups, mounts)
-            .flatMap { numbers($0, "memory.max", "memory.high", "memory.limit_in_bytes") }
+            .flatMap { numbers($0, "memory.max", "memory.high", "memory.limit_in_bytes") + inherited($0) }
             .filter { $0 < 1 << 60 }.min()
     }
 

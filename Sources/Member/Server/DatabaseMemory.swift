@@ -7,7 +7,7 @@ enum DatabaseMemory {
     /// The bytes that the database may take now, those that it has included. A quarter is left for
     /// requests, and for the files of other programs.
     static func room(
-        locksPages: Bool, limit: Int? = ControlGroup.own.memoryBytes,
+        locksPages: Bool, limit: Int? = ControlGroup.present.memoryBytes,
         installed: Int = sysconf(Int32(_SC_PHYS_PAGES)) &* Int(getpagesize()),
         read: (String) -> String? = { try? StartInputs.systemFile($0) }
     ) -> Int {
@@ -25,7 +25,7 @@ enum DatabaseMemory {
     /// The most that --memory-mlock may hold now. The kernel cannot take locked pages for a process that
     /// grows, and kills it at the limit of its control group.
     static func lockedSizeMax(
-        limit: Int? = ControlGroup.own.memoryBytes,
+        limit: Int? = ControlGroup.present.memoryBytes,
         read: (String) -> String? = { try? StartInputs.systemFile($0) }
     ) -> PackedSize {
         guard let limit else { return PackedSize(Int.max) }

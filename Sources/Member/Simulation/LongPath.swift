@@ -8,7 +8,7 @@ package enum LongPath: CaseIterable, Sendable {
     case snapshotIsSentWithItsParts
     case writesAreSlowed
     case entriesWaitForBacklog
-    case snapshotIsDeferred
+    case snapshotIsLeftOut
     case snapshotIsTakenEarly
     case volumeIsFull
     case archiveIsBehind

@@ -9,10 +9,10 @@ extension DurableLog {
         defer { reuse.current = table }
         do throws(DiskError) {
             try buffer.withBlocks(of: writeUnit, isTerminated: reuse.staleEnd != nil) {
-                [disk, makeRoom, snapshotted] offset, blocks throws(DiskError) in
+                [disk, makeRoom] offset, blocks throws(DiskError) in
                 table?.note(blocks, at: offset)
                 do throws(DiskError) { try disk.write(file, at: offset, blocks) } catch {
-                    guard error.isOutOfSpace, makeRoom?(snapshotted) == true else { throw error }
+                    guard error.isOutOfSpace, makeRoom?() == true else { throw error }
                     try disk.write(file, at: offset, blocks)
                 }
             }

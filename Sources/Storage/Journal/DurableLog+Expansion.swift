@@ -9,8 +9,9 @@ extension DurableLog {
     /// Both forms of a segment have the same checksums, so the log is sound after a crash or an error at any
     /// point. It has ended only if `failure` says so.
     ///
-    /// Nothing is changed unless all segments fit, and `reserve` stays free afterwards.
-    package mutating func expand(leaving reserve: PackedSize = 0) throws(JournalError) {
+    /// Nothing is changed unless all segments fit, and the space of so many stays free afterwards.
+    package mutating func expand(leavingSegments count: Int = 0) throws(JournalError) {
+        let reserve = PackedSize(options.segmentSize) * count
         var (names, growth, largest) = ([SegmentName](), PackedSize(0), PackedSize(0))
         for name in try Self.segmentNames(in: directory, disk: disk) {
             guard let (packed, plain) = try sizesIfCompressed(name) else { continue }
@@ -24,6 +25,15 @@ extension DurableLog {
         // The mark and the stale sectors concern only the last segment, so that one is left plain.
         if names.last == segments.last?.name { try write(synced: true, endsSegment: true) }
         for name in names { try expand(name) }
+    }
+
+    /// Whether the compressed segments would be larger than so many usual ones.
+    package func exceedsIfPlain(segments count: Int) throws(JournalError) -> Bool {
+        var size = 0
+        for name in try Self.segmentNames(in: directory, disk: disk) {
+            size += try sizesIfCompressed(name)?.1.bytes ?? 0
+        }
+        return size / Int(options.segmentSize) >= count
     }
 
     /// The bytes of its records now, and at most afterwards. What follows damage does not count, because no

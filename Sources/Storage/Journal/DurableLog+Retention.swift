@@ -37,13 +37,13 @@ extension DurableLog {
     /// The number of the newest segments that `claims` keep. A claim counts for nothing if its first segment
     /// is gone, or if the disk cannot spare what it keeps beyond `maxWALs` and the locked segments.
     func claimedCount(of names: [SegmentName], beyond maxWALs: Int) -> Int {
-        let counts = claims.compactMap { index in
-            names.lastIndex { $0.firstIndex <= index }.map { names.count - $0 }
+        func count(from index: LogIndex, sizeMax: UInt64) -> Int {
+            let count = names.lastIndex { $0.firstIndex <= index }.map { names.count - $0 } ?? 0
+            let extra = UInt64(max(count - max(maxWALs, segments.count), 0)) * options.segmentSize
+            return extra <= sizeMax && disk.canSpare(extra, at: directory) ? count : 0
         }
-        return counts.filter { count in
-            let extra = max(count - max(maxWALs, segments.count), 0)
-            return disk.canSpare(UInt64(extra) * options.segmentSize, at: directory)
-        }.max() ?? 0
+        let ofMembers = memberClaims.indexes.map { count(from: $0, sizeMax: memberClaims.sizeMax) }
+        return (ofMembers + claims.map { count(from: $0, sizeMax: .max) }).max() ?? 0
     }
 }
 

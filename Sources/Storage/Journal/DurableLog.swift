@@ -46,12 +46,15 @@ package struct DurableLog: ~Copyable, Sendable {
     var preparation: SegmentPreparation?
     /// `--max-wals`. Once the log has so many segments, it uses released ones again; with 0 never.
     package var segmentsMax = 0
-    /// Other members need the entries from these indexes on. Their segments stay although they are released,
+    /// The archive needs the entries from these indexes on. Their segments stay although they are released,
     /// as far as the disk can spare the space.
     package var claims: [LogIndex] = []
-    /// Is given `snapshotted` when a write finds no space. If it has freed some, the write is made once more.
+    /// The same for other members, each of which may claim so many bytes beyond `segmentsMax`. With more, a
+    /// snapshot is cheaper.
+    package var memberClaims: (indexes: [LogIndex], sizeMax: UInt64) = ([], .max)
+    /// Is called when a write finds no space. If it has freed some, the write is made once more.
     /// Unlike a sync that is safe, because all its bytes are still in the buffer.
-    package var makeRoom: (@Sendable (LogIndex) -> Bool)?
+    package var makeRoom: (@Sendable () -> Bool)?
     var reuse = SegmentReuse()
     /// What was written last to `markFile`, which is nil if the log keeps no mark.
     var mark = SyncMark(sequence: 0, reserved: 0, end: 0)
@@ -118,7 +121,7 @@ package struct DurableLog: ~Copyable, Sendable {
         try write(synced: mustSync)
     }
 
-    /// Records that the snapshot file of `snapshot` is complete on the disk. It returns when the record is on
+    /// Records that the database, or a snapshot file, has this position on the disk. It returns when the record is on
     /// the disk, too.
     ///
     /// If the saved commit index is lower than the snapshot's index, the new commit index is saved in the

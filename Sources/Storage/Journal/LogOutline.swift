@@ -10,11 +10,9 @@ package struct LogOutline: Sendable {
     /// are not valid.
     package private(set) var snapshots: [SnapshotRecord] = []
     /// The lowest index that the oldest segment can contain.
-    private var firstIndex: LogIndex
+    private let firstIndex: LogIndex
     /// False if older segments may have been left out.
     package let isWhole: Bool
-    /// Set if segments between the newest snapshot and this entry were left out.
-    package private(set) var shortcut: EntryID?
     /// The member whose log this is.
     package private(set) var metadata: LogMetadata?
     /// The oldest entry from which on the log has all.
@@ -78,34 +76,6 @@ package struct LogOutline: Sendable {
         shortfall = mark?.shortfall(of: reader)
         (metadata, state, firstEntry, last) = (audit.metadata, audit.state, audit.firstIndex, audit.last)
         snapshots = audit.snapshots.filter { $0.id.index <= audit.state.commit }
-    }
-
-    /// The outline from the snapshot at `start` on, for a database that has applied the entry `applied`. It
-    /// leaves out the segments between the record of the snapshot and that entry, so that a start takes no
-    /// longer when a snapshot is deferred.
-    ///
-    /// Nil if there are too few such segments, or if the log lacks the record or the entry.
-    package static func abridged(
-        _ directory: String, from start: LogIndex, to applied: EntryPrint, disk: any Disk
-    ) throws(JournalError) -> LogOutline? {
-        var reader = try LogReader(in: directory, from: start, disk: disk)
-        let index = applied.id.index
-        guard let resumed = reader.segments.lastIndex(where: { $0.firstIndex <= index }), resumed > 1,
-            reader.segments[0].firstIndex <= start
-        else { return nil }
-        var outline = try LogOutline(of: directory, from: index, noting: index, disk: disk)
-        guard outline.noted == applied else { return nil }
-        (outline.firstIndex, outline.shortcut) = (reader.segments[0].firstIndex, applied.id)
-        if outline.snapshots.contains(where: { $0.id.index >= start }) { return outline }
-        while let record = try reader.next(), record.segment < resumed {
-            guard record.kind == .snapshot,
-                let snapshot = try? reader.withData({ try SnapshotRecord(decoding: $0) }),
-                snapshot.id.index == start, start <= outline.state.commit
-            else { continue }
-            outline.snapshots.append(snapshot)
-            return outline
-        }
-        return nil
     }
 
     package var memberID: MemberID? { metadata?.memberID }

@@ -58,15 +58,13 @@ extension DurableLog {
     /// acknowledged, because a torn record was never synced as a whole.
     ///
     /// The database has the entries up to `applied`. The newest `appliedMax` of them are kept in memory for
-    /// other members. With a `shortcut` from the `LogOutline`, the log is read only from that entry on.
+    /// other members.
     package static func recover(
-        in directory: String, from snapshot: EntryID, shortcut: EntryID? = nil,
-        applied: LogIndex = LogIndex(0),
+        in directory: String, from snapshot: EntryID, applied: LogIndex = LogIndex(0),
         appliedMax: UInt64 = .max, options: LogOptions = LogOptions(), disk: any Disk = SystemDisk()
     ) throws(JournalError) -> Recovery {
         let start = Replay(
-            start: max(snapshot, shortcut ?? snapshot), applied: applied, appliedMax: appliedMax,
-            appliedDataMax: options.appliedDataMax)
+            start: snapshot, applied: applied, appliedMax: appliedMax, appliedDataMax: options.appliedDataMax)
         let directory = withoutTrailingSlashes(directory)
         var recovery: Recovery
         do throws(JournalError) {
@@ -90,12 +88,11 @@ extension DurableLog {
             // This comes first, because the repair and the last segment may need the space.
             try removeLeftOvers(in: directory, disk: disk)
             var replay = start
-            let first = held.lastIndex { $0.name.firstIndex <= start.start.index } ?? 0
-            let end = try read(Array(held[first...]), into: &replay, disk: disk)
+            let end = try read(held, into: &replay, disk: disk)
             guard let metadata = replay.metadata else {
                 throw .malformed(path: held[0].file.path, offset: 0, .structure)
             }
-            guard start.start == snapshot ? replay.knowsStart : replay.hasStartEntry else {
+            guard replay.knowsStart else {
                 throw .snapshotNotFound(directory: directory, snapshot: snapshot)
             }
             if let later = replay.breach {
@@ -109,7 +106,7 @@ extension DurableLog {
             }
             if options.bypassesCache { disk.bypassCache(last) }
             var report = RecoveryReport()
-            report.segmentCount = held.count - first
+            report.segmentCount = held.count
             report.recordCount = replay.recordCount
             report.offset = end.offset
             report.snapshots = replay.snapshots

@@ -50,9 +50,6 @@ struct Replay {
 
     mutating func beginSegment() { (ordinal, segmentSize) = (0, 0) }
 
-    /// Whether the log has the start as one of its entries.
-    var hasStartEntry: Bool { termAtStart == start.term }
-
     /// Called at the end of each segment, which has at least its checksum and metadata records.
     func endSegment(path: String) throws(JournalError) {
         guard ordinal >= 2 else { throw .malformed(path: path, offset: 0, .structure) }

@@ -39,7 +39,6 @@ package final class SnapshotBase {
 
     /// Whether the file has so few dead bytes that it goes on, if these are its parts now.
     package func isWorthKeeping(for parts: some Sequence<SnapshotPart>) -> Bool {
-        guard let growthMax = directory.growthMax else { return true }
-        return Double(file.size) <= growthMax * parts.reduce(0) { $0 + $1.usefulSize }
+        Double(file.size) <= directory.growthMax * parts.reduce(0) { $0 + $1.usefulSize }
     }
 }

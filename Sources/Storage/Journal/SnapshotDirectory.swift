@@ -8,8 +8,8 @@ package struct SnapshotDirectory: Sendable {
     package let disk: any Disk
     /// Tests and the simulation make parts small.
     package var partSizes = Limits.partSizes
-    /// See `Limits.snapshotGrowth`. With nil, dead records are no reason for a new file.
-    package var growthMax: Double? = Double(Limits.snapshotGrowth.upperBound)
+    /// See `Limits.snapshotGrowth`.
+    package var growthMax = Double(Limits.snapshotGrowth.upperBound)
 
     package init(_ path: String, disk: any Disk = SystemDisk()) {
         self.path = withoutTrailingSlashes(path)
@@ -124,7 +124,7 @@ package struct SnapshotDirectory: Sendable {
         return removed
     }
 
-    func remove(_ path: String) throws(JournalError) {
+    package func remove(_ path: String) throws(JournalError) {
         // An open file is freed by `close`, which does that without delaying the log.
         let file = try? disk.open(path, .readWrite)
         defer { if let file { disk.close(file) } }

@@ -166,8 +166,16 @@ package final class SystemDisk: Disk {
         var status = statvfs()
         // A file system without a size, such as ramfs, reports no blocks at all.
         guard unsafe statvfs(path, &status) == 0, status.f_blocks > 0 else { return nil }
-        return UInt64(geteuid() == 0 ? status.f_bfree : status.f_bavail) * UInt64(status.f_frsize)
+        // Without a few inodes, no segment can be begun.
+        if status.f_files > 0, status.f_favail < 4 { return 0 }
+        return UInt64(Self.mayUseReservedBlocks ? status.f_bfree : status.f_bavail) * UInt64(status.f_frsize)
     }
+
+    /// Only the root of the machine may, and not that of a user namespace. /proc belongs to the former.
+    private static let mayUseReservedBlocks = {
+        var proc = stat()
+        return unsafe geteuid() == 0 && (stat("/proc", &proc) != 0 || proc.st_uid == 0)
+    }()
 
     package func lock(_ file: OpenFile) throws(DiskError) -> Bool {
         switch platform_lock_exclusively(file.descriptor) {

@@ -26,14 +26,11 @@ package struct PacedSnapshot: Sendable {
         return work.pause(urgency, processorTime: processorTime)
     }
 
-    /// Slows writes as a backlog would. With a `pressure` of 1 they get about their lowest rate.
-    package func press(_ pressure: Double) {
-        let least = Int(Double(pacer.limits.bound(of: .snapshot)) * 7 / 8 * pressure)
+    /// Gives the snapshot further threads, as a backlog would that does not slow writes yet.
+    package func hurry() {
+        let least = Int(Double(pacer.limits.bound(of: .snapshot)) * 7 / 8 * PacingLimits.slowingShare)
         pacer.report(.snapshot) { $0.size = max($0.size, least) }
     }
-
-    /// Gives the snapshot further threads, as a backlog would that does not slow writes yet.
-    package func hurry() { press(PacingLimits.slowingShare) }
 
     /// Has to be called when the snapshot is complete or has failed. Slower writes would not help one that
     /// fails, so it leaves no more backlog than a complete one.

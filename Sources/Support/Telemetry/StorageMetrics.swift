@@ -85,6 +85,7 @@ package struct SnapshotMetrics: Sendable {
     package let appliesInProgress: Gauge
     package let damaged: Gauge
     package let isFailing: Gauge
+    package let isMissing: Gauge
     package let missingSpace: Gauge
 
     init(_ r: MetricsRegistry) {
@@ -103,6 +104,8 @@ package struct SnapshotMetrics: Sendable {
             .exponential(0.1, 2, 10))
         damaged = r.gauge("etcd_disk_broken_snapshots", "Damaged snapshots that are kept aside.")
         isFailing = r.gauge("etcd_disk_snapshot_failing", "1 if the last snapshot could not be written.")
+        isMissing = r.gauge(
+            "etcd_disk_snapshot_missing", "1 while snapshot and WAL could not rebuild a damaged database.")
         missingSpace = r.gauge(
             "etcd_disk_volume_missing_bytes",
             "Bytes by which the volume is too small for the database, its snapshots and the WAL.")

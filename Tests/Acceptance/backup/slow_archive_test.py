@@ -130,3 +130,19 @@ def test_doctor_warns_before_the_wal_gives_the_archive_up_and_the_gap_says_why(s
         server.logged("only while twice their size is free")
         assert metric(server, "gaps_total") == 1
         assert restored(share.path, tmp_path) == (revision, hash_of(client))
+
+
+@needs_namespaces
+@pytest.mark.slow
+def test_a_slow_archive_leaves_room_for_its_next_base(tmp_path, share):
+    with on_small_disk(tmp_path, 100) as other, Server(OURS, f"--archive-max-bytes={40 << 20}") as server:
+        share.path = other.data / "archive"
+        client = share.start(server)
+        share.limit(20 * 10**6)
+        for number in range(4000):
+            client.kv("Put", message("PutRequest")(key=b"%d" % (number % 50), value=random.randbytes(100_000)))
+            if number % 50 == 49:
+                client.compact(put(client, b"k"))
+        revision = put(client, b"last")
+        share.catch_up(server, revision)
+        assert restored(share.path, tmp_path) == (revision, hash_of(client))

@@ -1,10 +1,11 @@
-"""A member lives within its volume, and its snapshots yield to a heavy load."""
+"""A member lives within its volume, its WAL follows its flags, and its snapshots are spares."""
 
 import os
-import pathlib
 import re
 import shutil
 import signal
+import subprocess
+import time
 
 import pytest
 
@@ -13,12 +14,14 @@ from framework.clients.rpc import Client, message
 from framework.commands.checks import check
 from framework.faults.damage import PUT, flush, segments, snapshots
 from framework.faults.lagging import fill_segment
+from framework.faults.relays import run
 from framework.faults.small_disks import MB, leave_free, on_small_disk
 from framework.host.rights import needs_namespaces
 from framework.members.memory import peak_memory
 from framework.members.metrics import Metrics
-from framework.members.servers import OURS, Server, eventually
+from framework.members.servers import ETCDCTL, OURS, Server, eventually
 from framework.migration.takeovers import database
+from framework.years.ageing import snapshot_index
 
 LZ4 = "--storage-compression=lz4"
 PURGED = "purged early, because the volume is short of space"
@@ -47,6 +50,7 @@ def write_only_wal(server, megabytes, value=bytes(MB)):
 
 def assert_is_rebuilt(server):
     expected = hash_of(Client(server.endpoint))
+    eventually(lambda: time.sleep(0.6) or Metrics(server)["etcd_disk_snapshot_missing"] == 0)
     server.stop()
     database(server).unlink()
     assert hash_of(Client(server.start().endpoint)) == expected
@@ -109,10 +113,6 @@ def test_check_and_doctor_warn_of_a_small_volume_and_say_how_much_is_enough(tmp_
         leave_free(server, 13)
         missing = int(re.search(r"warning: the volume is (\d+) MB too small", check(server)[1])[1])
         eventually(lambda: "MB too small" in doctor(server))
-        client = Client(server.endpoint)
-        for _ in range(100):
-            put(client, b"k")
-        eventually(lambda: "cannot write a snapshot" in doctor(server))
         leave_free(server, 13 + missing + 5)
         assert "too small" not in check(server)[1]
         eventually(lambda: Metrics(server)["etcd_disk_volume_missing_bytes"] == 0)
@@ -142,7 +142,7 @@ def test_an_archive_that_was_away_does_not_fill_its_volume(tmp_path):
 @needs_namespaces
 def test_a_wal_is_expanded_only_if_all_of_it_fits_and_leaves_room(tmp_path):
     with on_small_disk(tmp_path, 1000, LZ4) as server:
-        write_only_wal(server.start(), 260, os.urandom(MB // 3) + bytes(MB * 2 // 3))
+        write_only_wal(server.start(), 250, os.urandom(MB // 3) + bytes(MB * 2 // 3))
         server.stop()
         leave_free(server, 200)
         server.flags = []
@@ -161,21 +161,106 @@ def test_a_segment_of_values_that_shrink_a_hundredfold_ends_by_its_plain_size():
 
 
 @pytest.mark.slow(keep=1)
-def test_a_long_wal_is_not_read_by_a_start_nor_held_in_memory_by_a_rebuild():
+def test_a_long_wal_is_not_held_in_memory_by_a_start_or_a_rebuild():
     with Server(OURS) as server:
         write_only_wal(server.start(), 450)
         server.stop()
-        counts = pathlib.Path(f"/proc/{server.start().process.pid}/io").read_text()
-        assert int(re.search(r"rchar: (\d+)", counts)[1]) < 250 * MB
+        assert peak_memory(server.start()) < 300 * MB
         assert_is_rebuilt(server)
         assert peak_memory(server) < 300 * MB
 
 
 @pytest.mark.timed
+def test_under_a_heavy_load_the_wal_follows_its_flags_and_the_snapshot_is_made_up():
+    with Server(OURS, "--snapshot-count=30", "--max-wals=2") as server:
+        overwrite(server.start(), 50, MB, 8)
+        assert len(segments(server)) <= 4
+        assert Metrics(server)["etcd_disk_snapshot_missing"] == 1 and "could not rebuild" in doctor(server)
+        assert_is_rebuilt(server)
+        assert "could not rebuild" not in doctor(server)
+
+
+def test_a_member_that_is_killed_without_a_snapshot_file_starts_with_all_data():
+    with Server(OURS, "--snapshot-count=30", "--max-wals=2") as server:
+        overwrite(server.start(), 50, MB, 5)
+        expected = hash_of(Client(server.endpoint))
+        server.kill()
+        for each in snapshots(server):
+            each.unlink()
+        assert hash_of(Client(server.start().endpoint)) == expected
+        assert_is_rebuilt(server)
+
+
+@needs_namespaces
+def test_a_neighbour_that_takes_nearly_all_space_does_not_end_the_member(tmp_path):
+    with on_small_disk(tmp_path, 4000, "--snapshot-count=60") as server:
+        overwrite(server.start(), 120, MB, 3)
+        leave_free(server, 30)
+        overwrite(server, 120, MB, 3)
+        expected = hash_of(Client(server.endpoint))
+        server.kill()
+        assert hash_of(Client(server.start().endpoint)) == expected
+
+
+@needs_namespaces
+def test_the_newest_snapshot_makes_way_for_a_defragmentation_and_comes_back(tmp_path):
+    with on_small_disk(tmp_path, 1000, "--snapshot-count=50") as server:
+        overwrite(server.start(), 100, MB, 1)
+        eventually(lambda: sum(each.stat().st_size for each in snapshots(server)[-1:]) > 50 * MB)
+        client = Client(server.endpoint)
+        eventually(lambda: put(client, b"k") and snapshots(server)[-1].stat().st_size > 100 * MB)
+        server.flags.append("--max-wals=0")
+        server.stop()
+        leave_free(server.start(), 70)
+        run(server, "defrag")
+        leave_free(server, 500)
+        assert_is_rebuilt(server)
+
+
+@needs_namespaces
+def test_a_slow_backup_without_room_waits_for_its_client(tmp_path):
+    with on_small_disk(tmp_path, 1000, "--max-wals=0") as server:
+        overwrite(server.start(), 100, MB, 1)
+        flush(server)
+        leave_free(server, 40)
+        saved = tmp_path / "backup"
+        with subprocess.Popen([ETCDCTL, "--endpoints", server.endpoint, "snapshot", "save", saved]) as backup:
+            eventually(lambda: any(each.stat().st_size for each in tmp_path.glob("backup*")))
+            backup.send_signal(signal.SIGSTOP)
+            time.sleep(4)
+            free = shutil.disk_usage(server.data).free
+            backup.send_signal(signal.SIGCONT)
+        assert backup.returncode == 0 and saved.stat().st_size > 100 * MB and free > 30 * MB
+
+
 @pytest.mark.slow
-def test_a_snapshot_waits_for_a_heavy_load_and_is_taken_when_that_ends():
-    with Server(OURS, "--snapshot-count=100") as server:
-        overwrite(server.start(), 150, MB, 2)
-        server.logged("a snapshot is due, and waits for the heavy load to ease")
-        eventually(lambda: any(int(each.stem[17:], 16) > 220 for each in snapshots(server)))
+def test_snapshots_take_no_more_than_their_cap():
+    with Server(OURS, "--snapshot-count=10") as server:
+        client, peak = Client(server.start().endpoint), 0
+        for _ in range(6):
+            revision = overwrite(server, 60, MB, 1)
+            eventually(lambda least=revision: put(client, b"k") and snapshot_index(server) > least)
+            sizes = {each.st_ino: each.st_size for each in map(os.stat, snapshots(server))}
+            peak = max(peak, sum(sizes.values()))
+        assert 60 * MB < peak <= 256 * MB
+
+
+@needs_namespaces
+def test_a_start_without_inodes_removes_spares_first(tmp_path):
+    with on_small_disk(tmp_path, 1000, "--snapshot-count=20") as server:
+        with_older_files(server).stop()
+        usage = os.statvfs(server.data)
+        subprocess.run(["mount", "-o", f"remount,nr_inodes={usage.f_files - usage.f_ffree}", server.data], check=True)
+        assert server.start().etcdctl("get", "k")[1] == "k\nv\n"
+        assert server.logged(PURGED)
+
+
+def test_a_start_without_lz4_removes_the_segments_that_it_would_expand_a_hundredfold():
+    with Server(OURS, LZ4, "--max-wals=2") as server:
+        expected = write_only_wal(server.start(), 540)
+        server.stop()
+        server.flags.remove(LZ4)
+        server.start().logged("has format 3 again")
+        assert sum(each.stat().st_size for each in segments(server)) < 330 * MB
+        assert hash_of(Client(server.endpoint)) == expected
         assert_is_rebuilt(server)

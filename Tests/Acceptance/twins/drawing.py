@@ -9,7 +9,7 @@ KINDS = {
     "cut": 6, "hang": 4, "freeze": 3, "kill": 2, "restart": 2, "isolate": 1, "slow": 1, "thin": 1, "shrink": 1,
     "evict": 1, "defragment": 1, "transfer": 1, "replace": 1,
 }
-AMOUNTS = {"slow": (0.02, 0.1, 0.6), "thin": (4, 12, 30), "shrink": (1200, 1500)}
+AMOUNTS = {"slow": (0.02, 0.1, 0.6), "thin": (4, 12, 30), "shrink": (150, 200, 400)}
 # These take the time that they need.
 MOMENTARY = ("evict", "defragment", "transfer")
 # Most outages are near the timeouts of elections, requests and sessions, where the behaviour changes.
@@ -47,7 +47,7 @@ def draw_setup(chance: Chance) -> Setup:
         has_tls=chance.happens(0.25),
         has_users=chance.happens(0.3),
         has_wal_dir=chance.happens(0.2),
-        volume_mebibytes=chance.choice((2048, 4096, 8192)),
+        volume_mebibytes=chance.choice((640, 1024, 4096)),
         retention_seconds=chance.choice((None, None, 1, 1, 5)))
 
 

@@ -11,7 +11,8 @@ import Testing
         let replica = Replica.Settings(
             node: Node.Settings(id: MemberID(1), seed: 1), snapshotCount: 1000, lastSnapshot: LogIndex(0))
         var judge = HealthJudge(
-            MemberSettings(replica: replica, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1)),
+            MemberSettings(
+                replica: replica, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1)),
             stalls: StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: LoggedLines().logger))
         return (0..<100).map { tick in
             let work = StallWatch.State(
@@ -26,7 +27,8 @@ import Testing
 
     @Test func `workers that make steps, or have no work, are healthy`() {
         #expect(verdicts { _, _ in }.allSatisfy { $0 == Health() })
-        let idle = verdicts { member, _ in (member.work.write, member.paging, member.flush) = (nil, nil, nil) }
+        let idle = verdicts { member, _ in (member.work.write, member.paging, member.flush) = (nil, nil, nil)
+        }
         #expect(idle.allSatisfy { $0 == Health() && $0.mayLead && $0.countsForQuorum })
     }
 

@@ -42,6 +42,8 @@ final class ChangingStore {
         write.commit()
     }
 
+    func compact() throws { try keyspace.compact(at: keyspace.currentRevision) }
+
     /// Makes everything durable as the next entry of the log. A compaction gets at most `flushesMax` turns.
     func flush(_ changes: [BucketChange] = [], flushesMax: Int = .max) throws {
         index += 1
@@ -71,10 +73,13 @@ final class SnapshotRig {
     let disk: SimulatedDisk
     var worker: SnapshotWorker
     private(set) var cost = SnapshotCost()
-    private var outbox = Outbox()
+    var outbox = Outbox()
 
     /// Goes on from the snapshots that `disk` has.
-    init(partSizes: ClosedRange<Int>, snapshotsMax: Int = 5, disk: SimulatedDisk = SimulatedDisk()) throws {
+    init(
+        partSizes: ClosedRange<Int>, snapshotsMax: Int = 5, disk: SimulatedDisk = SimulatedDisk(),
+        watch: VolumeWatch? = nil
+    ) throws {
         for (parent, path) in [("/", "/member"), ("/member", "/member/snap")] where disk.list(path) == nil {
             try disk.createDirectory(path)
             try disk.syncDirectory(parent)
@@ -86,7 +91,8 @@ final class SnapshotRig {
         let newest = try directory.newest(among: directory.snapshots(), scrutiny: .ends).snapshot?.metadata
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         worker = SnapshotWorker(
-            directory: directory, newest: newest, snapshotsMax: snapshotsMax, logger: logger)
+            directory: directory, checkpoint: newest?.id.index ?? LogIndex(0), newest: newest,
+            snapshotsMax: snapshotsMax, watch: watch, logger: logger)
     }
 
     func tell(_ input: SnapshotInput) {

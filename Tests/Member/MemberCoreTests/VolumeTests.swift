@@ -6,6 +6,7 @@ import Pacing
 import Raft
 import Replication
 import Simulation
+import Store
 import TestSupport
 import Testing
 
@@ -13,48 +14,61 @@ import Testing
 
 private let unit = 1 << 10
 
-/// A member whose MiB is a KiB. Entries have 4 KiB, and the first 50 fill its database.
+/// A member whose MiB is a KiB. Entries have 4 KiB, and overwrite 50 keys. A checkpoint is due after 20.
 private final class SmallMember {
     let clock = ManualClock()
     let status = MemberStatus()
     let store: ChangingStore
     let rig: SnapshotRig
-    let pacer: Pacer
+    let backlogs: Backlogs
     let volume: Volume
-    let options = LogOptions(segmentSize: UInt64(64 * unit), preparation: .onTheSpot)
     var log: DurableLog
-    var taken: [UInt64] = []
+    var checkpoints: [UInt64] = []
+    var files: [UInt64] = []
     var segmentsPeak = 0
+    var snapshotsPeak = 0
 
-    init(capacity: Int? = nil) throws {
-        (store, rig) = (try ChangingStore(), try SnapshotRig(partSizes: 4096...16_384, snapshotsMax: 3))
-        pacer = clock.makePacer(PacingLimits(unit: unit))
+    init(capacity: Int? = nil, snapshotsMax: Int = 3, walsMax: Int = 4) throws {
+        let (disk, store) = (SimulatedDisk(), try ChangingStore())
+        let options = LogOptions(segmentSize: UInt64(64 * unit), preparation: .onTheSpot)
+        let replica = Replica.Settings(
+            node: Node.Settings(id: MemberID(1), seed: 1), snapshotCount: 20, lastSnapshot: LogIndex(0))
+        let settings = MemberSettings(
+            replica: replica, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1))
+        self.store = store
+        backlogs = Backlogs(
+            clock.makePacer(PacingLimits(unit: unit)), keyspace: store.keyspace, status: status)
         volume = Volume(
-            DataDirectory(root: "", wal: ""), on: rig.disk, Volume.Limits(snapshotsMax: 3, walsMax: 4),
-            segmentSize: options.segmentSize, logger: rig.worker.logger)
+            DataDirectory(root: "", wal: ""), on: disk,
+            Volume.Limits(snapshotsMax: snapshotsMax, walsMax: walsMax),
+            segmentSize: options.segmentSize, logger: LoggedLines().logger)
+        rig = try SnapshotRig(
+            partSizes: 4096...16_384, snapshotsMax: snapshotsMax, disk: disk,
+            watch: VolumeWatch(volume, backlogs: backlogs, settings))
         log = try DurableLog.create(
             in: "/member/wal", metadata: LogMetadata(memberID: MemberID(1), clusterID: 1), options: options,
-            disk: rig.disk)
-        let backlogs = Backlogs(pacer, keyspace: store.keyspace, status: status)
-        rig.worker.watch = VolumeWatch(volume, backlogs: backlogs, snapshotCount: 20)
-        rig.disk.limit(to: capacity.map { $0 * unit })
+            disk: disk)
+        disk.limit(to: capacity.map { $0 * unit })
     }
 
     var segmentCount: Int { (rig.disk.list("/member/wal") ?? []).count }
+    var canRebuild: Bool { status.volume?.canRebuild == true }
+    var snapshotCount: Int { get throws { try rig.worker.directory.snapshots().count } }
 
     /// `rate` is in units a second.
     func write(_ count: Int, at rate: Int) throws {
         for _ in 0..<count {
             var chance = Seeded(seed: store.index)
             let value = (0..<512).map { _ in chance.next() }.withUnsafeBytes { [UInt8]($0) }
-            if store.index < 50 { store.put(Int(store.index), value) }
+            store.put(Int(store.index % 50), value)
+            try store.compact()
             try store.flush()
             let id = EntryID(term: Term(1), index: LogIndex(store.index))
             try log.save(
                 [Entry(id: id, data: value)], hardState: HardState(term: id.term, commit: id.index),
                 mustSync: true)
             status.publishApplied(id.index)
-            pacer.applied(bytes: value.count)
+            backlogs.pacer.applied(bytes: value.count)
             segmentsPeak = max(segmentsPeak, segmentCount)
             try pass(.seconds(4) / rate)
         }
@@ -62,15 +76,30 @@ private final class SmallMember {
 
     func pass(_ time: Duration) throws {
         clock.now += time
-        var outbox = Outbox()
-        rig.worker.look(into: &outbox)
-        let isDue = store.index - (taken.last ?? 0) > 20 && !status.postponesSnapshots
-        guard isDue || !outbox.letters.isEmpty else { return }
-        let metadata = try rig.snapshot(of: store).metadata
-        try log.saveSnapshot(metadata)
-        log.release(upTo: metadata.id.index)
-        _ = try log.purge(maxWALs: 4)
-        taken.append(store.index)
+        rig.worker.look(into: &rig.outbox)
+        let isDemanded = rig.outbox.letters.contains {
+            if case .replica(.event(.snapshotDemanded)) = $0 { true } else { false }
+        }
+        rig.outbox.removeAll()
+        guard isDemanded || store.index - (checkpoints.last ?? 0) > 20 else { return }
+        let position = try #require(try StoredState.position(in: store.keyspace.environment.read()))
+        checkpoints.append(store.index)
+        try log.saveSnapshot(position)
+        log.release(upTo: position.id.index)
+        _ = try log.purge(maxWALs: volume.limits.walsMax)
+        guard rig.worker.wantsFile else {
+            rig.tell(.flushed)
+            rig.worker.leaveOut(into: &rig.outbox)
+            return rig.tell(.recorded(position))
+        }
+        try rig.snapshot(of: store)
+        files.append(store.index)
+        snapshotsPeak = max(snapshotsPeak, try rig.room.size)
+    }
+
+    func leaveFree(_ units: Int) throws {
+        rig.disk.limit(to: 1 << 30)
+        rig.disk.limit(to: 1 << 30 - Int(try #require(rig.disk.freeBytes(at: "/"))) + units * unit)
     }
 }
 
@@ -78,17 +107,23 @@ private final class SmallMember {
     @Test func `at an ordinary load the three flags decide alone`() throws {
         let member = try SmallMember()
         try member.write(126, at: 8)
-        #expect(member.taken == [21, 42, 63, 84, 105, 126])
-        #expect(try member.rig.worker.directory.snapshots().count == 3 && member.segmentCount == 4)
+        #expect(member.files == [21, 42, 63, 84, 105, 126] && member.checkpoints == member.files)
+        #expect(try member.snapshotCount == 3 && member.segmentCount == 4 && member.canRebuild)
     }
 
-    @Test func `under a heavy load a snapshot waits until the WAL has four times the database`() throws {
+    @Test func `under a heavy load the WAL follows its flag, and the file is made up afterwards`() throws {
         let member = try SmallMember()
         try member.write(400, at: 100)
-        let segments = 4 * member.store.keyspace.environment.packedSizeInUse.bytes / (64 * unit)
-        #expect(member.taken.count == 1 && (segments...segments + 1).contains(member.segmentsPeak))
-        for _ in 1...2 { try member.pass(.seconds(2)) }
-        #expect(member.taken.last == 400 && member.segmentCount == 4)
+        #expect(member.checkpoints.count == 19 && member.files.isEmpty && member.segmentsPeak <= 6)
+        #expect(!member.canRebuild)
+        for _ in 1...3 { try member.pass(.seconds(2)) }
+        #expect(member.files == [400] && member.canRebuild)
+    }
+
+    @Test func `a WAL that is kept whole can rebuild the database under any load`() throws {
+        let member = try SmallMember(walsMax: 0)
+        try member.write(200, at: 100)
+        #expect(member.files.isEmpty && member.canRebuild)
     }
 
     @Test func `a lower rate is heavy for a member that slows its writes`() {
@@ -99,73 +134,90 @@ private final class SmallMember {
         }
     }
 
-    @Test func `a member that needs a snapshot gets none from before a deferred one`() throws {
+    @Test func `a member that waits gets a file under any load`() throws {
         let member = try SmallMember()
-        try member.write(63, at: 8)
-        let configuration = ConfigurationState(voters: [MemberID(2)])
+        try member.write(50, at: 100)
         member.rig.tell(
-            .recorded(
-                SnapshotMetadata(id: try #require(member.rig.worker.base), configuration: configuration)))
-        let want = PeerSnapshots.Want(member: MemberID(2), reaching: LogIndex(63), named: LogIndex(63))
-        for (count, waits) in [(20, false), (1, true)] {
-            try member.write(count, at: 100)
-            member.rig.tell(.wantedForPeer(want))
-            #expect(member.rig.worker.isAwaited == waits)
-        }
+            .wantedForPeer(.init(member: MemberID(2), reaching: LogIndex(42), named: LogIndex(42))))
+        try member.write(1, at: 100)
+        #expect(member.files == [51])
     }
 
-    @Test(arguments: [600, 900])
-    func `a short volume ends the wait`(capacity: Int) throws {
-        let member = try SmallMember(capacity: capacity)
-        try member.write(300, at: 100)
-        #expect(member.taken.count > 3)
+    @Test(arguments: [(5, true), (6, false), (0, false)])
+    func `snapshots take three copies, unless the flag asks for more`(snapshotsMax: Int, isCapped: Bool)
+        throws
+    {
+        let member = try SmallMember(snapshotsMax: snapshotsMax)
+        try member.write(600, at: 8)
+        let copy = try #require(member.volume.snapshot(through: LogIndex(600))).joinedSize
+        #expect((member.snapshotsPeak <= 3 * copy) == isCapped)
     }
 
-    @Test func `a write that finds no space takes that of older files`() throws {
+    @Test(arguments: [8, 100])
+    func `a volume of three segments holds the WAL, whatever the flags allow`(rate: Int) throws {
+        let member = try SmallMember(capacity: 3 * 64 + 16)
+        try member.write(300, at: rate)
+        #expect(member.checkpoints.count > 300 / 21)
+    }
+
+    @Test func `the newest snapshot goes last, and comes back with the room`() throws {
         let member = try SmallMember()
         try member.write(126, at: 8)
-        member.rig.disk.limit(to: 1 << 30)
-        member.rig.disk.limit(to: 1 << 30 - Int(try #require(member.rig.disk.freeBytes(at: "/"))))
-        member.log.makeRoom = { [volume = member.volume] in volume.removeAll(before: $0) }
+        try member.leaveFree(0)
+        try member.pass(.seconds(1))
+        #expect(try member.snapshotCount > 0 && member.segmentCount < 4)
+        try member.leaveFree(0)
+        for _ in 1...2 {
+            try member.pass(.seconds(1))
+            try member.leaveFree(0)
+        }
+        #expect(try member.snapshotCount == 0 && !member.canRebuild)
+        member.rig.disk.limit(to: nil)
+        for _ in 1...2 { try member.pass(.seconds(1)) }
+        #expect(try member.snapshotCount == 1 && member.canRebuild)
+    }
+
+    @Test func `a write that finds no space takes that of the spares`() throws {
+        let member = try SmallMember()
+        try member.write(126, at: 8)
+        try member.leaveFree(0)
+        member.log.makeRoom = { [volume = member.volume] in volume.makeRoomForWAL(checkpoint: LogIndex(126)) }
         let entry = Entry(
             id: EntryID(term: Term(1), index: LogIndex(127)), data: .init(repeating: 1, count: 70_000))
         try member.log.save([entry], hardState: nil, mustSync: true)
-        #expect(member.segmentCount == 2 && member.volume.snapshot(at: LogIndex(126)) != nil)
+        #expect(member.segmentCount < 4)
     }
 
-    @Test func `nothing is removed when the newest snapshot is lost`() throws {
+    @Test(arguments: [false, true])
+    func `nothing is removed while a snapshot is installed, or the state is unproved`(isInstalling: Bool)
+        throws
+    {
         let member = try SmallMember()
         try member.write(84, at: 8)
-        try member.rig.disk.remove(try #require(member.volume.snapshot(at: LogIndex(84))).path)
-        member.rig.disk.limit(to: 0)
-        var outbox = Outbox()
-        member.rig.worker.look(into: &outbox)
-        #expect(!member.volume.removeAll(before: LogIndex(84)) && member.segmentCount == 4)
+        if isInstalling {
+            member.status.beginRestore(to: LogIndex(200))
+        } else {
+            member.status.isStateUnproved = true
+        }
+        let before = try (member.snapshotCount, member.segmentCount)
+        try member.leaveFree(0)
+        try member.pass(.seconds(1))
+        #expect(try (member.snapshotCount, member.segmentCount) == before)
     }
 
-    @Test(arguments: [100, 190])
-    func `a start reads one segment however long a snapshot has waited`(count: Int) throws {
+    @Test(arguments: [(200, 7), (100, 4)])
+    func `a member claims no more of the WAL than the database is large`(size: Int, expected: Int) throws {
         let member = try SmallMember()
-        try member.write(63, at: 8)
-        try member.write(count, at: 100)
-        let (disk, base) = (member.rig.disk.afterExit(), try #require(member.rig.worker.base))
-        let last = try #require(
-            try LogOutline(of: "/member/wal", noting: base.index + UInt64(count), disk: disk).noted)
-        let outline = try #require(
-            try LogOutline.abridged("/member/wal", from: base.index, to: last, disk: disk))
-        #expect(outline.completes(last.id.index) && outline.snapshots.map(\.id) == [base])
-        let report = try DurableLog.recover(
-            in: "/member/wal", from: base, shortcut: outline.shortcut, options: member.options, disk: disk
-        ).report
-        #expect(report.segmentCount == 1)
-        #expect(try LogOutline.abridged("/member/wal", from: base.index + 1, to: last, disk: disk) == nil)
+        member.log.memberClaims = ([LogIndex(1)], UInt64(size * unit))
+        try member.write(105, at: 8)
+        #expect(member.segmentCount == expected)
     }
 
     @Test func `the volume of the manual is just enough`() {
-        var budget = VolumeBudget(free: 2500 + 256, segment: 64)
-        budget.snapshot = 1000
-        #expect(budget.missing == 0)
-        budget.free -= 1
-        #expect(budget.missing == 1)
+        var survey = VolumeSurvey(segment: 64, free: 2000 + 256, walFree: 2000 + 256)
+        survey.copy = 1000
+        #expect(survey.missing == 0)
+        survey.free -= 1
+        #expect(survey.missing == 1)
     }
 }

@@ -52,7 +52,8 @@ import Testing
     private func besidePatientWriter(_ reader: () -> Void) -> DiskError? {
         let writing = BackgroundValue("backup") { [copy, bytes] () -> DiskError? in
             defer { copy.end() }
-            let writer = BackupWriter(to: copy, directory: "/nonexistent", patience: .seconds(600))
+            let writer = BackupWriter(
+                of: bytes.count, to: copy, directory: "/nonexistent", patience: .seconds(600))
             do throws(DiskError) { try Self.write(bytes, with: writer) } catch { return error }
             return nil
         }
@@ -66,7 +67,8 @@ import Testing
     }
 
     @Test func `the writer comes to its end although nobody reads`() throws {
-        try Self.write(bytes, with: BackupWriter(to: copy, directory: directory.path, patience: .zero))
+        try Self.write(
+            bytes, with: BackupWriter(of: bytes.count, to: copy, directory: directory.path, patience: .zero))
         copy.end()
         #expect(read() == whole)
     }
@@ -80,9 +82,18 @@ import Testing
     }
 
     @Test func `a file that cannot be made is named`() {
-        let writer = BackupWriter(to: copy, directory: "/nonexistent", patience: .zero)
+        let writer = BackupWriter(of: bytes.count, to: copy, directory: "/nonexistent", patience: .zero)
         #expect(throws: DiskError(.open, path: "/nonexistent", errno: ENOENT)) {
             try Self.write(bytes, with: writer)
         }
+    }
+
+    @Test func `without room for a file the writer waits for its reader`() {
+        let writing = BackgroundValue("backup") { [copy, bytes, path = directory.path] () -> Bool in
+            defer { copy.end() }
+            let writer = BackupWriter(of: 1 << 60, to: copy, directory: path, patience: .zero)
+            return (try? Self.write(bytes, with: writer)) != nil && !copy.leaveFile()
+        }
+        #expect(read() == whole && writing.value())
     }
 }

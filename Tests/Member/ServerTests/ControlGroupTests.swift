@@ -40,4 +40,14 @@ import Testing
         #expect(found == ControlGroup { _ in nil } && found.processors == nil)
         #expect(ServerConfiguration().inflightBytes(in: found) == 64 << 20)
     }
+
+    @Test func `version 1 tells the limit of a group that the container does not see`() {
+        let found = group(
+            "2:memory:/pod/x\n", "2 1 0:2 /pod/x /cg/memory ro - cgroup cgroup rw,memory\n",
+            [
+                "/cg/memory/memory.limit_in_bytes": "9223372036854771712\n",
+                "/cg/memory/memory.stat": "cache 4096\nhierarchical_memory_limit 134217728\n",
+            ])
+        #expect(found.memoryBytes == 128 << 20)
+    }
 }

@@ -104,14 +104,17 @@ package final class Archiver {
     /// 1. The archive is away, and then lacks more entries than its volume can hold.
     /// 2. The next base is of the present, so it waits for all of them. Until then nothing may be removed.
     /// 3. They fill the volume, and no base ever fits again.
+    ///
+    /// The same holds for the run that follows, until it has its base. Its entries go when it ends without one.
     private var mustSkipBacklog: Bool {
-        guard timeline.fillsFile, isOverSize, let base = current?.base,
-            runs.map(\.bases.count).reduce(0, +) == 1,
+        guard timeline.fillsFile, let current, case let bases = runs.flatMap({ $0.bases.prefix(2) }),
+            bases.count == 1, current.base == nil || isOverSize,
             offered.map({ $0.header.to.index > position.index }) ?? true, let room = settings.room(on: disk)
         else { return false }
         // The store may have grown since that base.
-        let size = (offered?.header ?? base).size
-        return room >= size && room < UInt64(timeline.size) + 2 * size
+        let size = (offered?.header ?? bases[0].header).size
+        return room + (current.base == nil ? current.run.size : 0) >= size
+            && room < UInt64(timeline.size) + 2 * size
     }
 
     /// Fills `pending`, or ends the run if the WAL does not continue it.

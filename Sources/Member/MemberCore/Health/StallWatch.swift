@@ -135,7 +135,8 @@ struct StallWatch {
             if waits[place].ticks == patience(with: kind, electionTicks) {
                 waits[place].isReported = true
                 let consequence =
-                    state.isAlone ? "waits" : state.isLeading ? "another member is to lead" : "does not campaign"
+                    state.isAlone
+                    ? "waits" : state.isLeading ? "another member is to lead" : "does not campaign"
                 report(kind, now - waits[place].since, consequence)
             }
         } else {

@@ -9,9 +9,9 @@ package struct Boot: ~Copyable {
     var log: DurableLog
     package let metadata: LogMetadata
     package let start: Node.Start
-    /// The index of the newest recorded snapshot, or 0 if there is none.
-    package let lastSnapshot: LogIndex
-    /// The newest snapshot with a sound file, or nil.
+    /// The index of the last checkpoint, or 0 if there is none.
+    package internal(set) var lastSnapshot: LogIndex
+    /// The newest snapshot with a sound file that the WAL continues, or nil.
     package let newestFile: SnapshotMetadata?
     package let environment: Environment
     package let keyspace: Keyspace

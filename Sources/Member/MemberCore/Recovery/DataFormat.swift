@@ -1,7 +1,8 @@
 import Backend
 import Journal
 import Logging
-import Pacing
+import Raft
+import Store
 import Transfer
 import Wire
 
@@ -69,9 +70,7 @@ struct DataFormat {
     ///
     /// The database is left as it is, because expanding it would take minutes and several times its space.
     /// When that has nothing compressed any more, the log is expanded. The member can run without that.
-    mutating func declarePlain(_ boot: inout Boot, leaving reserve: PackedSize, logger: Logger)
-        throws(BootError)
-    {
+    mutating func declarePlain(_ boot: inout Boot, walsMax: Int, logger: Logger) throws(BootError) {
         guard !boot.environment.hasCompressedValues else {
             logger.info(
                 "the data directory keeps format 4 until a defragmentation and a restart"
@@ -80,7 +79,8 @@ struct DataFormat {
         }
         let (wasCompressed, isUnknown) = (number == FormatFile.compressed, number == 1)
         do throws(JournalError) {
-            if wasCompressed || isUnknown { try boot.log.expand(leaving: reserve) }
+            if wasCompressed { try Self.shortenWAL(of: &boot, toAtMost: walsMax) }
+            if wasCompressed || isUnknown { try boot.log.expand(leavingSegments: 2) }
         } catch {
             guard boot.log.failure == nil else { throw BootError(error) }
             let isOutOfSpace = if case .disk(let failure) = error { failure.isOutOfSpace } else { false }
@@ -92,6 +92,16 @@ struct DataFormat {
         }
         try declare(FormatFile.plain)
         if wasCompressed { logger.info("the data directory has format 3 again") }
+    }
+
+    /// Removes the segments that the database has, if the plain WAL would be larger than --max-wals allows.
+    private static func shortenWAL(of boot: inout Boot, toAtMost walsMax: Int) throws(JournalError) {
+        guard walsMax > 0, !boot.isHealing, try boot.log.exceedsIfPlain(segments: walsMax) else { return }
+        let applied = boot.state.applied
+        if applied.id.index > boot.lastSnapshot { try boot.log.saveSnapshot(applied) }
+        boot.lastSnapshot = applied.id.index
+        boot.log.release(upTo: applied.id.index)
+        _ = try boot.log.purge(maxWALs: 1)
     }
 
     /// Gives an open database of format 1 the newest one. Its records stay the same.

@@ -8,7 +8,7 @@ import Transfer
 /// Applies a long WAL in portions before the member starts.
 ///
 /// Raft begins with all entries in memory that the database lacks. After a rebuild those are all since the
-/// newest snapshot, which a heavy load may have deferred for gigabytes.
+/// newest snapshot, which may be gigabytes.
 extension DirectoryRecovery {
     /// The newest segments that are left to Raft, if its memory allows. A crash seldom leaves the database
     /// further behind.
@@ -21,10 +21,9 @@ extension DirectoryRecovery {
         else { return nil }
         let applied = survey.state(after: plan.database).consistentIndex
         let behind = names.filter { $0.firstIndex > applied }
-        let isRebuilt = if case .keep = plan.database { false } else { true }
         let holdsNoSegment = MemoryBudget.own[.entries] < logOptions.segmentSize
         var end = log.state.commit
-        if !(isRebuilt && holdsNoSegment) {
+        if !holdsNoSegment {
             guard behind.count > Self.segmentsLeft else { return nil }
             end = min(end, behind[behind.count - Self.segmentsLeft].firstIndex)
         }

@@ -78,15 +78,15 @@ extension DirectoryRecovery {
     private func outlineReading(
         _ folder: String, beside state: StoredState?, fromOneOf starts: [LogIndex] = []
     ) -> OutlineReading {
-        let (noted, applied) = (state?.lastRequest?.id.index, starts.isEmpty ? nil : state?.lastRequest)
+        let noted = state?.lastRequest?.id.index
         let newest = starts.filter { $0 <= state?.consistentIndex ?? LogIndex(0) }.max() ?? LogIndex(0)
         return { [disk] () throws(JournalError) in
-            if let applied,
-                let abridged = try LogOutline.abridged(folder, from: newest, to: applied, disk: disk)
-            {
-                return abridged
-            }
-            return try LogOutline(of: folder, from: min(newest, noted ?? newest), noting: noted, disk: disk)
+            // The WAL may have gone on without that file, or without any.
+            let (start, names) = (
+                min(newest, noted ?? newest), try DurableLog.segmentNames(in: folder, disk: disk)
+            )
+            let isPurged = names.first.map { $0.firstIndex > start } ?? true
+            return try LogOutline(of: folder, from: isPurged ? LogIndex(0) : start, noting: noted, disk: disk)
         }
     }
 

@@ -2,33 +2,51 @@ import Journal
 import Pacing
 import Raft
 
-/// The `VolumeBudget` of a member that does not run yet.
+/// The volume of a member that does not run yet.
 extension DirectoryRecovery {
     package var volume: Volume {
         Volume(directory, on: disk, limits, segmentSize: logOptions.segmentSize, logger: logger)
     }
 
     /// `growth` is the size of the database that a start is going to make, if it makes one.
-    package func budgets(of survey: DirectorySurvey?, growth: PackedSize = 0) -> Volume.Survey {
-        let recorded = survey?.outline?.snapshots.last?.id.index
-        let database =
-            growth > 0 ? growth : PackedSize((try? SystemDisk().identity(directory.database).size) ?? 0)
-        return volume.survey(newest: volume.snapshot(at: recorded), database: database, growth: growth)
+    package func measureVolume(of survey: DirectorySurvey?, growth: PackedSize = 0) -> VolumeSurvey {
+        let checkpoint = survey?.outline?.snapshots.last?.id.index ?? LogIndex(0)
+        return volume.survey(
+            checkpoint: checkpoint, newest: volume.snapshot(through: checkpoint),
+            database: growth > 0 ? growth : databaseSize, growth: growth)
     }
 
-    /// Lets older files yield to the start. A member that has lost something may still need any of them.
+    private var databaseSize: PackedSize {
+        PackedSize((try? SystemDisk().identity(directory.database).size) ?? 0)
+    }
+
+    /// Removes spares from a full volume, and writes nothing before. There a new file cannot be made, and
+    /// LMDB's write to its table of readers may end the process with SIGBUS.
+    package func makeRoomIfFull() {
+        guard volume.leastFree < PackedSize(Space.minimum), let lock = try? lock(),
+            let survey = try? survey(),
+            let plan = try? StartPlan(survey, remedy: .refuse, granted: nil)
+        else { return }
+        withExtendedLifetime(lock) { makeRoom(for: plan, survey) }
+    }
+
+    /// Lets spares yield to the start. A member that has lost something may still need any of them.
     func makeRoom(for plan: StartPlan, _ survey: DirectorySurvey) {
         guard case .keep = plan.log, plan.mark == nil, plan.loss == nil else { return }
-        let (newest, growth): (SnapshotSummary?, PackedSize)
         switch plan.database {
         case .keep:
             let recorded = survey.outline?.snapshots.map(\.id.index).filter { $0 <= survey.databaseIndex }
-            (newest, growth) = (volume.snapshot(at: recorded?.max()), 0)
+            guard let checkpoint = recorded?.max() else { return }
+            let newest = volume.snapshot(through: checkpoint)
+            volume.makeRoom(
+                by: volume.survey(
+                    checkpoint: checkpoint, newest: newest,
+                    database: min(databaseSize, PackedSize(Space.minimum))))
         case .rebuild(.snapshot(let snapshot), _), .catchUp(let snapshot, _):
-            (newest, growth) = (snapshot.summary, PackedSize(snapshot.summary.rawSize))
-        case .rebuild, .takeOver, .discard: return
+            volume.removeOlderFiles(
+                by: volume.survey(checkpoint: snapshot.id.index, newest: snapshot.summary, database: 0),
+                growth: PackedSize(snapshot.summary.rawSize))
+        case .rebuild, .takeOver, .discard: break
         }
-        // The running member makes the room for its next snapshot.
-        volume.makeRoom(by: volume.survey(newest: newest, database: 0), growth: growth)
     }
 }

@@ -119,10 +119,7 @@ package struct DirectoryRecovery {
         // This comes last, so that a start which is refused leaves the files to the release that wrote them.
         switch boot.environment.format {
         case .checked where isCompressing: break
-        case .checked:
-            let newest = volume.snapshot(at: boot.lastSnapshot)
-            let budget = volume.survey(newest: newest, database: boot.environment.packedSizeInUse).wal
-            try format.declarePlain(&boot, leaving: budget.reserve, logger: logger)
+        case .checked: try format.declarePlain(&boot, walsMax: limits.walsMax, logger: logger)
         case .plain: if isConverting { try format.convert(boot.environment, logger: logger) }
         }
         return boot
@@ -176,7 +173,7 @@ package struct DirectoryRecovery {
         // snapshot record at or before it, even if the file of that snapshot is lost or damaged.
         let recorded = survey.outline?.snapshots.map(\.id) ?? []
         let base = recorded.filter { $0.index <= database.state.consistentIndex }.max()
-        return try restart(database, from: base ?? .zero, shortcut: survey.outline?.shortcut, plan.mark)
+        return try restart(database, from: base ?? .zero, earlier: recorded, plan.mark)
     }
 
     func lock() throws(BootError) -> ProcessLock {
@@ -218,15 +215,15 @@ package struct DirectoryRecovery {
     // A member that ran before.
 
     private func restart(
-        _ database: OpenDatabase, from base: EntryID, shortcut: EntryID? = nil, _ mark: PromiseFile.Content?
+        _ database: OpenDatabase, from base: EntryID, earlier: [EntryID] = [], _ mark: PromiseFile.Content?
     ) throws(BootError) -> Boot {
         let state = database.state
         let newest = try journal { () throws(JournalError) in
-            try snapshots.newest(among: [base], scrutiny: .ends)
+            try snapshots.newest(among: earlier.filter { $0 < base } + [base], scrutiny: .ends)
         }
         let recovery = try journal { () throws(JournalError) in
             try DurableLog.recover(
-                in: directory.wal, from: base, shortcut: shortcut, applied: state.consistentIndex,
+                in: directory.wal, from: base, applied: state.consistentIndex,
                 appliedMax: appliedMax, options: logOptions,
                 disk: disk)
         }

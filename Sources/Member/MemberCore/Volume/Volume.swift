@@ -3,11 +3,12 @@ import Logging
 import Pacing
 import Raft
 
-/// Measures the files of a member for its `VolumeBudget`, and removes those that have to go. Any thread may
-/// use it, also while the WAL is written.
+/// Measures the files of a member, and removes those that have to go. Any thread may use it, also while the
+/// WAL is written.
 ///
-/// It removes only what the newest recorded snapshot has made needless, and nothing if the file of that is
-/// lost. Files that were set aside as damaged stay, because they may be the last copy of something.
+/// It removes only what a checkpoint has made a spare, which is a position that the WAL has recorded and a
+/// sound database has reached. Files that were set aside as damaged stay, because they may be the last copy
+/// of something.
 package struct Volume: Sendable {
     /// --max-snapshots and --max-wals. With 0 no file of that kind is ever removed.
     package struct Limits: Sendable {
@@ -19,23 +20,8 @@ package struct Volume: Sendable {
         }
     }
 
-    package struct Survey: Sendable {
-        /// The budgets of the data directory and of the WAL. They are equal on one file system.
-        package fileprivate(set) var data: VolumeBudget
-        package fileprivate(set) var wal: VolumeBudget
-        /// The segments that a rebuild from the newest snapshot needs.
-        fileprivate(set) var neededWAL: PackedSize = 0
-        /// A snapshot behind this index lets a segment go. Nil if none would.
-        fileprivate(set) var releasingIndex: LogIndex?
-        /// The oldest come first.
-        fileprivate var olderSnapshots: [String] = []
-        fileprivate var olderSegments: [String] = []
-
-        package var missing: PackedSize { data.missing + (data.holdsWAL ? 0 : wal.missing) }
-    }
-
     /// A file system that tells no size limits nothing.
-    private static let unlimited = PackedSize(Int.max / 4)
+    private static let unlimited = PackedSize(Int.max / 8)
 
     package let limits: Limits
     private let snapshots: SnapshotDirectory
@@ -53,99 +39,132 @@ package struct Volume: Sendable {
 
     private var disk: any Disk { snapshots.disk }
 
-    /// Returns nil unless the snapshot at this index has a file with sound ends.
-    package func snapshot(at index: LogIndex?) -> SnapshotSummary? {
-        guard let id = try? snapshots.snapshots().first(where: { $0.index == index }),
+    /// The newest snapshot up to this index. Nil if there is none, or if its ends are not sound.
+    package func snapshot(through index: LogIndex) -> SnapshotSummary? {
+        guard let id = try? snapshots.snapshots().first(where: { $0.index <= index }),
             let summary = try? SnapshotContents(path: snapshots.path(of: id), disk: disk).summary
         else { return nil }
         return summary.metadata.id == id ? summary : nil
     }
 
-    /// `newest` must be recorded in the WAL. `database` is what the database has in use, and `growth` what it
-    /// is about to take of the free space. The `held` snapshots are being sent.
+    func has(_ snapshot: SnapshotSummary) -> Bool { (try? disk.identity(snapshot.path)) != nil }
+
+    /// Nothing behind `checkpoint` may be removed, nor the `held` snapshots, which are being sent. `database`
+    /// is what the database has in use, and `growth` what it is about to take of the free space.
     package func survey(
-        newest: SnapshotSummary?, database: PackedSize, growth: PackedSize = 0, held: Set<EntryID> = []
-    ) -> Survey {
-        var survey = Survey(
-            data: VolumeBudget(free: free(at: snapshots.path) - growth, segment: segmentSize),
-            wal: VolumeBudget(free: free(at: walFolder), segment: segmentSize))
-        let newest = newest.flatMap { (try? disk.identity($0.path)) == nil ? nil : $0 }
-        measureSegments(after: newest?.metadata.id.index ?? LogIndex(0), &survey)
-        if let newest { measureSnapshots(beside: newest, held: held, &survey) }
-        survey.data.unfinished = PackedSize(snapshots.unfinishedSize)
-        let size = newest.map { min(PackedSize($0.joinedSize) + survey.neededWAL, database) } ?? database
-        (survey.data.snapshot, survey.wal.snapshot) = (size, size)
-        if identity(near: walFolder)?.device == identity(near: snapshots.path)?.device {
-            survey.data.current += survey.wal.current
-            survey.data.olderSegments = survey.wal.olderSegments
-            survey.wal = survey.data
-        } else {
-            (survey.data.holdsWAL, survey.wal.holdsSnapshots) = (false, false)
+        checkpoint: LogIndex, newest: SnapshotSummary?, database: PackedSize, growth: PackedSize = 0,
+        held: Set<EntryID> = []
+    ) -> VolumeSurvey {
+        var survey = VolumeSurvey(
+            segment: segmentSize, free: free(at: snapshots.path) - growth, walFree: free(at: walFolder))
+        survey.isShared = identity(near: walFolder)?.device == identity(near: snapshots.path)?.device
+        (survey.copy, survey.unfinished) = (database, PackedSize(snapshots.unfinishedSize))
+        let names = (try? DurableLog.segmentNames(in: walFolder, disk: disk)) ?? []
+        let first = SegmentName.releasedCount(of: names, by: checkpoint)
+        survey.neededWAL = segments(names[first...]).size
+        if limits.walsMax > 0 {
+            survey.releasedSegments = segments(names[..<first])
+            survey.releasingIndex = names.dropFirst(first + 1).first?.firstIndex
         }
+        let newest = newest.flatMap { has($0) ? $0 : nil }
+        if let newest, let oldest = names.first, oldest.firstIndex <= newest.metadata.id.index {
+            let since = names[SegmentName.releasedCount(of: names, by: newest.metadata.id.index)...]
+            survey.copy = min(PackedSize(newest.joinedSize) + segments(since).size, database)
+            survey.canRebuild = true
+        } else {
+            survey.canRebuild = names.first?.firstIndex == LogIndex(0)
+        }
+        if limits.snapshotsMax > 0 { measureSnapshots(through: checkpoint, newest, held, &survey) }
         return survey
     }
 
-    /// Removes older files until the reserves are free, and `growth` besides. Returns whether any has gone.
-    ///
-    /// A file that cannot be removed is passed over here. The next ordinary purge reports it.
+    /// Removes older files until the reserve is free, and `growth` besides. Returns whether any has gone.
     @discardableResult
-    package func makeRoom(by survey: Survey, growth: PackedSize = 0) -> Bool {
-        var removed: [String] = []
-        for path in survey.olderSnapshots {
-            guard free(at: snapshots.path) < survey.data.reserve + growth else { break }
-            if (try? disk.remove(path)) != nil { removed.append(path) }
+    package func removeOlderFiles(by survey: VolumeSurvey, growth: PackedSize = 0) -> Bool {
+        var removed = survey.olderSnapshots.paths.filter {
+            free(at: snapshots.path) < survey.reserve + growth && (try? disk.remove($0)) != nil
         }
-        for path in survey.olderSegments {
-            guard free(at: walFolder) < survey.wal.reserve + (survey.data.holdsWAL ? growth : 0),
-                (try? disk.removeSegment(path, freeing: .atOnce)) == true
-            else { break }
-            removed.append(path)
+        removed += survey.releasedSegments.paths.prefix {
+            free(at: walFolder) < survey.reserve + (survey.isShared ? growth : 0)
+                && (try? disk.removeSegment($0, freeing: .atOnce)) == true
         }
+        return report(removed)
+    }
+
+    /// The same, and then the newest snapshot if the volume is still nearly full. The database has to be sound.
+    @discardableResult
+    package func makeRoom(by survey: VolumeSurvey, growth: PackedSize = 0) -> Bool {
+        let hasRemoved = removeOlderFiles(by: survey, growth: growth)
+        let free = free(at: snapshots.path) + (growth > 0 ? 0 : survey.unfinished)
+        guard free < growth + survey.snapshotMargin, free + survey.newestSnapshot.size >= growth else {
+            return hasRemoved
+        }
+        return report(survey.newestSnapshot.paths.filter { (try? disk.remove($0)) != nil }) || hasRemoved
+    }
+
+    /// Makes room for a second copy of the database, of this size.
+    package func makeRoom(forDatabaseOf size: PackedSize, checkpoint: LogIndex) {
+        let found = survey(checkpoint: checkpoint, newest: snapshot(through: checkpoint), database: size)
+        makeRoom(by: found, growth: size)
+    }
+
+    /// Removes spares after a write of the WAL has found no space. The newest snapshot goes if the others
+    /// have freed less than a segment.
+    package func makeRoomForWAL(checkpoint: LogIndex) -> Bool {
+        var found = survey(checkpoint: checkpoint, newest: snapshot(through: checkpoint), database: 0)
+        if !found.isShared { (found.olderSnapshots, found.newestSnapshot) = (.init(), .init()) }
+        (found.copy, found.unfinished) = (segmentSize, 0)
+        return makeRoom(by: found)
+    }
+
+    /// Removes the older snapshots while all together take more than `size`.
+    func limitSnapshots(by survey: VolumeSurvey, to size: PackedSize) -> Bool {
+        var older = survey.olderSnapshots.paths[...]
+        while files(Array(older)).size + survey.newestSnapshot.size + survey.unfinished > size,
+            let path = older.popFirst(), (try? snapshots.remove(path)) != nil
+        {
+            logger.info("purged", metadata: ["path": "\(path)"])
+        }
+        return older.count < survey.olderSnapshots.paths.count
+    }
+
+    private func report(_ removed: [String]) -> Bool {
         for path in removed {
             logger.info("purged early, because the volume is short of space", metadata: ["path": "\(path)"])
         }
         return !removed.isEmpty
     }
 
-    /// Removes all that the recorded snapshot at `index` has made needless, after a write has found no space.
-    package func removeAll(before index: LogIndex) -> Bool {
-        var survey = survey(newest: snapshot(at: index), database: 0)
-        if !survey.data.holdsWAL { survey.olderSnapshots = [] }
-        (survey.data.segment, survey.wal.segment) = (Self.unlimited, Self.unlimited)
-        return makeRoom(by: survey)
-    }
-
-    private func measureSegments(after index: LogIndex, _ survey: inout Survey) {
-        let names = (try? DurableLog.segmentNames(in: walFolder, disk: disk)) ?? []
-        let first = SegmentName.releasedCount(of: names, by: index)
-        func paths(_ names: ArraySlice<SegmentName>) -> [String] { names.map { walFolder + "/" + $0.text } }
-        survey.neededWAL = size(of: paths(names[first...]))
-        guard limits.walsMax > 0 else { return }
-        survey.releasingIndex = names.dropFirst(first + 1).first?.firstIndex
-        survey.olderSegments = paths(names[..<first])
-        (survey.wal.current, survey.wal.olderSegments) = (survey.neededWAL, size(of: survey.olderSegments))
-    }
-
-    private func measureSnapshots(beside newest: SnapshotSummary, held: Set<EntryID>, _ survey: inout Survey)
-    {
-        guard limits.snapshotsMax > 0, let all = try? snapshots.snapshots() else { return }
-        let files = all.reversed().compactMap { id in
+    private func measureSnapshots(
+        through checkpoint: LogIndex, _ newest: SnapshotSummary?, _ held: Set<EntryID>,
+        _ survey: inout VolumeSurvey
+    ) {
+        let spares = ((try? snapshots.snapshots()) ?? []).reversed().compactMap { id in
             let path = snapshots.path(of: id)
-            return (try? disk.identity(path)).map { (id: id, path: path, file: $0) }
+            let file = id.index <= checkpoint && !held.contains(id) ? try? disk.identity(path) : nil
+            return file.map { (path: path, file: $0) }
         }
-        let older = files.filter { $0.id.index < newest.metadata.id.index && !held.contains($0.id) }
         // A file takes its space until its last name has gone.
-        let names = Dictionary(grouping: older, by: \.file.node)
-        survey.olderSnapshots = older.filter { names[$0.file.node]?.count == $0.file.nameCount }.map(\.path)
-        survey.data.olderSnapshots = size(of: survey.olderSnapshots)
-        survey.data.current = size(of: [newest.path])
+        let names = Dictionary(grouping: spares, by: \.file.node)
+        let newestNode = newest.flatMap { try? disk.identity($0.path).node }
+        let removable = spares.filter { names[$0.file.node]?.count == $0.file.nameCount }
+        survey.olderSnapshots = files(removable.filter { $0.file.node != newestNode }.map(\.path))
+        survey.newestSnapshot = files(newest.map { [$0.path] } ?? [])
+        survey.newestSnapshot.paths = removable.filter { $0.file.node == newestNode }.map(\.path)
     }
 
-    /// A file with several names counts once.
-    private func size(of paths: [String]) -> PackedSize {
-        let sizes = paths.compactMap { try? disk.identity($0) }.map { ($0.node, $0.size) }
-        return PackedSize(Dictionary(sizes) { first, _ in first }.values.reduce(0, +))
+    private func segments(_ names: ArraySlice<SegmentName>) -> VolumeSurvey.Files {
+        files(names.map { walFolder + "/" + $0.text })
     }
+
+    private func files(_ paths: [String]) -> VolumeSurvey.Files {
+        let sizes = paths.compactMap { try? disk.identity($0) }.map { ($0.node, $0.size) }
+        let size = Dictionary(sizes) { first, _ in first }.values.reduce(0, +)
+        return VolumeSurvey.Files(paths: paths, size: PackedSize(size))
+    }
+
+    /// The least free space beside the database and the WAL.
+    var leastFree: PackedSize { min(free(at: snapshots.path), free(at: walFolder)) }
 
     private func free(at path: String) -> PackedSize {
         disk.freeBytes(at: existing(path)).map { min(PackedSize($0), Self.unlimited) } ?? Self.unlimited

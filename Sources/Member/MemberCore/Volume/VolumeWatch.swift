@@ -5,66 +5,106 @@ import MVCC
 import Pacing
 import Raft
 
-/// Keeps a running member within its `VolumeBudget`, and moves snapshots away from the time that
-/// --snapshot-count gives them: forward if the volume is short, and back under a heavy load.
+/// Keeps a running member within its volume, and says whether it can afford a snapshot file now.
 package struct VolumeWatch {
-    package enum Timing {
-        case byCount
-        /// The WAL has to shrink.
-        case early
-        /// Values that die meanwhile are never compressed (Raft thesis §5.1.2).
-        case deferred
-    }
-
-    /// A snapshot waits until the WAL has this many times the size of the database.
-    private static let walFactor = 4
+    /// All snapshots together take so many copies of the data, or so many segments if that is more. A
+    /// --max-snapshots above its default lifts that.
+    private static let copiesMax = 3
+    private static let segmentsMin = 4
+    private static let usualSnapshotsMax = 5
     private static let busyInterval = Duration.milliseconds(100)
     private static let quietInterval = Duration.milliseconds(500)
 
     let volume: Volume
-    private let backlogs: Backlogs
-    private let snapshotCount: UInt64
+    let backlogs: Backlogs
+    private let retryTime: Duration
     private var load: WriteLoad
     private var newest: SnapshotSummary?
     private var appliedBytes = 0
     private var hasWarned = false
-    package private(set) var timing = Timing.byCount
-    /// The index at which a snapshot was due and has waited, until a later one is recorded.
-    package private(set) var overdue: LogIndex?
-    package private(set) var survey: Volume.Survey?
+    private var restEnd = Duration.zero
+    package private(set) var survey: VolumeSurvey?
     /// The time after which the driver has to call `SnapshotWorker.look` again.
     package private(set) var interval = quietInterval
 
-    package init(_ volume: Volume, backlogs: Backlogs, snapshotCount: UInt64) {
-        (self.volume, self.backlogs, self.snapshotCount) = (volume, backlogs, snapshotCount)
+    package init(_ volume: Volume, backlogs: Backlogs, _ settings: MemberSettings) {
+        (self.volume, self.backlogs) = (volume, backlogs)
+        retryTime = settings.heartbeatInterval * settings.replica.limits.snapshotRetryTicks
         load = WriteLoad(backlogs.pacer.limits, at: backlogs.pacer.now)
     }
 
+    private var status: MemberStatus { backlogs.status }
+
+    /// Whether a file that no member waits for may be begun. Values that die during a heavy load are then
+    /// never compressed.
+    var allowsFile: Bool {
+        !load.isHeavy && !status.isReplaying && survey?.hasRoomForSnapshot != false && !isFileInTheWay
+    }
+
+    /// Whether such a file has to be given up, because writes would soon be slowed for it, or the WAL or a
+    /// defragmentation needs the space.
+    var isFileInTheWay: Bool {
+        let pacer = backlogs.pacer
+        let slowingSize = Double(pacer.limits.bound(of: .snapshot)) * PacingLimits.slowingShare
+        return Double(pacer.backlog(of: .snapshot)) > slowingSize * 3 / 4 || wouldRelease(belowSegments: 1)
+            || status.isDefragmenting
+    }
+
+    /// Whether the WAL cannot wait for --snapshot-count to shrink.
+    package var wantsCheckpoint: Bool { wouldRelease(belowSegments: 3) }
+
+    private func wouldRelease(belowSegments count: Int) -> Bool {
+        guard let survey, survey.walAvailable < survey.segment * count else { return false }
+        return survey.releasingIndex.map { $0 < status.appliedIndex } == true
+    }
+
+    /// True for a while after a file has failed or was given up.
+    var isResting: Bool { backlogs.pacer.now < restEnd }
+
+    mutating func rest() { restEnd = backlogs.pacer.now + retryTime }
+
+    /// Whether the file of this snapshot is gone, perhaps for its space.
+    func hasLost(_ snapshot: EntryID) -> Bool {
+        newest.map { $0.metadata.id == snapshot && !volume.has($0) } ?? false
+    }
+
+    private var sizeMax: PackedSize? {
+        guard let survey, (1...Self.usualSnapshotsMax).contains(volume.limits.snapshotsMax) else {
+            return nil
+        }
+        let copy = newest.map { PackedSize($0.joinedSize) } ?? survey.copy
+        return max(copy * Self.copiesMax, survey.segment * Self.segmentsMin)
+    }
+
+    /// The size that a file may reach, in copies of the data, so that a new one still fits beside it.
+    var growthMax: Double? {
+        guard let sizeMax, let newest else { return nil }
+        return Double(sizeMax.bytes) / Double(max(newest.joinedSize, 1)) - 1
+    }
+
     /// `base` is the newest recorded snapshot that has a file.
-    mutating func look(base: EntryID?, held: Set<EntryID>, isWriting: Bool) {
+    mutating func look(base: EntryID?, held: Set<EntryID>) {
         measureLoad()
-        if newest?.metadata.id != base { newest = volume.snapshot(at: base?.index) }
-        let (status, database) = (backlogs.status, backlogs.keyspace.environment.packedSizeInUse)
-        var found = volume.survey(newest: newest, database: database, held: held)
-        if volume.makeRoom(by: found) {
-            found = volume.survey(newest: newest, database: database, held: held)
+        if newest?.metadata.id != base { newest = base.flatMap { volume.snapshot(through: $0.index) } }
+        let checkpoint = status.checkpoint
+        var found = measure(checkpoint, held)
+        survey = found
+        if checkpoint != nil {
+            if let sizeMax, volume.limitSnapshots(by: found, to: sizeMax) {
+                found = measure(checkpoint, held)
+            }
+            if volume.makeRoom(by: found) { found = measure(checkpoint, held) }
         }
-        let (applied, last) = (status.appliedIndex, base?.index ?? LogIndex(0))
-        if found.wal.isSnapshotUrgent {
-            timing = found.releasingIndex.map { $0 < applied } == true ? .early : .byCount
-        } else {
-            timing = load.isHeavy && found.neededWAL < database * Self.walFactor ? .deferred : .byCount
-        }
-        (survey, status.volume, status.defersSnapshots) = (found, found, timing == .deferred)
-        if let index = overdue, index <= last { overdue = nil }
-        let isDue = !isWriting && applied > last && applied - last > snapshotCount
-        if isDue, timing == .deferred, overdue == nil {
-            overdue = applied
-            volume.logger.info(
-                "a snapshot is due, and waits for the heavy load to ease",
-                metadata: ["wal-bytes-max": .stringConvertible(database.bytes * Self.walFactor)])
-        }
+        (survey, status.volume) = (found, found)
         warn(of: found)
+    }
+
+    private func measure(_ checkpoint: LogIndex?, _ held: Set<EntryID>) -> VolumeSurvey {
+        var found = volume.survey(
+            checkpoint: checkpoint ?? LogIndex(0), newest: newest,
+            database: backlogs.keyspace.environment.packedSizeInUse, held: held)
+        if checkpoint == nil { found.releasingIndex = nil }
+        return found
     }
 
     private mutating func measureLoad() {
@@ -75,10 +115,8 @@ package struct VolumeWatch {
     }
 
     /// A volume near its limit gets one line, and not one for each snapshot.
-    private mutating func warn(of survey: Volume.Survey) {
-        if survey.data.nextFile == .any, survey.wal.nextFile == .any, survey.missing == 0 {
-            hasWarned = false
-        }
+    private mutating func warn(of survey: VolumeSurvey) {
+        if survey.missing == 0, survey.free > survey.copy * 2 + survey.reserve * 2 { hasWarned = false }
         guard survey.missing > 0, !exchange(&hasWarned, with: true) else { return }
         volume.logger.warning(
             "the volume is too small for the database, its snapshots and the WAL",

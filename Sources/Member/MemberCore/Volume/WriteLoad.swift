@@ -1,6 +1,6 @@
 import Pacing
 
-/// Tells whether so much is written that snapshots should wait.
+/// Tells whether so much is written that snapshot files should be left out.
 ///
 /// Snapshots that follow --snapshot-count compress nearly every value, however soon it dies. That takes about
 /// 8 ms for a MiB, and so a tenth of a core at 12 MiB a second. A member whose writes already have to wait

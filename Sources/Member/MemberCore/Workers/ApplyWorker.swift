@@ -105,9 +105,7 @@ package struct ApplyWorker: ~Copyable {
         results.removeAll()
         let bytes = entries.reduce(0) { $0 + $1.data.count }
         bytesSinceTold += bytes
-        let walBytes = bytes + entries.count * Self.recordOverhead
-        backlogs.pacer.applied(bytes: walBytes)
-        if status.bytesUntilOwnSnapshot > 0 { status.bytesUntilOwnSnapshot -= walBytes }
+        backlogs.pacer.applied(bytes: bytes + entries.count * Self.recordOverhead)
         let (before, compacted) = (machine.keyspace.currentRevision, machine.keyspace.compactedRevision)
         do throws(ApplyError) { try machine.apply(entries, at: now, into: &results) } catch {
             guard case .keyspace(let error) = error else { throw .entryNotApplied(error) }
@@ -149,7 +147,6 @@ package struct ApplyWorker: ~Copyable {
             throw .snapshotNotInstalled(path: path, error)
         }
         backlogs.compactionReplayed()
-        status.bytesUntilOwnSnapshot = machine.keyspace.environment.sizeInUse.bytes
         status.publishApplied(metadata.id.index)
         told = metadata.id.index
         bytesSinceTold = 0

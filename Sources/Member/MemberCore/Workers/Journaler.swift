@@ -1,4 +1,7 @@
+import Backend
 import Journal
+import MVCC
+import Pacing
 import Raft
 import Telemetry
 
@@ -15,8 +18,8 @@ package struct Journaler: ~Copyable, Sendable {
     private var last: EntryID?
     /// Whether a snapshot was recorded since the start. No segment is removed before that.
     private var hasReleased = false
-    private var memberClaims: [LogIndex] = []
-    /// Returns the indexes from which the archive needs the WAL. They count like those of a member.
+    private var databaseSize: @Sendable () -> UInt64 = { .max }
+    /// Returns the indexes from which the archive needs the WAL. Only the free space bounds them.
     package var archiveClaims: @Sendable () -> [LogIndex] = { [] }
     /// Is told what the log has when it is closed.
     package var closed: (@Sendable (LogMetadata, Promises) -> Void)?
@@ -28,8 +31,11 @@ package struct Journaler: ~Copyable, Sendable {
         self.written = written
     }
 
-    /// Lets older files go before a write fails for lack of space.
-    package mutating func takeRoom(from volume: Volume) { log.makeRoom = { volume.removeAll(before: $0) } }
+    /// Lets spares go before a write fails for lack of space, and bounds the claims of other members.
+    package mutating func keep(within volume: Volume, _ backlogs: Backlogs) {
+        log.makeRoom = { backlogs.status.checkpoint.map(volume.makeRoomForWAL(checkpoint:)) ?? false }
+        databaseSize = { UInt64(backlogs.keyspace.environment.sizeOnDisk.bytes) }
+    }
 
     /// Writes everything of `write` at once, and returns when what must be durable is. A received snapshot is
     /// recorded before, by a write of its own, and older segments are released after it.
@@ -45,8 +51,7 @@ package struct Journaler: ~Copyable, Sendable {
         count()
     }
 
-    /// Records a snapshot file that is complete on disk. From then on it counts, and older segments may be
-    /// removed.
+    /// Records a checkpoint. From then on its file counts, and older segments may be removed.
     mutating func record(_ metadata: SnapshotMetadata, into outbox: inout Outbox) throws(MemberFailure) {
         do throws(JournalError) {
             // A snapshot received in the meantime is newer: then this file is not recorded.
@@ -63,7 +68,7 @@ package struct Journaler: ~Copyable, Sendable {
 
     /// Keeps the segments with the entries from these indexes on, and removes those that nobody needs now.
     mutating func keep(_ claims: [LogIndex]) throws(MemberFailure) {
-        memberClaims = claims
+        log.memberClaims.indexes = claims
         guard hasReleased else { return }
         do throws(JournalError) { try purge() } catch { throw .logNotWritten(error) }
     }
@@ -80,7 +85,7 @@ package struct Journaler: ~Copyable, Sendable {
     }
 
     private mutating func purge() throws(JournalError) {
-        log.claims = memberClaims + archiveClaims()
+        (log.claims, log.memberClaims.sizeMax) = (archiveClaims(), databaseSize())
         _ = try log.purge(maxWALs: log.segmentsMax)
     }
 

@@ -112,7 +112,9 @@ package struct ReplicaWorker: ~Copyable {
         judge.tick(observation, at: now)
         let health = judge.verdict
         status.publish(health)
-        if health.impediment != before.impediment { replica.handle(.impeded(health.impediment), into: &effects) }
+        if health.impediment != before.impediment {
+            replica.handle(.impeded(health.impediment), into: &effects)
+        }
         replica.remarks.isDiskStalled = !health.countsForQuorum
         replica.remarks.isLeftBehind = health.unavailability != nil
         replica.remarks.isUnfit = !health.mayLead || status.hasDiverged
@@ -148,7 +150,6 @@ package struct ReplicaWorker: ~Copyable {
         _ inputs: [ReplicaInput], at now: Instant, into outbox: inout Outbox
     ) throws(MemberFailure) {
         let newIndex = newlyApplied()
-        replica.postponesSnapshots = status.postponesSnapshots
         if let newIndex { replica.handle(.applied(newIndex), into: &effects) }
         for input in inputs { try take(input, at: now, into: &outbox) }
         if areClaimsDue { sendClaims(into: &outbox) }
@@ -308,6 +309,7 @@ package struct ReplicaWorker: ~Copyable {
             guard groupCommit.mayBegin(entryCount: count, at: now) || isStopping else { return }
             writing = effects.node.write.sequence
         }
+        if let snapshot = effects.node.write.snapshot { status.beginRestore(to: snapshot.id.index) }
         if let state = effects.node.write.hardState { leadership.saves(state) }
         outbox.send(.journal(.write(effects.node.write)))
         effects.node.write.removeAll()

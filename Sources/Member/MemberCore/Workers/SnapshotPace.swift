@@ -34,16 +34,13 @@ package struct SnapshotPace {
                 "writing a snapshot that a member waits for",
                 metadata: ["read-bytes": .stringConvertible(readBytes)])
         }
-        let budget = backlogs.status.volume?.wal
-        if let budget, budget.pressure > 0 { paced.press(budget.pressure) }
         if isAwaited { paced.hurry() }
-        let isUrgent = isAwaited || budget?.isSnapshotUrgent == true
-        return paced.pause(afterReading: bytes, isUrgent ? .awaited : urgency, processorTime: processorTime)
+        return paced.pause(afterReading: bytes, isAwaited ? .awaited : urgency, processorTime: processorTime)
     }
 
     /// False when the file has to be given up, because it would take the last space from the WAL.
     package var hasRoom: Bool {
-        backlogs.status.volume?.data.allowsSnapshot(afterReading: PlainSize(readBytes)) ?? true
+        backlogs.status.volume.map { $0.available.bytes >= min($0.segment.bytes / 4, readBytes) } ?? true
     }
 
     /// Has to be called when the file is complete or has failed. Returns the pause before the next one.

@@ -7,43 +7,50 @@ import Raft
 import Replication
 import Store
 
-/// Decides when a `.snap` file is written, which member gets which file, and which files are removed.
+/// Makes checkpoints, and decides which of them get a `.snap` file, which member gets which file, and which
+/// files are removed.
 ///
-///     wanted ──▶ flushForSnapshot ──▶ flushed ──▶ file written ──▶ journal records it ──▶ recorded
-///       ──▶ older files purged, replica told, peers that waited answered
+///     wanted ──▶ flushForSnapshot ──▶ flushed ──▶ file written, or left out ──▶ journal records it
+///       ──▶ recorded ──▶ older files purged, replica told, peers that waited answered
 ///
-/// The order matters (docs/architecture.md): the file is complete, synced and renamed before the log records
-/// it, and recorded before older files are removed.
+/// The order matters (docs/architecture.md): the database is synced, and a file is complete, before the log
+/// records the checkpoint, and that comes before older files are removed. A file that was left out is made up
+/// when the `VolumeWatch` allows it.
 ///
-/// While `isFileDue` the driver writes a file (`SnapshotWriter.dump`, `SnapshotPace`), and reports it by
-/// `saved` or `failed`. The worker takes inputs meanwhile.
+/// While `isDue` the driver calls `leaveOut` unless the worker `wantsFile`. Otherwise it writes one
+/// (`SnapshotWriter.dump`, `SnapshotPace`), and reports it by `saved`, `gaveUp` or `failed`. The worker takes
+/// inputs meanwhile.
 package struct SnapshotWorker {
     /// The largest share of one processor core that snapshots may use while nothing waits for them.
     private static let processorShare = PacedWork.Urgency.routine.rawValue
-    /// A new file may itself have an eighth of dead records, so with less every snapshot might begin one.
-    private static let growthOnShortVolume = 1.25
 
     package private(set) var directory: SnapshotDirectory
     private let snapshotsMax: Int
     let logger: Logger
     private var peers: PeerSnapshots
-    private var filesDue = 0
+    private var dueCount = 0
+    /// The last position that the WAL has recorded and the database has reached.
+    package private(set) var checkpoint: LogIndex
+    /// The snapshot whose file is complete, and waits for its record.
+    private var unrecorded: EntryID?
     /// When the present turn began to verify a whole file, and the earliest time at which one does so again.
     private var verificationBegan: Instant?
     private var verificationDue = Instant(nanoseconds: .min)
     package private(set) var isStopping = false
-    /// Whether the log has recorded a snapshot. From then on it may lack its beginning, and the database can
-    /// only be rebuilt from a file. That of an etcd, which a takeover finds, holds no keys.
-    package var isFileNeeded = false
     /// That of the member's state.
     package var history: () -> History? = { nil }
-    /// Without it, snapshots follow --snapshot-count whatever the load and the free space are.
-    package var watch: VolumeWatch?
+    /// Without it, each checkpoint gets a file whatever the load and the free space are.
+    package private(set) var watch: VolumeWatch?
     /// True from the time a snapshot is asked for until it is recorded or has failed.
     private var isUnderWay = false
 
     /// `newest` is the newest file the log has recorded. `snapshotsMax` files are kept; 0 keeps all.
-    package init(directory: SnapshotDirectory, newest: SnapshotMetadata?, snapshotsMax: Int, logger: Logger) {
+    package init(
+        directory: SnapshotDirectory, checkpoint: LogIndex, newest: SnapshotMetadata?, snapshotsMax: Int,
+        watch: VolumeWatch?, logger: Logger
+    ) {
+        (self.checkpoint, self.watch) = (checkpoint, watch)
+        watch?.backlogs.status.publish(checkpoint: checkpoint)
         self.directory = directory
         self.directory.limitGrowth(maxSnapshots: snapshotsMax)
         self.snapshotsMax = snapshotsMax
@@ -51,7 +58,12 @@ package struct SnapshotWorker {
         peers = PeerSnapshots(newest: newest)
     }
 
-    package var isFileDue: Bool { filesDue > 0 && !isStopping }
+    package var isDue: Bool { dueCount > 0 && !isStopping }
+
+    package var wantsFile: Bool { peers.isAwaited || watch?.allowsFile != false }
+
+    /// Whether the file that is being written has to be given up.
+    package var mustGiveUp: Bool { !peers.isAwaited && watch?.isFileInTheWay == true }
 
     /// The snapshot to whose file the next one may be appended.
     package var base: EntryID? { peers.newest?.id }
@@ -64,13 +76,13 @@ package struct SnapshotWorker {
         case .wanted:
             isUnderWay = true
             outbox.send(.flushForSnapshot)
-        case .flushed: filesDue += 1
+        case .flushed: dueCount += 1
         case .recorded(let metadata):
             isUnderWay = false
             // This is sent first, because it ends all earlier demands.
             outbox.send(.replica(.event(.snapshotted(metadata.id))))
-            take(metadata, into: &outbox)
-        case .received(let metadata): take(metadata, into: &outbox)
+            take(metadata, hasFile: unrecorded.take() == metadata.id, into: &outbox)
+        case .received(let metadata): take(metadata, hasFile: true, into: &outbox)
         case .wantedForPeer(let want): take(want, at: now, into: &outbox)
         case .damaged(let file): setAside(file, into: &outbox)
         case .sent(let member): peers.sent(to: member)
@@ -85,26 +97,33 @@ package struct SnapshotWorker {
         verificationDue = Instant(nanoseconds: began.nanoseconds + Int64(period))
     }
 
-    /// Makes room on the volume, and decides whether the next snapshot comes early or late. Has to be called
-    /// after each `VolumeWatch.interval`, also while a file is written.
+    /// Makes room on the volume, and asks for a checkpoint if one is needed before --snapshot-count brings it.
+    /// Has to be called after each `VolumeWatch.interval`, also while a file is written.
     package mutating func look(into outbox: inout Outbox) {
-        let (base, held, isWriting) = (base, peers.held, isUnderWay)
-        watch?.look(base: base, held: held, isWriting: isWriting)
-        switch watch?.survey?.data.nextFile {
-        case .new where snapshotsMax > 0: directory.growthMax = Self.growthOnShortVolume
-        case .appended: directory.growthMax = nil
-        default: directory.limitGrowth(maxSnapshots: snapshotsMax)
+        let (base, held) = (base, peers.held)
+        watch?.look(base: base, held: held)
+        if let base, watch?.hasLost(base) == true { peers.forgetNewest() }
+        directory.limitGrowth(maxSnapshots: snapshotsMax)
+        if let growth = watch?.growthMax { directory.growthMax = min(directory.growthMax, growth) }
+        guard !isUnderWay else { return }
+        if watch?.wantsCheckpoint == true {
+            logger.info("a snapshot is taken early, because the volume is short of space")
+        } else if watch?.isResting == true || !(peers.isAwaited || mayMakeUpFile) {
+            return
         }
-        guard watch?.timing == .early, !isUnderWay else { return }
         isUnderWay = true
-        logger.info("a snapshot is taken early, because the volume is short of space")
         outbox.send(.replica(.event(.snapshotDemanded)))
     }
 
-    /// Undoes what others have done to the directory, and has a snapshot made if one is needed and there is
-    /// none. Has to be called at the start, and then now and again. Returns the number of damaged snapshots
-    /// that are kept.
-    package mutating func inspect(into outbox: inout Outbox) -> Int {
+    /// The state of a member that heals is not proved yet.
+    private var mayMakeUpFile: Bool {
+        guard let watch, base?.index ?? LogIndex(0) < checkpoint else { return false }
+        return watch.allowsFile && watch.backlogs.status.checkpoint != nil
+    }
+
+    /// Undoes what others have done to the directory. Has to be called at the start, and then now and again.
+    /// Returns the number of damaged snapshots that are kept.
+    package mutating func inspect() -> Int {
         do throws(JournalError) {
             for path in try directory.takeBack() {
                 logger.warning(
@@ -117,7 +136,6 @@ package struct SnapshotWorker {
                     metadata: ["path": "\(directory.path(of: base))"])
                 peers.forgetNewest()
             }
-            if base == nil, isFileNeeded { outbox.send(.replica(.event(.snapshotDemanded))) }
             return try directory.damaged().count
         } catch {
             logger.error("failed to inspect the snapshots", metadata: ["error": "\(describe(error))"])
@@ -127,7 +145,7 @@ package struct SnapshotWorker {
 
     /// The file that was due is complete on disk.
     package mutating func saved(_ summary: SnapshotSummary, cost: SnapshotCost, into outbox: inout Outbox) {
-        filesDue -= 1
+        (dueCount, unrecorded) = (dueCount - 1, summary.metadata.id)
         if let damage = cost.damage {
             logger.warning(
                 "the last snapshot cannot be used; a whole one was written",
@@ -144,25 +162,54 @@ package struct SnapshotWorker {
         outbox.send(.replica(.record(summary.metadata)))
     }
 
-    /// The file that was due could not be written.
+    /// Makes the checkpoint that is due without a file.
+    package mutating func leaveOut(into outbox: inout Outbox) {
+        dueCount -= 1
+        guard let environment = watch?.backlogs.keyspace.environment,
+            let metadata = try? StoredState.position(in: environment.read())
+        else { return fail(into: &outbox) }
+        if base?.index == checkpoint {
+            logger.info(
+                "snapshot files are left out while the load is heavy or the volume is short of space",
+                metadata: ["snapshot-index": .stringConvertible(metadata.id.index.rawValue)])
+        }
+        outbox.send(.replica(.record(metadata)))
+    }
+
+    /// The file that was due is removed, because of `mustGiveUp`.
+    package mutating func gaveUp(into outbox: inout Outbox) {
+        watch?.rest()
+        leaveOut(into: &outbox)
+    }
+
+    /// The file that was due could not be written. The WAL does not wait for it, unless the database may be
+    /// the reason.
     package mutating func failed(_ error: any Error, into outbox: inout Outbox) {
-        (filesDue, isUnderWay) = (filesDue - 1, false)
         logger.error("failed to save snapshot", metadata: ["error": "\(error)"])
-        outbox.send(.replica(.event(.snapshotFailed)))
         for member in peers.failed() { outbox.send(.replica(.snapshotForPeer(.failed(member)))) }
+        if error is DiskError || error is JournalError { return gaveUp(into: &outbox) }
+        dueCount -= 1
+        fail(into: &outbox)
+    }
+
+    private mutating func fail(into outbox: inout Outbox) {
+        isUnderWay = false
+        outbox.send(.replica(.event(.snapshotFailed)))
     }
 
     /// Gives a recorded file to the members that wait for it, and removes older files.
-    private mutating func take(_ metadata: SnapshotMetadata, into outbox: inout Outbox) {
-        let verdict = peers.recorded(metadata)
-        isFileNeeded = true
-        purge()
-        look(into: &outbox)
-        if let newest = peers.newest {
-            for member in verdict.served { give(newest, to: member, into: &outbox) }
+    private mutating func take(_ metadata: SnapshotMetadata, hasFile: Bool, into outbox: inout Outbox) {
+        checkpoint = max(checkpoint, metadata.id.index)
+        watch?.backlogs.status.publish(checkpoint: checkpoint)
+        if hasFile {
+            let verdict = peers.recorded(metadata)
+            purge()
+            if let newest = peers.newest {
+                for member in verdict.served { give(newest, to: member, into: &outbox) }
+            }
+            for member in verdict.refused { outbox.send(.replica(.snapshotForPeer(.failed(member)))) }
         }
-        for member in verdict.refused { outbox.send(.replica(.snapshotForPeer(.failed(member)))) }
-        if peers.isAwaited { outbox.send(.replica(.event(.snapshotDemanded))) }
+        look(into: &outbox)
     }
 
     private mutating func take(_ want: PeerSnapshots.Want, at now: Instant, into outbox: inout Outbox) {
@@ -172,11 +219,8 @@ package struct SnapshotWorker {
                 metadata: ["path": "\(directory.path(of: newest.id))", "error": "\(fault)"])
             peers.forgetNewest()
         }
-        // With the file before a deferred snapshot, the member would have to replay all of the long WAL.
-        var want = want
-        want.reaching = max(want.reaching, watch?.overdue ?? want.reaching)
         if let file = peers.take(want) { return give(file, to: want.member, into: &outbox) }
-        outbox.send(.replica(.event(.snapshotDemanded)))
+        look(into: &outbox)
     }
 
     /// Has a new snapshot made if the damaged one is the newest or shares its file, so that the database can
@@ -187,7 +231,7 @@ package struct SnapshotWorker {
         }
         guard let base, base == file || !directory.isPrivate(directory.path(of: base)) else { return }
         peers.forgetNewest()
-        outbox.send(.replica(.event(.snapshotDemanded)))
+        look(into: &outbox)
     }
 
     private func give(_ file: SnapshotMetadata, to member: MemberID, into outbox: inout Outbox) {

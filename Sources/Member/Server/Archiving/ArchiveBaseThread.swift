@@ -63,7 +63,7 @@ struct ArchiveBaseThread {
 
     private mutating func watchBacklog() {
         do throws(DiskError) { try link.timeline.saveIfDue() } catch { link.status.notSaved(error) }
-        link.status.checkLag(within: links.status.volume?.wal)
+        link.status.checkLag(within: links.status.volume)
         guard case let claims = link.claims, claims != told.claims, MonotonicTime.now() >= told.until else {
             return
         }

@@ -58,7 +58,7 @@ final class ArchiveLink: Sendable {
             age: flags.retention > .zero ? flags.retention : nil,
             sizeMax: flags.bytesMax > 0 ? UInt64(flags.bytesMax) : nil)
         settings.sparedDirectories = [directory.snapshots, directory.wal]
-        settings.memberReserve = { [status = links.status] in UInt64(status.volume?.data.reserve.bytes ?? 0) }
+        settings.memberReserve = { [status = links.status] in UInt64(status.volume?.nextSnapshot.bytes ?? 0) }
         let start = store.keyspace.moment(at: state.consistentIndex)
         let timeline = Timeline(
             start: start, term: state.consistentTerm, logged: logged,

@@ -68,8 +68,8 @@ final class ArchiveStatus: Sendable {
     var isBehind: Bool { Self.lag(of: timeline) >= Self.lagMax }
 
     /// Logs when the archive has fallen behind, and when it has caught up.
-    func checkLag(within budget: VolumeBudget?) {
-        backlogRatio.set(budget?.share(ofClaim: PackedSize(timeline.size)) ?? 0)
+    func checkLag(within volume: VolumeSurvey?) {
+        backlogRatio.set(volume?.share(ofClaim: PackedSize(timeline.size)) ?? 0)
         let isBehind = isBehind
         guard wasBehind.exchange(isBehind, ordering: .relaxed) != isBehind else { return }
         if isBehind {

@@ -28,8 +28,9 @@ struct Booter {
     func boot(listener: StartListener? = nil) throws(BootError) -> Boot {
         defer { listener?.close() }
         try refuseBootstrapBesideEtcd()
-        try directory.prepare()
         var recovery = recovery
+        recovery.makeRoomIfFull()
+        try directory.prepare()
         if let listener {
             var start = try AutomaticStart(self, listener: listener)
             recovery = try start.run()

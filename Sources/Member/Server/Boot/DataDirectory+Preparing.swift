@@ -65,6 +65,8 @@ extension DataDirectory {
     private func probe(_ path: String) throws(BootError) {
         let file = path + "/.touch"
         let descriptor = unsafe open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
+        // A member with data may need no new file before it has made room.
+        if descriptor < 0, errno == ENOSPC { return }
         guard descriptor >= 0 else {
             throw .system("cannot write to data directory: open \(file): \(text(of: errno))")
         }

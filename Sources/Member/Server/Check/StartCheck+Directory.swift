@@ -86,20 +86,19 @@ extension StartCheck {
     mutating func checkSpace(for survey: DirectorySurvey?) {
         var size: UInt64 = 0
         if case .etcd(let path, _) = survey?.content { size = convertedSize(path) }
-        let budgets = booter().recovery.budgets(of: survey, growth: PackedSize(size))
-        let purged = UInt64((budgets.data.available - budgets.data.free).bytes)
+        let volume = booter().recovery.measureVolume(of: survey, growth: PackedSize(size))
         let room = Space(at: Self.nearestExisting(directory.snapshots)).room(
-            forDatabaseOf: size, purged: purged)
+            forDatabaseOf: size, purged: UInt64(volume.purgeable.bytes))
         if room.isEnough {
             space.add(.fact, room.text)
         } else {
             space.add(.problem, room.text + ". Free some space, or enlarge the disk")
         }
-        guard budgets.missing > 0 else { return }
+        guard volume.missing > 0 else { return }
         space.add(
             .warning,
-            "the volume is \((budgets.missing.bytes + 999_999) / 1_000_000) MB too small for the database, "
-                + "its snapshots and the WAL, so writes may fill it (docs/operating/sizing.md)")
+            "the volume is \((volume.missing.bytes + 999_999) / 1_000_000) MB too small for the database, "
+                + "its snapshots and the WAL, so snapshots may be left out (docs/operating/sizing.md)")
     }
 
     /// The largest size that an etcd's database can have after its conversion. This reads all its records.

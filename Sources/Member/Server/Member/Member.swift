@@ -130,8 +130,6 @@ final class Member: Sendable {
         let replica = try Replica(settings.replica, start: booted.start)
         let state = booted.state
         let (environment, newestFile) = (booted.environment, booted.newestFile)
-        // The state of a member that heals is not proved yet. It makes its snapshot when it has healed.
-        let needsFile = booted.isHealing ? false : booted.lastSnapshot > LogIndex(0)
         let fail = FailureEnd(booted.start, store.membership, configuration, telemetry.fatal, healing)
         try startCatchUp(booted.metadata)
         let journaler = OwnershipTransfer(journaler(of: booted.intoLog()))
@@ -143,7 +141,8 @@ final class Member: Sendable {
                     lateHeartbeats: telemetry.metrics.proposals.heartbeatSendFailures, at: .now()),
                 switchboard: links.switchboard, fail: fail))
         try threads.start("journal") { [links] in
-            JournalThread(switchboard: links.switchboard, guests: links.guests, fail: fail).run(journaler.take())
+            JournalThread(switchboard: links.switchboard, guests: links.guests, fail: fail).run(
+                journaler.take())
         }
         let applyWorker = try startApplying(settings, state: state, environment: environment, fail: fail)
         links.guests.connect(GuestTurns.Workers(replica: replicaWorker, apply: applyWorker))
@@ -152,12 +151,9 @@ final class Member: Sendable {
         )
         try threads.start("snapshot") { [store, links, telemetry, directoryWatch, volume] in
             var worker = SnapshotWorker(
-                directory: snapshots, newest: newestFile, snapshotsMax: volume.limits.snapshotsMax,
-                logger: telemetry.logger
-            )
-            worker.watch = VolumeWatch(
-                volume, backlogs: links.backlogs, snapshotCount: settings.replica.snapshotCount)
-            worker.isFileNeeded = needsFile
+                directory: snapshots, checkpoint: settings.replica.lastSnapshot, newest: newestFile,
+                snapshotsMax: volume.limits.snapshotsMax,
+                watch: VolumeWatch(volume, backlogs: links.backlogs, settings), logger: telemetry.logger)
             worker.history = { store.membership.history }
             var thread = SnapshotThread(
                 worker, in: directoryWatch, links: links, metrics: telemetry.metrics.snapshots)
@@ -188,7 +184,7 @@ final class Member: Sendable {
         var journaler = Journaler(
             log: log, walsMax: Int(configuration.consensus.walsMax),
             written: telemetry.metrics.disk.walWriteBytes)
-        journaler.takeRoom(from: volume)
+        journaler.keep(within: volume, links.backlogs)
         if let archive { journaler.archiveClaims = { archive.claims } }
         guard configuration.mayHeal else { return journaler }
         journaler.closed = { [directory, store] identity, promises in
@@ -292,11 +288,11 @@ final class Member: Sendable {
             Flusher(
                 store.keyspace, compactionBatch: configuration.compaction.batchLimit,
                 clock: { MonotonicTime.now().nanoseconds }))
-        try threads.start("flush") { [links, telemetry] in
+        try threads.start("flush") { [links, telemetry, volume] in
             let worker = FlushWorker(
                 flusher.take(), backlogs: links.backlogs, demand: links.switchboard.flushDemand,
                 slicePause: pause)
-            FlushThread(worker, links: links, telemetry: telemetry).run()
+            FlushThread(worker, on: volume, links: links, telemetry: telemetry).run()
         }
         let free = (environment.sizeOnDisk - environment.defragmentedSize).bytes
         let threshold = Int64(clamping: configuration.storage.bootstrapDefragThresholdMegabytes)

@@ -66,7 +66,7 @@ final class Backup: Sendable {
 
     private func send(_ view: consuming BoltView) {
         switchboard.tell(waiterOf: id, .performed(id, .snapshot(copy, size: view.size)))
-        let writer = BackupWriter(to: copy, directory: directory, on: disk)
+        let writer = BackupWriter(of: Int(view.size), to: copy, directory: directory, on: disk)
         do throws(TransferError) {
             try view.send(to: writer.append)
             do throws(DiskError) { try writer.finish() } catch { throw TransferError.journal(.disk(error)) }

@@ -9,7 +9,7 @@ import Services
 ///
 /// The writer holds records of the database, which compactions cannot delete. So it waits for its client
 /// only for a limited time, and then puts the rest into a file. That has no name, so that a crash leaves
-/// nothing behind.
+/// nothing behind. Without room for the file it waits for as long as the client takes, as etcd does.
 final class BackupWriter {
     /// For each blob the writer may wait this much longer: a client that takes 50 MB/s needs no file.
     private static let patiencePerBlob: Duration = .seconds(Double(SnapshotCopy.blobBytes) / 50e6)
@@ -17,21 +17,29 @@ final class BackupWriter {
     /// paced, because the kernel would write it all at once while the log waits.
     private static let cachedBytesMax = 16 << 20
 
+    /// What the file leaves free for the WAL and the database.
+    private static let reserve: UInt64 = 64 << 20
+    /// How often a writer without room looks whether there is some.
+    private static let pollInterval = Duration.milliseconds(100)
+
     private let copy: SnapshotCopy
     private let directory: String
     private let disk: SystemDisk
     private let digest = Digest()
+    /// The bytes that have yet to be passed on.
+    private var remainingSize: Int
     /// The time for which the writer may still wait.
     private var patience: Duration
     private var blob: [UInt8] = []
     /// The file belongs to `copy`.
     private var overflow: (file: OpenFile, size: Int)?
 
-    /// A file is made in `directory`.
+    /// The backup has `size` bytes. A file is made in `directory`.
     init(
-        to copy: SnapshotCopy, directory: String, on disk: SystemDisk = SystemDisk(),
+        of size: Int, to copy: SnapshotCopy, directory: String, on disk: SystemDisk = SystemDisk(),
         patience: Duration = .seconds(1)
     ) {
+        remainingSize = size
         self.disk = disk
         self.copy = copy
         self.directory = directory
@@ -65,10 +73,22 @@ final class BackupWriter {
 
     private func pass(_ blob: [UInt8]) throws(DiskError) {
         patience += Self.patiencePerBlob
+        defer { remainingSize = max(remainingSize - blob.count, 0) }
         while !copy.isCancelled {
-            if let overflow { return try write(blob, to: overflow.file, at: overflow.size) }
-            if copy.offer(blob) { return }
-            if patience > .zero { waitForRoom() } else { try openFile() }
+            if let (file, size) = overflow {
+                if disk.freeBytes(at: directory) ?? .max >= Self.reserve {
+                    return try write(blob, to: file, at: size)
+                }
+                if copy.leaveFile() { overflow = nil } else { copy.waitForRoom(timeout: Self.pollInterval) }
+            } else if copy.offer(blob) {
+                return
+            } else if patience > .zero {
+                waitForRoom()
+            } else if disk.canSpare(UInt64(remainingSize) + Self.reserve, at: directory) {
+                try openFile()
+            } else {
+                patience = Self.pollInterval
+            }
         }
         throw DiskError(.write, path: directory, errno: ECANCELED)
     }

@@ -5,12 +5,14 @@ import MVCC
 import MemberCore
 import Net
 import Pacing
+import Raft
 import Services
 import Telemetry
 
 /// The thread of the `FlushWorker`. It answers those that wait for a flush, and measures and logs the work.
 struct FlushThread: ~Copyable {
     private var worker: FlushWorker
+    private let volume: Volume
     private let links: MemberLinks
     private let fatal: FatalError
     private let metrics: ServerMetrics
@@ -32,9 +34,9 @@ struct FlushThread: ~Copyable {
     private var keyspace: Keyspace { links.backlogs.keyspace }
     private var environment: Environment { keyspace.environment }
 
-    init(_ worker: consuming FlushWorker, links: MemberLinks, telemetry: MemberTelemetry) {
+    init(_ worker: consuming FlushWorker, on volume: Volume, links: MemberLinks, telemetry: MemberTelemetry) {
         self.worker = worker
-        self.links = links
+        (self.volume, self.links) = (volume, links)
         fatal = telemetry.fatal
         metrics = telemetry.metrics
     }
@@ -122,10 +124,13 @@ struct FlushThread: ~Copyable {
 
     private mutating func defragment() {
         for id in waitingDefragmentations {
-            metrics.disk.defragsInFlight.set(true)
-            defer { metrics.disk.defragsInFlight.set(false) }
+            setDefragmenting(true)
+            defer { setDefragmenting(false) }
             let (began, before) = (MonotonicTime.now(), sizes.current)
             logger.info("defragmenting", metadata: fields(before))
+            if let checkpoint = links.status.checkpoint {
+                volume.makeRoom(forDatabaseOf: sizes.packed.copy, checkpoint: checkpoint)
+            }
             do throws(MVCCError) {
                 try worker.defragment()
                 let time = MonotonicTime.now() - began
@@ -145,6 +150,11 @@ struct FlushThread: ~Copyable {
             }
         }
         waitingDefragmentations.removeAll()
+    }
+
+    private func setDefragmenting(_ isDefragmenting: Bool) {
+        metrics.disk.defragsInFlight.set(isDefragmenting)
+        links.status.isDefragmenting = isDefragmenting
     }
 
     private func fields(_ size: BackendSize) -> Logger.Metadata {

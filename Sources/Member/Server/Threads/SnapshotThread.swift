@@ -36,16 +36,15 @@ struct SnapshotThread {
         Thread.standBack(by: PacedWork.niceness)
         var inspection = MonotonicTime.now()
         while !worker.isStopping {
+            if MonotonicTime.now() >= lookDue { look() }
             if MonotonicTime.now() >= inspection {
                 // The operator may have restored another directory in the place of a lost one.
-                if directory.lostFolder == nil { metrics.damaged.set(worker.inspect(into: &outbox)) }
-                switchboard.deliver(&outbox)
+                if directory.lostFolder == nil { metrics.damaged.set(worker.inspect()) }
                 inspection = MonotonicTime.now() + Self.inspectionInterval
             }
-            if MonotonicTime.now() >= lookDue { look() }
             switchboard.snapshotBell.wait(timeout: max(.zero, min(inspection, lookDue) - MonotonicTime.now()))
             takeInputs()
-            while worker.isFileDue { write() }
+            while worker.isDue { write() }
         }
     }
 
@@ -53,6 +52,7 @@ struct SnapshotThread {
         if directory.lostFolder == nil { worker.look(into: &outbox) }
         switchboard.deliver(&outbox)
         metrics.missingSpace.set(worker.watch?.survey?.missing.bytes ?? 0)
+        metrics.isMissing.set(worker.watch?.survey?.canRebuild == false)
         lookDue = MonotonicTime.now() + (worker.watch?.interval ?? Self.inspectionInterval)
     }
 
@@ -68,12 +68,22 @@ struct SnapshotThread {
 
     private mutating func write() {
         look()
+        guard worker.wantsFile else {
+            worker.leaveOut(into: &outbox)
+            return switchboard.deliver(&outbox)
+        }
         var pace = SnapshotPace(backlogs, for: worker)
-        defer { rest(pace.end(isAwaited: worker.isAwaited)) }
+        defer {
+            switchboard.deliver(&outbox)
+            rest(pace.end(isAwaited: worker.isAwaited))
+        }
         do {
             let began = MonotonicTime.now()
             var cost = SnapshotCost()
-            guard let summary = try writeFile(&cost, &pace) else { return }
+            guard let summary = try writeFile(&cost, &pace) else {
+                if !worker.isStopping { worker.gaveUp(into: &outbox) }
+                return
+            }
             let time = MonotonicTime.now() - began
             metrics.saveDuration.observe(time)
             metrics.marshalDuration.observe(time - rested)
@@ -83,10 +93,9 @@ struct SnapshotThread {
             metrics.isFailing.set(true)
             worker.failed(error, into: &outbox)
         }
-        switchboard.deliver(&outbox)
     }
 
-    /// Returns nil when the member stops before the file is complete.
+    /// Returns nil when the member stops before the file is complete, or the file has to be given up.
     private mutating func writeFile(_ cost: inout SnapshotCost, _ pace: inout SnapshotPace) throws
         -> SnapshotSummary?
     {
@@ -102,10 +111,10 @@ struct SnapshotThread {
                 look()
             }
             rest(pace.pause(afterReading: size, processorTime: timer.lap(), isAwaited: worker.isAwaited))
-            return !worker.isStopping && pace.hasRoom
+            return !worker.isStopping && !worker.mustGiveUp && pace.hasRoom
         }
         guard let writer else {
-            if worker.isStopping { return nil }
+            if pace.hasRoom { return nil }
             throw DiskError(.write, path: directory.path, errno: ENOSPC)
         }
         return try writer.finish()

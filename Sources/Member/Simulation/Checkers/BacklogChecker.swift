@@ -72,8 +72,8 @@ struct BacklogChecker {
         cluster.referee.expect(cluster.referee.elections <= 4, "the leadership goes back and forth")
     }
 
-    /// The WAL has what was applied during the last snapshot and the present one, and what is not applied.
-    /// Between the two it may grow to four times the database.
+    /// The WAL has what was applied since the checkpoint before the last, and what is not applied. A snapshot file
+    /// is given up before it holds more back than its own size and 128 units.
     private mutating func checkWAL(of member: Member, _ running: Running) {
         if !running.replicaWorker.claims.indexes.isEmpty { lastClaim[member.place] = cluster.now }
         guard scenario.bottleneck != .absence, cluster.now - (lastClaim[member.place] ?? .start) > 500_000
@@ -81,8 +81,7 @@ struct BacklogChecker {
         let segments = member.disk.files(in: member.directory.wal).count { $0.hasSuffix(".wal") }
         let store = recordsPeak * LastingScenario.valueSize / LastingScenario.unit
         archivePeak = max(archivePeak, (running.archive?.timeline.size ?? 0) / LastingScenario.unit)
-        let deferred = 4 * running.keyspace.environment.sizeOnDisk.bytes / LastingScenario.unit
-        let bound = max(512, deferred) + 512 + store + 96 + 2 * 64 + archivePeak
+        let bound = 512 + 128 + store + 96 + 2 * 64 + archivePeak
         expect(segments * Int(cluster.scenario.segmentSize), within: bound, "WAL", member)
     }
 

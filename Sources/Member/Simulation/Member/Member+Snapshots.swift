@@ -31,7 +31,13 @@ extension Member {
     /// Takes the image for the file that is due. The file is written some time later, so that writes,
     /// compactions and received snapshots come in between.
     private func draft(_ running: Running) {
-        while !running.isDrafting, running.snapshotWorker.isFileDue {
+        while !running.isDrafting, running.snapshotWorker.isDue {
+            guard running.snapshotWorker.wantsFile else {
+                cluster.note("member \(place) leaves a snapshot file out")
+                cluster.count(.snapshotIsLeftOut)
+                running.snapshotWorker.leaveOut(into: &running.outbox)
+                continue
+            }
             do {
                 running.image = try DatabaseImage(of: running.keyspace.environment)
                 running.isDrafting = true
@@ -80,7 +86,7 @@ extension Member {
         cluster.referee.expect(holds.count == 0, "member \(place) holds records at rest")
         // One that is due may be on its way to the worker, or wait after a failure.
         let allowed = 2 * (cluster.scenario.snapshotCounts.max() ?? 0)
-        let last = max(running.snapshotWorker.base?.index ?? LogIndex(0), running.firstSnapshot)
+        let last = running.snapshotWorker.checkpoint
         cluster.referee.expect(
             running.machine.consistentIndex <= last + allowed,
             "member \(place) needs its WAL since \(last.rawValue) at rest")
@@ -89,6 +95,12 @@ extension Member {
     /// Goes on with the file: writes it, lets a step pass, finishes it, or ends the rest behind it.
     func advanceDraft(_ running: Running) {
         if let image = running.image.take() { return write(image, running) }
+        if !running.draftSteps.isEmpty, running.snapshotWorker.mustGiveUp {
+            cluster.note("member \(place) gives a snapshot file up")
+            running.draft = nil
+            running.snapshotWorker.gaveUp(into: &running.outbox)
+            return endDraft(running)
+        }
         if let size = running.draftSteps.popFirst() {
             let isSlow = cluster.lasting?.suffers(self, from: .compressor) == true
             let time = Duration.microseconds(isSlow ? 400 * size : size / 16)

@@ -50,8 +50,10 @@ extension Member {
     /// Takes the member down and removes its database, if its log has everything since a sound snapshot.
     func loseDatabase() {
         die(.powerless)
-        guard let base = (try? LogOutline(of: directory.wal, disk: disk))?.snapshots.last?.id,
-            base == .zero || isSound(snapshot: base)
+        guard let log = try? LogOutline(of: directory.wal, disk: disk),
+            log.snapshots.map(\.id).contains(where: {
+                log.completes($0.index) && ($0 == .zero || isSound(snapshot: $0))
+            })
         else { return }
         cluster.note("member \(place) loses its database")
         try? SystemDisk().remove(directory.database)

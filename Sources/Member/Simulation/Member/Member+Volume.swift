@@ -1,10 +1,16 @@
+import Backend
 import Journal
+import MVCC
 import MemberCore
+import Pacing
 import Raft
 
-/// Gives a member a volume that its WAL and its snapshots can fill. The operator enlarges it when the member
-/// has ended for that, and when the faults end. The database is a real file, and does not count.
+/// Gives a member a volume that its files can fill. The operator enlarges it when the member
+/// has ended for that, and when the faults end. The database is a real file, whose size is taken from
+/// that of the volume.
 extension Member {
+    private static let emptyDatabaseSize = 48 << 10
+
     /// Nil if the volume has no limit. Runs that expect progress or damage files have none.
     var drawnVolumeSize: Int? {
         let scenario = cluster.scenario
@@ -16,7 +22,9 @@ extension Member {
     }
 
     func limitVolume() {
-        disk.limit(to: cluster.phase == .wild ? drawnVolumeSize.map { $0 << enlargements } : nil)
+        let size = cluster.phase == .wild ? drawnVolumeSize : nil
+        let database = running?.keyspace.environment.packedSizeInUse.bytes ?? Self.emptyDatabaseSize
+        disk.limit(to: size.map { max(($0 + Self.emptyDatabaseSize) << enlargements - database, 0) })
     }
 
     func watchVolume(_ running: Running) {
@@ -24,30 +32,27 @@ extension Member {
         guard cluster.now >= running.nextLook, let watch = running.snapshotWorker.watch else { return }
         running.nextLook = cluster.now + watch.interval.delay
         running.snapshotWorker.look(into: &running.outbox)
-        if watch.timing != .byCount {
-            cluster.note("the next snapshot of member \(place) is \(watch.timing)")
-        }
-        if watch.timing == .early { cluster.count(.snapshotIsTakenEarly) }
-        if watch.overdue != nil { cluster.count(.snapshotIsDeferred) }
+        if watch.wantsCheckpoint { cluster.count(.snapshotIsTakenEarly) }
         deliver(running)
     }
 
     /// Has to be called when the WAL cannot be written. If the volume is full, the member must hold no file
-    /// that its newest snapshot has made needless.
+    /// that its last checkpoint has made needless.
     func judgeFullVolume() {
         guard disk.hasRunFull, !disk.hasFailed else { return }
         cluster.note("the volume of member \(place) is full")
         cluster.count(.volumeIsFull)
         enlargements += 1
-        guard let base = running?.snapshotWorker.base else { return }
+        guard let running, let checkpoint = running.status.checkpoint else { return }
         let segments = (disk.list(directory.wal) ?? []).compactMap(SegmentName.init)
         let all = (try? snapshots.snapshots()) ?? []
         func file(_ id: EntryID) -> UInt64? { try? disk.identity(snapshots.path(of: id)).node }
-        let needless = Set(all.map(file)).subtracting(all.filter { $0.index >= base.index }.map(file))
-        // A snapshot that is being written may be appended to an older file.
-        let inUse = running?.isDrafting == true ? 1 : 0
+        let needless = Set(all.map(file)).subtracting(all.filter { $0.index >= checkpoint }.map(file))
+        // A snapshot that is being written may be appended to an older file, and the newest one stays if the
+        // others have freed a segment.
         cluster.referee.expect(
-            segments.count { $0.firstIndex < base.index } <= 1 && needless.count <= inUse,
-            "member \(place) ends for lack of space, and holds files from before its snapshot")
+            segments.count { $0.firstIndex < checkpoint } <= 1
+                && needless.count <= (running.isDrafting ? 2 : 1),
+            "member \(place) ends for lack of space, and holds files from before its checkpoint")
     }
 }

@@ -59,8 +59,6 @@ final class Running {
     /// The last flushes in which a compaction could have gone on, and has not.
     var idleFlushCount = 0
 
-    /// The index of the last snapshot that the WAL had at the start.
-    let firstSnapshot: LogIndex
     var snapshotWorker: SnapshotWorker
     var snapshotting: [SnapshotInput] = []
     var isSnapshotPlanned = false
@@ -117,20 +115,18 @@ final class Running {
         applyWorker = ApplyWorker(
             settings, machine: machine, status: status, backlogs: backlogs,
             snapshots: member.snapshots, loaded: loadedSnapshot)
-        firstSnapshot = booted.lastSnapshot
+        let volume = member.recovery.volume
         snapshotWorker = SnapshotWorker(
-            directory: member.snapshots, newest: booted.newestFile, snapshotsMax: scenario.snapshotsMax,
+            directory: member.snapshots, checkpoint: booted.lastSnapshot, newest: booted.newestFile,
+            snapshotsMax: scenario.snapshotsMax, watch: VolumeWatch(volume, backlogs: backlogs, settings),
             logger: Member.logger)
         snapshotWorker.history = { [membership = store.membership] in membership.history }
-        let volume = member.recovery.volume
-        snapshotWorker.watch = VolumeWatch(
-            volume, backlogs: backlogs, snapshotCount: settings.replica.snapshotCount)
         catchUpWorker = CatchUpWorker(
             directory: member.directory.wal, metadata: booted.metadata, disk: member.disk,
             logger: Member.logger)
         archive = try member.makeArchive(machine, logged: booted.lastLogged, pacer: pacer)
         var journaler = Journaler(log: booted.intoLog(), walsMax: scenario.walsMax, written: Gauge())
-        journaler.takeRoom(from: volume)
+        journaler.keep(within: volume, backlogs)
         if let timeline = archive?.timeline {
             journaler.archiveClaims = { timeline.claims }
             timeline.followWAL { [status] in status.durableIndex }

@@ -82,6 +82,15 @@ package final class SnapshotCopy: Sendable {
     /// Takes over an empty file, in which all further bytes will be.
     package func goOn(inFile descriptor: Int32) { change { $0.file = (descriptor, 0..<0) } }
 
+    /// Closes the file if the reader has asked for more than it has. Further blobs wait in memory again.
+    package func leaveFile() -> Bool {
+        let descriptor = state.withLock { state in
+            state.isReaderWaiting && state.file?.unread.isEmpty == true ? state.file.take()?.descriptor : nil
+        }
+        descriptor.map(close)
+        return descriptor != nil
+    }
+
     /// Says how many bytes the file has. They end with a whole blob.
     package func fileGrew(to size: Int) {
         change { state in
