@@ -56,7 +56,7 @@ import Testing
         rig.state.leader = MemberID(2)
         #expect(rig.run(seconds: 5) == [])
         rig.state.leader = MemberID(1)
-        #expect(rig.run(seconds: 3) == alarms(3))
+        #expect(rig.run(seconds: 2) == alarms(3))
         rig.state.alarms = [AlarmRecord(member: MemberID(3), kind: .corrupt)]
         #expect(rig.run(seconds: 5) == [])
     }

@@ -39,7 +39,7 @@ import Testing
         #expect(isLeftBehind[2])
     }
 
-    @Test(arguments: [59.0, 55, 25, 0])
+    @Test(arguments: [59.0, 45, 25, 0])
     mutating func `under a flood a voter is waited for if it is nearly equal, and else left behind`(
         speed: Double
     ) {
@@ -47,8 +47,8 @@ import Testing
         run(seconds: 20)
         speeds[2] = speed
         let rates = run(seconds: 60)
-        #expect(isLeftBehind[2] == (speed < 30))
-        #expect(abs(rates.suffix(300).reduce(0, +) / 300 - (speed < 30 ? 60 : speed)) < 2)
+        #expect(isLeftBehind[2] == (speed < 50))
+        #expect(abs(rates.suffix(300).reduce(0, +) / 300 - (speed < 50 ? 60 : speed)) < 2)
     }
 
     @Test mutating func `a leader that is a little slower than its followers is waited for`() {

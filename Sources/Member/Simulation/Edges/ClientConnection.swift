@@ -44,6 +44,8 @@ final class ClientConnection {
         func closeWhenFlushed() { close() }
 
         func close() {
+            // After a jump of the clocks, whatever was under way has timed out.
+            if member.cluster.ageing?.jump ?? 0 > 0 { return shutDown() }
             member.cluster.referee.fail("a session ends a sound connection to member \(member.place)")
         }
 

@@ -85,9 +85,11 @@ struct LessorState {
     }
 
     mutating func scheduleCheckpoint(_ id: Int64, at now: Duration, interval: Duration) {
-        guard let lease = leases[id], .seconds(lease.effectiveTTL) > interval else { return }
         let hurried = min(interval, max(now - primarySince, Self.hurriedIntervalMin))
-        let due = now + (hurriesCheckpoints ? hurried : interval)
+        let pause = hurriesCheckpoints ? hurried : interval
+        guard let lease = leases[id], .seconds(lease.fullTTL) > interval, .seconds(lease.effectiveTTL) > pause
+        else { return }
+        let due = now + pause
         leases[id]?.queuedCheckpoint = due
         checkpoints.insert(id, due: due)
     }
