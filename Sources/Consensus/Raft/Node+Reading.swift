@@ -1,3 +1,12 @@
+/// A follower that asks on behalf of a client. When that client's call had begun, the follower was in this term
+/// and had forgotten no vote. So its request proves what its response to a heartbeat would.
+package struct Asker: Hashable, Sendable {
+    package let member: MemberID
+    package let term: Term
+
+    package init(_ member: MemberID, in term: Term) { (self.member, self.term) = (member, term) }
+}
+
 extension Node {
     /// Asks for an index at which a read is linearizable. The answer comes as `readable` or `droppedReads`.
     /// There is none when the request was sent to a leader that was lost meanwhile: then the caller asks
@@ -16,6 +25,22 @@ extension Node {
             reads.drop(.local(token))
         }
         settle(into: &effects)
+    }
+
+    /// The read index for the one call that `asker` asks for, if this leader and that member are a quorum. Nil
+    /// if the call needs a round. The request confirms no other read, because it may have been delayed.
+    package func readIndex(confirmedBy asker: Asker) -> LogIndex? {
+        let own = settings.id
+        guard role == .leader, asker.term == term, log.term(at: log.committed) == term,
+            roster.tally({ $0.id == own || $0.id == asker.member }) == .won
+        else { return nil }
+        return log.committed
+    }
+
+    mutating func takeRead(of message: Message, context: [UInt8]) {
+        let origin = ReadRounds.Origin.remote(message.from, context: context)
+        let index = message.remarks.askerTerm.flatMap { readIndex(confirmedBy: Asker(message.from, in: $0)) }
+        if let index { answerRead(origin, at: index) } else { beginRead(origin) }
     }
 
     mutating func beginRead(_ origin: ReadRounds.Origin) {
@@ -38,7 +63,7 @@ extension Node {
         for origin in reads.takeEarly() { beginRead(origin) }
     }
 
-    /// Sends a round of heartbeats when reads wait for one and none is under way.
+    /// Sends a round of heartbeats when reads wait for one.
     mutating func startReadRound() {
         if !reads.isRoundWanted { return }
         reads.startRound()

@@ -107,7 +107,7 @@ extension Node {
             seekSuccessor(for: .leaving, among: otherVoters.filter { $0 != healer })
         case .proposal(let data): _ = appendProposal(count: data.count) { data[$0] }
         case .configurationProposal(let proposal): _ = appendChange(proposal)
-        case .readIndex(let context): beginRead(.remote(message.from, context: context))
+        case .readIndex(let context): takeRead(of: message, context: context)
         default:
             fatalError("A message that is not forwarded to the leader was handled as one that is.")
         }

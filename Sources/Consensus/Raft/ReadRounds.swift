@@ -1,8 +1,8 @@
 /// Linearizable reads on a leader: each waits for a quorum to confirm, after it came, that this member
-/// still leads (thesis §6.4). Reads that come while a round of heartbeats is under way share the next one.
+/// still leads (thesis §6.4). Rounds of heartbeats overlap, so that a read waits for one round trip.
 ///
 /// Rounds are numbered from 1 within a term; the number travels as heartbeat context, 8 bytes
-/// little-endian. One round is in flight at a time; a lost one is repeated by the next heartbeat tick.
+/// little-endian. A lost round is repeated by the next heartbeat tick.
 struct ReadRounds {
     enum Origin {
         case local(UInt64)
@@ -15,6 +15,9 @@ struct ReadRounds {
         var index: LogIndex
         var round: UInt64
     }
+
+    /// While so many rounds are unanswered, further reads share the next one.
+    static let inFlightMax: UInt64 = 64
 
     private let waitingMax: Int
     /// Reads that came before the leader committed an entry of its term: it does not know the commit index.
@@ -29,7 +32,7 @@ struct ReadRounds {
     init(waitingMax: Int) { self.waitingMax = waitingMax }
 
     /// True when reads wait and a round may begin now.
-    var isRoundWanted: Bool { confirmed == current && (waiting.last?.round ?? 0) > current }
+    var isRoundWanted: Bool { (waiting.last?.round ?? 0) > current && current - confirmed < Self.inFlightMax }
 
     /// What heartbeats carry; empty when no read waits.
     var context: [UInt8] {

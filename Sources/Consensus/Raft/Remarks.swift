@@ -1,4 +1,4 @@
-/// What a member adds to its heartbeats, and to its responses to a leader. No promise of Raft rests on them.
+/// What a member adds to its heartbeats, and to its responses to a leader. Only `askerTerm` is a promise.
 /// etcd and releases before 1.3.0 make none, and ignore those of others.
 package struct Remarks: Equatable, Sendable {
     /// From a leader: a member that gets a snapshot needs the entries behind this index. The followers keep
@@ -33,6 +33,8 @@ package struct Remarks: Equatable, Sendable {
     package var writeRate: UInt32 = 0
     /// From a follower: it sends its clients on, and nobody need wait for it.
     package var isLeftBehind = false
+    /// On a ReadIndex: the term of the `Asker`.
+    package var askerTerm: Term?
 
     package init(claim: LogIndex? = nil, incomingSnapshot: LogIndex? = nil, stallTicks: UInt64 = 0) {
         (self.claim, self.incomingSnapshot, self.stallTicks) = (claim, incomingSnapshot, stallTicks)
@@ -62,6 +64,10 @@ extension Node {
         case .transferLeadership where healing != nil:
             var told = Remarks()
             told.healer = settings.id
+            return told
+        case .readIndex where healing == nil:
+            var told = Remarks()
+            told.askerTerm = term
             return told
         default: return Remarks()
         }

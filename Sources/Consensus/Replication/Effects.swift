@@ -45,8 +45,9 @@ extension Replica {
         /// forwarded to another leader.
         case proposeWhileLeading(Term, [ProposedEntry])
         case proposeConfigurationChange(tag: UInt64, ConfigurationProposal)
-        /// A reader needs a read point. Answered by `readable` or `droppedReads`.
-        case readIndex(token: UInt64)
+        /// A reader needs a read point. Answered by `readable` or `droppedReads`. `asker` is the member
+        /// that has forwarded all calls of this token.
+        case readIndex(token: UInt64, asker: Asker? = nil)
         /// A message of another member. A snapshot message comes after its file is complete, verified and
         /// durable.
         case message(Message)

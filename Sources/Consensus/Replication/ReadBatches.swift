@@ -2,14 +2,20 @@ import Raft
 
 /// Collects readers, so that one ReadIndex round serves all that wait.
 ///
-/// One batch is in flight at a time; readers that arrive meanwhile form the next one. When a batch gets no
-/// answer for some ticks, or when the leader changes, the round is repeated under a new id, because a later
-/// index serves as well. In etcd a change of the leader fails the readers. An answer to any id of the batch
-/// serves it; answers to other ids are old and are ignored.
+/// Rounds overlap, but begin at least `spacing` apart while one is in flight. An answer serves the readers
+/// that came before its round was asked for. When the last round gets no answer for some ticks, or when the
+/// leader changes, another one begins, because a later index serves as well. In etcd a change of the leader
+/// fails the readers. Answers to unknown ids are old and are ignored.
 struct ReadBatches {
+    /// Where a round trip is shorter than this, one round follows the other, which costs the fewest messages.
+    static let spacing = Duration.milliseconds(1)
+    private static let inFlightMax = 64
+
     private struct Reader {
         var token: UInt64
         var arrival: UInt64
+        /// The number of the first round that begins after its arrival.
+        var round: UInt64
     }
 
     /// The leader that was asked. In another term the same member has forgotten the round.
@@ -20,11 +26,11 @@ struct ReadBatches {
 
     private let limits: Replica.Limits
     private var ids: SeededGenerator
-    private var waiting: [Reader] = []
-    /// The readers in flight. An answer to any id of `asked` serves them.
-    private var batch: [Reader] = []
-    private var asked: [UInt64] = []
-    private var askedAt: UInt64 = 0
+    /// In the order of their arrival.
+    private var readers: [Reader] = []
+    private var inFlight: [(id: UInt64, number: UInt64)] = []
+    /// The round that began last.
+    private var last = (number: 0 as UInt64, tick: 0 as UInt64, time: Duration.zero)
     private var askedOf: Leadership?
     private var now: UInt64 = 0
 
@@ -34,60 +40,64 @@ struct ReadBatches {
     }
 
     mutating func ask(_ token: UInt64, refused: inout [UInt64]) {
-        if waiting.count + batch.count < limits.readersMax {
-            waiting.append(Reader(token: token, arrival: now))
+        if readers.count < limits.readersMax {
+            readers.append(Reader(token: token, arrival: now, round: last.number + 1))
         } else {
             refused.append(token)
         }
     }
 
+    /// When a round is to begin beside those in flight. Nil if no reader waits for that.
+    var due: Duration? {
+        let isWanted = readers.last?.round ?? 0 > last.number && (1..<Self.inFlightMax).contains(inFlight.count)
+        return isWanted ? last.time + Self.spacing : nil
+    }
+
     /// Returns the id of the round to begin now, or nil if none is needed.
-    mutating func nextRound(leader: Leadership, at tick: UInt64) -> UInt64? {
-        if batch.isEmpty {
-            if waiting.isEmpty { return nil }
-            swap(&batch, &waiting)
-            asked.removeAll(keepingCapacity: true)
-        } else {
-            // No reader joins a batch that is in flight:
-            // 1. The batch is asked for as id 1; a reader joins, and it is asked for again as id 2.
-            // 2. The answer to id 1 comes: an index from before that reader came.
-            let isLost = leader != askedOf || asked.isEmpty || tick - askedAt >= limits.readRetryTicks
-            if !isLost { return nil }
-        }
-        askedAt = tick
-        askedOf = leader
+    mutating func nextRound(leader: Leadership, at tick: UInt64, _ time: Duration) -> UInt64? {
+        if readers.isEmpty { return nil }
+        let isLost = leader != askedOf || inFlight.isEmpty || tick - last.tick >= limits.readRetryTicks
+        guard isLost || due.map({ $0 <= time }) == true else { return nil }
+        (last, askedOf) = ((last.number + 1, tick, time), leader)
         let id = ids.next()
-        asked.append(id)
+        inFlight.append((id, last.number))
         return id
     }
 
-    /// Serves the batch with the answers of Raft, and removes these from `answers`.
+    /// Serves readers with the answers of Raft, and removes these from `answers`.
     mutating func receive(
         _ answers: inout [ReadState], dropped: inout [UInt64], into readable: inout [ReadState]
     ) {
         if !answers.isEmpty {
-            for answer in answers where asked.contains(answer.token) {
-                for reader in batch { readable.append(ReadState(token: reader.token, index: answer.index)) }
-                batch.removeAll(keepingCapacity: true)
-                asked.removeAll(keepingCapacity: true)
-            }
+            for answer in answers { serve(by: answer, into: &readable) }
             answers.removeAll(keepingCapacity: true)
         }
         // A round that Raft has dropped is repeated as soon as a leader is known.
         if !dropped.isEmpty {
-            asked.removeAll { dropped.contains($0) }
+            inFlight.removeAll { dropped.contains($0.id) }
             dropped.removeAll(keepingCapacity: true)
         }
+    }
+
+    private mutating func serve(by answer: ReadState, into readable: inout [ReadState]) {
+        guard let number = inFlight.first(where: { $0.id == answer.token })?.number else { return }
+        let count = readers.firstIndex { $0.round > number } ?? readers.count
+        for reader in readers[..<count] { readable.append(ReadState(token: reader.token, index: answer.index)) }
+        readers.removeFirst(count)
+        forgetNeedlessRounds()
     }
 
     /// Drops readers that have waited too long.
     mutating func expire(at tick: UInt64, dropped: inout [UInt64]) {
         now = tick
-        for reader in batch + waiting where tick - reader.arrival >= limits.requestTicks {
-            dropped.append(reader.token)
-        }
-        batch.removeAll { tick - $0.arrival >= limits.requestTicks }
-        waiting.removeAll { tick - $0.arrival >= limits.requestTicks }
-        if batch.isEmpty { asked.removeAll(keepingCapacity: true) }
+        let count = readers.firstIndex { tick - $0.arrival < limits.requestTicks } ?? readers.count
+        dropped += readers[..<count].map(\.token)
+        readers.removeFirst(count)
+        forgetNeedlessRounds()
+    }
+
+    private mutating func forgetNeedlessRounds() {
+        let oldest = readers.first?.round ?? .max
+        inFlight.removeAll { $0.number < oldest }
     }
 }

@@ -26,6 +26,8 @@ package struct Replica: Sendable {
     private var snapshots: SnapshotPolicy
     private var lastStatus: Node.Status?
     private var ticks: UInt64 = 0
+    /// It only spaces the read rounds out.
+    private var time = Duration.zero
     /// What the last heartbeat has told. etcd and releases up to 1.4.0 tell only their commit index.
     private var leaderApplied: LogIndex?
     private var leaderCommit = LogIndex(0)
@@ -52,7 +54,7 @@ package struct Replica: Sendable {
         case .proposeWhileLeading(let term, let entries):
             proposeWhileLeading(term, entries, into: &effects)
         case .proposeConfigurationChange(let tag, let proposal): propose(proposal, tag: tag, into: &effects)
-        case .readIndex(let token): reading.ask(token, refused: &effects.droppedReads)
+        case .readIndex(let token, let asker): read(token, for: asker, into: &effects)
         case .message(let message): step(message, into: &effects)
         case .persisted(let sequence): node.persisted(sequence, into: &effects.node)
         case .applied(let index): node.applied(index, into: &effects.node)
@@ -78,6 +80,15 @@ package struct Replica: Sendable {
     /// As the event `applied`, for callers that handle another event at once: the effects of both are those
     /// of the next one.
     package mutating func applied(_ index: LogIndex) { node.applied(index) }
+
+    /// When `pass` has to be called for a read round. Nil if it need not.
+    package var readsDue: Duration? { node.status.leader == nil ? nil : reading.due }
+
+    /// Tells the time of a monotonic clock. Without it, one read round follows the other.
+    package mutating func pass(to time: Duration, into effects: inout Effects) {
+        self.time = time
+        if let due = readsDue, due <= time { settle(into: &effects) }
+    }
 
     /// Forgets the entries up to `index` if they are applied. A member that lacks one then gets a snapshot.
     package mutating func forget(through index: LogIndex) {
@@ -117,6 +128,14 @@ package struct Replica: Sendable {
         backlog.expire(at: ticks, refused: &effects.refused)
         open.expire(at: ticks)
         reading.expire(at: ticks, dropped: &effects.droppedReads)
+    }
+
+    private mutating func read(_ token: UInt64, for asker: Asker?, into effects: inout Effects) {
+        if let index = asker.flatMap({ node.readIndex(confirmedBy: $0) }) {
+            effects.readable.append(ReadState(token: token, index: index))
+        } else {
+            reading.ask(token, refused: &effects.droppedReads)
+        }
     }
 
     private mutating func propose(_ entries: [ProposedEntry], into effects: inout Effects) {
@@ -224,11 +243,11 @@ package struct Replica: Sendable {
         effects.status = newest
     }
 
-    /// Begins a read round for the next batch when none is in flight, and repeats one that was lost.
+    /// Begins the read round that is due, and repeats one that was lost.
     private mutating func readOn(_ status: Node.Status, into effects: inout Effects) {
         reading.receive(&effects.node.readable, dropped: &effects.node.droppedReads, into: &effects.readable)
         guard let leader = status.leader,
-            let token = reading.nextRound(leader: .init(leader: leader, term: status.term), at: ticks)
+            let token = reading.nextRound(leader: .init(leader: leader, term: status.term), at: ticks, time)
         else { return }
         node.readIndex(token, into: &effects.node)
         reading.receive(&effects.node.readable, dropped: &effects.node.droppedReads, into: &effects.readable)

@@ -206,6 +206,13 @@ package final class MemberStatus: Sendable {
         state.withLock { ($0.progress, $0.stalledPeers) = (matches, stalled) }
     }
 
+    /// What this member can vouch for, for a call that has begun. Nil while it heals, and before Raft has told
+    /// whether it does.
+    package func asker(_ localID: MemberID) -> Asker? {
+        let now = standing
+        return now.leader != nil && now.healing == nil ? Asker(localID, in: now.term) : nil
+    }
+
     /// Whether this member leads `term`.
     func leads(_ term: Term, localID: MemberID) -> Bool {
         state.withLock { $0.standing.leader == localID && $0.standing.term == term }

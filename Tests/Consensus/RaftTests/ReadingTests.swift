@@ -23,14 +23,33 @@ import Testing
         }
     }
 
-    @Test func `reads of one round share its heartbeats`() {
+    @Test func `rounds overlap up to a bound, beyond which reads share one`() {
         var cluster = Cluster.led(voters: 3)
-        cluster.read(1, token: 0)
-        for token in 1...50 as ClosedRange<UInt64> { cluster.read(1, token: token) }
+        for token in 0..<200 as Range<UInt64> { cluster.read(1, token: token) }
+        #expect(cluster.network.count == 2 * Int(ReadRounds.inFlightMax))
         cluster.trace = []
         cluster.deliver()
-        #expect(cluster.sites[0].readable.map(\.token) == Array(0...50))
+        #expect(cluster.sites[0].readable.map(\.token) == Array(0..<200))
         #expect(cluster.trace?.count { $0.contains("heartbeat") } == 4)
+    }
+
+    @Test(arguments: [(2, 0, false), (3, 0, false), (4, 0, true), (5, 0, true), (2, 1, true)])
+    func `a member that is a quorum with its leader needs no round`(voters: Int, learners: Int, needsRound: Bool) {
+        var cluster = Cluster.led(voters: voters, learners: learners)
+        cluster.trace = []
+        cluster.read(numericCast(voters + learners), token: 4)
+        cluster.deliver()
+        #expect(cluster.sites.last?.readable == [ReadState(token: 4, index: LogIndex(1))])
+        #expect(cluster.trace?.contains { $0.contains("heartbeat") } == needsRound)
+    }
+
+    @Test func `the request of a follower confirms no other read`() {
+        var cluster = Cluster.led(voters: 3)
+        cluster.read(1, token: 1)
+        cluster.network = []
+        cluster.read(2, token: 2)
+        cluster.deliver()
+        #expect(cluster.sites[0].readable.isEmpty && cluster.sites[1].readable.map(\.token) == [2])
     }
 
     @Test func `an answer to an earlier round does not confirm a later one`() {

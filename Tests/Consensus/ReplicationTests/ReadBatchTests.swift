@@ -97,4 +97,28 @@ import Testing
         let leader = ReadBatches.Leadership(leader: Pair.other, term: Term(1))
         #expect(first.nextRound(leader: leader, at: 0) != second.nextRound(leader: leader, at: 0))
     }
+
+    @Test func `a round begins a millisecond after the last, and its answer serves the earlier readers too`() throws {
+        var pair = try Pair()
+        pair.follow()
+        for token in 1...3 as ClosedRange<UInt64> { pair.handle(.readIndex(token: token)) }
+        #expect(pair.takeReadContexts().count == 1 && pair.replica.readsDue == .milliseconds(1))
+        pair.replica.pass(to: .microseconds(999), into: &pair.effects)
+        #expect(pair.takeReadContexts().isEmpty)
+        pair.replica.pass(to: .milliseconds(1), into: &pair.effects)
+        let second = try #require(pair.takeReadContexts().first)
+        pair.handle(.readIndex(token: 4))
+        pair.hear(.readIndexResponse(LogIndex(4), context: second), term: 1)
+        #expect(pair.effects.readable.map(\.token) == [1, 2, 3])
+    }
+
+    @Test(arguments: [(2, 1, true), (2, 2, false), (2, 0, false), (7, 1, false)] as [(UInt64, UInt64, Bool)])
+    func `a forwarded call is confirmed only by a voter in the leader's term`(
+        member: UInt64, term: UInt64, isConfirmed: Bool
+    ) throws {
+        var pair = try Pair()
+        pair.lead()
+        pair.handle(.readIndex(token: 1, asker: Asker(MemberID(member), in: Term(term))))
+        #expect(pair.effects.readable.isEmpty != isConfirmed)
+    }
 }

@@ -149,8 +149,8 @@ package struct ReplicaWorker: ~Copyable {
     package mutating func turn(
         _ inputs: [ReplicaInput], at now: Instant, into outbox: inout Outbox
     ) throws(MemberFailure) {
-        let newIndex = newlyApplied()
-        if let newIndex { replica.handle(.applied(newIndex), into: &effects) }
+        replica.pass(to: .nanoseconds(now.nanoseconds), into: &effects)
+        if let newIndex = newlyApplied() { replica.handle(.applied(newIndex), into: &effects) }
         for input in inputs { try take(input, at: now, into: &outbox) }
         if areClaimsDue { sendClaims(into: &outbox) }
         try act(at: now, into: &outbox)
@@ -158,10 +158,13 @@ package struct ReplicaWorker: ~Copyable {
 
     /// When the driver has to make a turn even without an input.
     package var turnDue: Instant? {
-        guard let notice = notices.due, let write = groupCommit.due else {
-            return notices.due ?? groupCommit.due
-        }
-        return notice.nanoseconds < write.nanoseconds ? notice : write
+        let reads = replica.readsDue.map { Instant(nanoseconds: 0) + $0 }
+        return earlier(reads, earlier(notices.due, groupCommit.due))
+    }
+
+    private func earlier(_ one: Instant?, _ other: Instant?) -> Instant? {
+        guard let one, let other else { return one ?? other }
+        return min(one, other)
     }
 
     /// A commit index alone waits a tick for entries, with which it needs no request of its own to the disk.

@@ -103,8 +103,9 @@ final class ActionPages: WebApplication {
         {
             return tellManyKeys(of: lease, responder)
         }
+        let asker = LeaderWire.asker(of: request)
         let admit = { [queries] isFromMember in
-            queries.admit(wanted, isFromMember: isFromMember) {
+            queries.admit(wanted, of: asker, isFromMember: isFromMember) {
                 responder.respond(LeaderWire.encode($0, to: wanted))
             }
         }

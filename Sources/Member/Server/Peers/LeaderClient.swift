@@ -1,5 +1,6 @@
 import HTTP
 import Logging
+import MemberCore
 import Net
 import Peers
 import Raft
@@ -97,7 +98,7 @@ final class LeaderClient {
         }
         guard let url = route.url else { return retry(id) }
         let client = transport.client
-        let wire = LeaderWire.encode(current.request)
+        let wire = LeaderWire.encode(current.request).with(links.status.asker(membership.localID))
         let request = client.request(
             wire.method, url: url, path: wire.path, headers: wire.headers, body: wire.body,
             timeout: current.deadline - loop.now - client.latencyAllowance

@@ -16,8 +16,8 @@ import Wire
 ///
 /// Every request but a change of the membership first waits for a read point. Then a majority has confirmed
 /// that this member still leads, and everything committed before the request is applied, so that a lease
-/// granted before is known. The requests of one pass share a read point. Some answers wait longer: until an
-/// expired lease is revoked, or until a promotion is applied.
+/// granted before is known. The requests of one pass share a read point, for which the member that
+/// asks may count (`Asker`). Some answers wait longer: until an expired lease is revoked, or until a promotion is applied.
 final class LeaderQueryHandler {
     typealias Reply = (LeaderAnswer) -> Void
 
@@ -37,8 +37,8 @@ final class LeaderQueryHandler {
     private let loop: EventLoop
     private var ids: RequestIDs
     private var promotions: [UInt64: Reply] = [:]
-    /// The requests of this pass.
-    private var gathered: [Waiting] = []
+    /// The requests of this pass, by the member that vouches for their term.
+    private var gathered: [Asker?: [Waiting]] = [:]
     /// Requests that wait for a read point, by its token.
     private var rounds: [UInt64: [Waiting]] = [:]
     private(set) lazy var membership = MembershipChanger(
@@ -69,7 +69,7 @@ final class LeaderQueryHandler {
     func drawID() -> UInt64 { ids.draw() }
 
     /// Calls `reply` once, at once or later, on this thread.
-    func handle(_ request: LeaderQuery, _ reply: @escaping Reply) {
+    func handle(_ request: LeaderQuery, of asker: Asker? = nil, _ reply: @escaping Reply) {
         if case .change(let change, _) = request { return membership.handle(change, reply) }
         var reply = reply
         if case .promote = request {
@@ -80,12 +80,13 @@ final class LeaderQueryHandler {
         let waiting = Waiting(
             request: request, committed: links.status.engineStatus.committed,
             deadline: loop.now + applyTimeout, reply: reply)
-        if links.status.allowsLocalReads { answer(waiting) } else { gathered.append(waiting) }
+        if links.status.allowsLocalReads { answer(waiting) } else { gathered[asker, default: []].append(waiting) }
     }
 
     /// As `handle`, for a request that came over the peer port, which anybody may have sent.
-    func admit(_ request: LeaderQuery, isFromMember: Bool, _ reply: @escaping Reply) {
-        guard store.auth.isEnabled, request.changesMembership else { return handle(request, reply) }
+    func admit(_ request: LeaderQuery, of asker: Asker?, isFromMember: Bool, _ reply: @escaping Reply) {
+        guard request.changesMembership else { return handle(request, of: asker, reply) }
+        guard store.auth.isEnabled else { return handle(request, reply) }
         // The member that asks may have applied the entry of the token before this one.
         let committed = links.status.engineStatus.committed
         attempt(until: loop.now + applyTimeout, late: .applyTooSlow, reply) { [self] in
@@ -118,7 +119,7 @@ final class LeaderQueryHandler {
 
     /// As `whenUpToDate`; `proceed` is told whether the read point was reached.
     func afterReadPoint(_ proceed: @escaping (Bool) -> Void) {
-        gathered.append(
+        gathered[nil, default: []].append(
             Waiting(request: nil, committed: LogIndex(0), deadline: loop.now) {
                 proceed($0 != Self.notPrimary)
             })
@@ -139,11 +140,13 @@ final class LeaderQueryHandler {
     /// Asks for a read point for all requests of this pass.
     func endOfPass() {
         if gathered.isEmpty { return }
-        let token = drawID()
-        rounds[token] = gathered
+        for (asker, waiting) in gathered {
+            let token = drawID()
+            rounds[token] = waiting
+            links.switchboard.deliver(.event(.readIndex(token: token, asker: asker)), to: links.switchboard.replica)
+            loop.schedule(after: applyTimeout) { [weak self] in self?.giveUp([token]) }
+        }
         gathered.removeAll(keepingCapacity: true)
-        links.switchboard.deliver(.event(.readIndex(token: token)), to: links.switchboard.replica)
-        loop.schedule(after: applyTimeout) { [weak self] in self?.giveUp([token]) }
     }
 
     /// The read points of these tokens are reached.

@@ -23,6 +23,7 @@ enum LeaderWire {
     static let promotePath = "/members/promote/"
 
     static let changePath = "/members/change"
+    private static let askerHeader = "X-Raft-Asker"
 
     /// etcd does not say why it has failed. Before 3.5.28 and 3.6.6 it reads no token, and no release knows
     /// the certificate of another member's client.
@@ -36,6 +37,14 @@ enum LeaderWire {
         var headers: [WebHeader] = [WebHeader("Content-Type", "application/protobuf")]
         var body: [UInt8] = []
 
+        func with(_ asker: Asker?) -> Request {
+            var request = self
+            if let asker {
+                request.headers.append(WebHeader(askerHeader, "\(asker.member.hex) \(asker.term.rawValue)"))
+            }
+            return request
+        }
+
         func with(token: [UInt8]?) -> Request {
             var request = self
             if let token {
@@ -43,6 +52,14 @@ enum LeaderWire {
             }
             return request
         }
+    }
+
+    /// Nil if the sender runs etcd or an earlier release, or heals.
+    static func asker(of request: WebRequest) -> Asker? {
+        guard let words = request.header(askerHeader)?.split(separator: " "), words.count == 2,
+            let member = UInt64(words[0], radix: 16), let term = UInt64(words[1])
+        else { return nil }
+        return Asker(MemberID(member), in: Term(term))
     }
 
     static func encode(_ request: LeaderQuery) -> Request {

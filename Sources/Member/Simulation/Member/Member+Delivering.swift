@@ -68,7 +68,8 @@ extension Member {
             let verdict =
                 running.leaderChecker?.verdict(on: message)
                 ?? running.readChecker.verdict(
-                    on: message, voterCount: running.replica.configuration.voters.count)
+                    on: message, voters: running.replica.configuration.voters,
+ isHealing: running.replica.status.healing != nil)
                 ?? cluster.transfers.verdict(on: message, of: self)
             if let verdict { cluster.referee.fail(verdict) }
             cluster.send(message, from: self)

@@ -116,6 +116,7 @@ extension [UInt8] {
         if let backlog = message.remarks.backlog { appendField(113, always: UInt64(backlog)) }
         appendField(114, UInt64(message.remarks.writeRate))
         appendField(115, UInt64(message.remarks.isLeftBehind ? 1 : 0))
+        appendField(116, message.remarks.askerTerm?.rawValue ?? 0)
     }
 
     /// Field 9 of a message without a snapshot: empty metadata with an empty configuration, zeros included.
@@ -161,6 +162,7 @@ extension WireMessage {
             case 113: message.remarks.backlog = UInt32(clamping: try field.number(113))
             case 114: message.remarks.writeRate = UInt32(clamping: try field.number(114))
             case 115: message.remarks.isLeftBehind = try field.number(115) != 0
+            case 116: message.remarks.askerTerm = Term(try field.number(116))
             default: break
             }
         }
