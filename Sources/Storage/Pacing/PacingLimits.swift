@@ -30,7 +30,7 @@ package struct PacingLimits: Sendable {
     }
 
     /// The share of its bound from which a backlog slows the writes.
-    static let slowingShare = 0.25
+    package static let slowingShare = 0.25
 
     /// The backlog from which writes are slowed.
     package func slowingStart(of work: Pacer.Work) -> Int { Int(Double(bound(of: work)) * Self.slowingShare) }

@@ -30,7 +30,7 @@ import Testing
         cluster.trace = []
         cluster.deliver()
         #expect(cluster.sites[0].readable.map(\.token) == Array(0..<200))
-        #expect(cluster.trace?.count { $0.contains("heartbeat") } == 4)
+        #expect(cluster.trace?.count { $0.contains("heartbeat") } == 2 * Int(ReadRounds.inFlightMax + 1))
     }
 
     @Test(arguments: [(2, 0, false), (3, 0, false), (4, 0, true), (5, 0, true), (2, 1, true)])

@@ -95,7 +95,7 @@ import Testing
         first.ask(1, refused: &refused)
         second.ask(1, refused: &refused)
         let leader = ReadBatches.Leadership(leader: Pair.other, term: Term(1))
-        #expect(first.nextRound(leader: leader, at: 0) != second.nextRound(leader: leader, at: 0))
+        #expect(first.nextRound(leader: leader, at: 0, .zero) != second.nextRound(leader: leader, at: 0, .zero))
     }
 
     @Test func `a round begins a millisecond after the last, and its answer serves the earlier readers too`() throws {

@@ -14,7 +14,7 @@ import Testing
             MemberSettings(
                 replica: replica, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1)),
             stalls: StallWatch(electionTicks: 10, tick: .milliseconds(100), logger: LoggedLines().logger))
-        return (0..<100).map { tick in
+        return (0..<100 as Range<UInt64>).map { tick in
             let work = StallWatch.State(
                 write: WriteSequence(tick), decided: LogIndex(9), applied: LogIndex(9), expiryPasses: tick,
                 isLeading: true)

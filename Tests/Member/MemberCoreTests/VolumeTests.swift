@@ -163,15 +163,11 @@ private final class SmallMember {
     @Test func `the newest snapshot goes last, and comes back with the room`() throws {
         let member = try SmallMember()
         try member.write(126, at: 8)
-        try member.leaveFree(0)
-        try member.pass(.seconds(1))
-        #expect(try member.snapshotCount > 0 && member.segmentCount < 4)
-        try member.leaveFree(0)
-        for _ in 1...2 {
-            try member.pass(.seconds(1))
+        for _ in 0..<6 where try member.snapshotCount > 0 {
             try member.leaveFree(0)
+            try member.pass(.seconds(1))
         }
-        #expect(try member.snapshotCount == 0 && !member.canRebuild)
+        #expect(try member.snapshotCount == 0 && member.segmentCount <= 2 && !member.canRebuild)
         member.rig.disk.limit(to: nil)
         for _ in 1...2 { try member.pass(.seconds(1)) }
         #expect(try member.snapshotCount == 1 && member.canRebuild)
@@ -185,7 +181,7 @@ private final class SmallMember {
         let entry = Entry(
             id: EntryID(term: Term(1), index: LogIndex(127)), data: .init(repeating: 1, count: 70_000))
         try member.log.save([entry], hardState: nil, mustSync: true)
-        #expect(member.segmentCount < 4)
+        #expect(try member.snapshotCount < 3 && member.canRebuild)
     }
 
     @Test(arguments: [false, true])

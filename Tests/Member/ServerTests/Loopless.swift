@@ -58,7 +58,10 @@ final class Loopless {
     deinit { member.stop() }
 
     var workers: GuestTurns.Workers {
-        get throws { try #require(member.links.guests.workers.load()) }
+        get throws {
+            let workers = member.links.guests.workers.load()
+            return try #require(workers)
+        }
     }
 
     /// A Put of this loop.

@@ -4,6 +4,7 @@ import Logging
 import MVCC
 import Pacing
 import Raft
+import Replication
 
 /// Keeps a running member within its volume, and says whether it can afford a snapshot file now.
 package struct VolumeWatch {
