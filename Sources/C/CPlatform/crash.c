@@ -64,7 +64,8 @@ static void report(int number, void *context) {
     put(&text, "\"}\n");
     // A pipe that nobody reads must not keep a crashed member alive.
     struct pollfd output = {.fd = STDERR_FILENO, .events = POLLOUT};
-    if (poll(&output, 1, 1000) == 1 && output.revents == POLLOUT) (void)!write(output.fd, text.bytes, text.size);
+    if (poll(&output, 1, 1000) == 1 && output.revents == POLLOUT)
+        (void)!write(output.fd, text.bytes, text.size);
 }
 
 void platform_crash(int number, void *context) {
@@ -95,7 +96,8 @@ void platform_report_crashes(const char *commit) {
     is_reporting = true;
     sigaltstack(&(stack_t){.ss_sp = second_stack, .ss_size = sizeof second_stack}, NULL);
     struct sigaction action = {.sa_sigaction = handle, .sa_flags = SA_SIGINFO | SA_ONSTACK};
-    for (size_t index = 0; index < SIGNAL_COUNT; index++) sigaction(fatal_signals[index].number, &action, NULL);
+    for (size_t index = 0; index < SIGNAL_COUNT; index++)
+        sigaction(fatal_signals[index].number, &action, NULL);
 }
 
 void run_reporting_crashes(const char *name, void (*body)(void *), void *context) {

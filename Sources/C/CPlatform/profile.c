@@ -52,7 +52,8 @@ static void take_sample(int signal, siginfo_t *info, void *context) {
         size_t place = atomic_fetch_add(&taken, 1);
         if (place < samples_capacity) {
             uintptr_t end = end_of_stack(interrupted_stack(context));
-            samples[place].count = interrupted_frames(context, end, samples[place].frames, PLATFORM_FRAMES_MAX);
+            samples[place].count =
+                interrupted_frames(context, end, samples[place].frames, PLATFORM_FRAMES_MAX);
         }
     }
     atomic_fetch_sub(&inside, 1);

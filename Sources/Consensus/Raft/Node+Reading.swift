@@ -1,5 +1,5 @@
-/// A follower that asks on behalf of a client. When that client's call had begun, the follower was in this term
-/// and had forgotten no vote. So its request proves what its response to a heartbeat would.
+/// A follower that asks on behalf of a client. When that client's call had begun, the follower was in this
+/// term and had forgotten no vote. So its request proves what its response to a heartbeat would.
 package struct Asker: Hashable, Sendable {
     package let member: MemberID
     package let term: Term
@@ -27,8 +27,8 @@ extension Node {
         settle(into: &effects)
     }
 
-    /// The read index for the one call that `asker` asks for, if this leader and that member are a quorum. Nil
-    /// if the call needs a round. The request confirms no other read, because it may have been delayed.
+    /// The read index for the one call that `asker` asks for, if this leader and that member are a quorum.
+    /// Nil if the call needs a round. The request confirms no other read, because it may have been delayed.
     package func readIndex(confirmedBy asker: Asker) -> LogIndex? {
         let own = settings.id
         guard role == .leader, asker.term == term, log.term(at: log.committed) == term,

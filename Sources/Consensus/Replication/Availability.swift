@@ -49,8 +49,8 @@ package struct Availability: Sendable {
     private var progress = (applied: LogIndex(0), idleTicks: 0 as UInt64)
     private var isStuck = false
 
-    /// The election timeouts for which a call would wait now. A member that only lags still answers, as one of
-    /// etcd does.
+    /// The election timeouts for which a call would wait now. A member that only lags still answers, as one
+    /// of etcd does.
     package var expectedWait: Double { verdict == nil ? 0 : isStuck ? .infinity : lag }
 
     /// How long after the leader the member applies entries, in election timeouts.

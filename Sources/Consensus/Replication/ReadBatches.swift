@@ -49,7 +49,8 @@ struct ReadBatches {
 
     /// When a round is to begin beside those in flight. Nil if no reader waits for that.
     var due: Duration? {
-        let isWanted = readers.last?.round ?? 0 > last.number && (1..<Self.inFlightMax).contains(inFlight.count)
+        let isWanted =
+            readers.last?.round ?? 0 > last.number && (1..<Self.inFlightMax).contains(inFlight.count)
         return isWanted ? last.time + Self.spacing : nil
     }
 
@@ -82,7 +83,9 @@ struct ReadBatches {
     private mutating func serve(by answer: ReadState, into readable: inout [ReadState]) {
         guard let number = inFlight.first(where: { $0.id == answer.token })?.number else { return }
         let count = readers.firstIndex { $0.round > number } ?? readers.count
-        for reader in readers[..<count] { readable.append(ReadState(token: reader.token, index: answer.index)) }
+        for reader in readers[..<count] {
+            readable.append(ReadState(token: reader.token, index: answer.index))
+        }
         readers.removeFirst(count)
         forgetNeedlessRounds()
     }

@@ -35,6 +35,9 @@ package struct SegmentClaims {
     package private(set) var recorded: LogIndex
     /// What `changed` has returned last.
     package private(set) var indexes: [LogIndex] = []
+    /// Whether one of them is that of a member which has not caught up since its snapshot. Only the free
+    /// space bounds the claims then, because another snapshot would meet the same bound.
+    package private(set) var followSnapshot = false
     /// On a leader, the lowest claim of a member that has not caught up since its snapshot.
     package private(set) var announced: LogIndex?
     private var inherited: (index: LogIndex, ticksLeft: UInt64)?
@@ -87,8 +90,11 @@ package struct SegmentClaims {
         // A leader that has stepped down inherits its own claim only at its next tick.
         let own = progress.isEmpty ? [announced] : progress.map(claim(of:))
         let present = (own + [inherited?.index]).compactMap(\.self).filter { $0 < recorded }
-        guard present != indexes else { return nil }
-        indexes = present
+        let isAfterSnapshot =
+            inherited != nil || announced != nil || claimants.values.contains(where: \.isAnnounced)
+        let follows = !present.isEmpty && isAfterSnapshot
+        guard present != indexes || follows != followSnapshot else { return nil }
+        (indexes, followSnapshot) = (present, follows)
         return present
     }
 

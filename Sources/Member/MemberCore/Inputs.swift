@@ -20,7 +20,8 @@ package enum ReplicaInput: Sendable {
     case connected(Set<MemberID>)
     /// The answer to `SnapshotInput.wantedForPeer`.
     case snapshotForPeer(PeerSnapshot)
-    /// The database has reached this position, and its file is complete or left out. The log has to record it.
+    /// The database has reached this position, and its file is complete or left out. The log has to record
+    /// it.
     case record(SnapshotMetadata)
     /// The segments that were kept for the archive can go, without waiting for the next snapshot.
     case archiveAdvanced
@@ -46,7 +47,7 @@ package enum JournalInput: Sendable {
     /// A checkpoint has to be recorded, and then older segments may be removed.
     case snapshot(SnapshotMetadata)
     /// Other members need the entries from these indexes on, in place of those named before.
-    case claims([LogIndex])
+    case claims([LogIndex], followSnapshot: Bool)
     case stop
 }
 

@@ -132,8 +132,8 @@ package final class MemberStatus: Sendable {
     /// Whether the next entries were committed before this member got them, or before its start.
     var isReplaying: Bool { appliedIndex < replayEnd }
 
-    /// The last position that the WAL has recorded and the database has reached. Files up to there are spares.
-    /// Nil while the member heals or installs a snapshot, because it may then need any of them.
+    /// The last position that the WAL has recorded and the database has reached. Files up to there are
+    /// spares. Nil while the member heals or installs a snapshot, because it may then need any of them.
     package var checkpoint: LogIndex? {
         state.withLock { state in
             let isWhole = state.standing.healing == nil && state.checkpoint >= state.restoreIndex
@@ -206,8 +206,8 @@ package final class MemberStatus: Sendable {
         state.withLock { ($0.progress, $0.stalledPeers) = (matches, stalled) }
     }
 
-    /// What this member can vouch for, for a call that has begun. Nil while it heals, and before Raft has told
-    /// whether it does.
+    /// What this member can vouch for, for a call that has begun. Nil while it heals, and before Raft has
+    /// told whether it does.
     package func asker(_ localID: MemberID) -> Asker? {
         let now = standing
         return now.leader != nil && now.healing == nil ? Asker(localID, in: now.term) : nil

@@ -23,6 +23,8 @@ final class LastingLoad: ScriptedClient {
     }
 
     var unfinished: String? {
+        // A slow member gets a snapshot whenever it lacks more of the WAL than the small database has.
+        if [.disk, .thinDisk].contains(scenario.bottleneck), scenario.victims != .all { return nil }
         let needed = scenario.bottleneck.needsSnapshot ? 1 : 0
         return snapshotsSent == needed ? nil : "\(snapshotsSent) snapshots were sent where \(needed) would do"
     }

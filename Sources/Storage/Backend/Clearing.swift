@@ -66,8 +66,8 @@ struct Clearing {
 }
 
 extension Tree {
-    /// Writes the blocks again that begin in these pages, and one of each leaf that is there. Their bytes stay
-    /// the same, checksums included.
+    /// Writes the blocks again that begin in these pages, and one of each leaf that is there. Their bytes
+    /// stay the same, checksums included.
     func clear(_ pages: Range<Int>) throws(BackendError) {
         /// Nil outside of `pages`. What this transaction has written is not in the map.
         func page(of bytes: UnsafeRawBufferPointer) -> Int? {

@@ -121,8 +121,8 @@ package struct DurableLog: ~Copyable, Sendable {
         try write(synced: mustSync)
     }
 
-    /// Records that the database, or a snapshot file, has this position on the disk. It returns when the record is on
-    /// the disk, too.
+    /// Records that the database, or a snapshot file, has this position on the disk. It returns when the
+    /// record is on the disk, too.
     ///
     /// If the saved commit index is lower than the snapshot's index, the new commit index is saved in the
     /// same write:

@@ -14,8 +14,8 @@ import Raft
 package struct RequestIDs: Sendable {
     /// The number of event loops that fit into an id: 0…15.
     package static let loopsMax = 16
-    /// After so many ids an event loop begins again, so that all stay within the half of the range that counts
-    /// as issued.
+    /// After so many ids an event loop begins again, so that all stay within the half of the range that
+    /// counts as issued.
     package static let cycle: UInt64 = 1 << 43
 
     /// The part of the ids that all event loops share until the member is started again.

@@ -31,7 +31,8 @@ def test_the_addresses_name_the_functions_of_the_thread(number):
     with started(Server(OURS)) as server:
         os.kill(server.process.pid, number)
         report = last_words(server, number)
-    names = subprocess.check_output(["addr2line", "--functions", "--exe", OURS, *report["addresses"].split()], text=True)
+    names = subprocess.check_output(
+        ["addr2line", "--functions", "--exe", OURS, *report["addresses"].split()], text=True)
     assert report["thread"] == "main" and "Daemon" in names, names
 
 

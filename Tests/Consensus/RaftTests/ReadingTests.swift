@@ -34,7 +34,9 @@ import Testing
     }
 
     @Test(arguments: [(2, 0, false), (3, 0, false), (4, 0, true), (5, 0, true), (2, 1, true)])
-    func `a member that is a quorum with its leader needs no round`(voters: Int, learners: Int, needsRound: Bool) {
+    func `a member that is a quorum with its leader needs no round`(
+        voters: Int, learners: Int, needsRound: Bool
+    ) {
         var cluster = Cluster.led(voters: voters, learners: learners)
         cluster.trace = []
         cluster.read(numericCast(voters + learners), token: 4)

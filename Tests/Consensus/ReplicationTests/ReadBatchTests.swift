@@ -95,10 +95,13 @@ import Testing
         first.ask(1, refused: &refused)
         second.ask(1, refused: &refused)
         let leader = ReadBatches.Leadership(leader: Pair.other, term: Term(1))
-        #expect(first.nextRound(leader: leader, at: 0, .zero) != second.nextRound(leader: leader, at: 0, .zero))
+        #expect(
+            first.nextRound(leader: leader, at: 0, .zero) != second.nextRound(leader: leader, at: 0, .zero))
     }
 
-    @Test func `a round begins a millisecond after the last, and its answer serves the earlier readers too`() throws {
+    @Test func `a round begins a millisecond after the last, and its answer serves the earlier readers too`()
+        throws
+    {
         var pair = try Pair()
         pair.follow()
         for token in 1...3 as ClosedRange<UInt64> { pair.handle(.readIndex(token: token)) }

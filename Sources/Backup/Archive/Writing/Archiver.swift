@@ -105,7 +105,8 @@ package final class Archiver {
     /// 2. The next base is of the present, so it waits for all of them. Until then nothing may be removed.
     /// 3. They fill the volume, and no base ever fits again.
     ///
-    /// The same holds for the run that follows, until it has its base. Its entries go when it ends without one.
+    /// The same holds for the run that follows, until it has its base. Its entries go when it ends without
+    /// one.
     private var mustSkipBacklog: Bool {
         guard timeline.fillsFile, let current, case let bases = runs.flatMap({ $0.bases.prefix(2) }),
             bases.count == 1, current.base == nil || isOverSize,

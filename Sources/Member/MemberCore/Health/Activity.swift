@@ -1,6 +1,7 @@
 import Synchronization
 
-/// Tells other threads whether a worker has work, and how many steps it has made. Only that worker changes it.
+/// Tells other threads whether a worker has work, and how many steps it has made. Only that worker changes
+/// it.
 package final class Activity: Sendable {
     /// Twice the number of steps that have ended, and one more during a step.
     private let count = Atomic<UInt64>(0)

@@ -91,7 +91,8 @@ package struct Volume: Sendable {
         return report(removed)
     }
 
-    /// The same, and then the newest snapshot if the volume is still nearly full. The database has to be sound.
+    /// The same, and then the newest snapshot if the volume is still nearly full. The database has to be
+    /// sound.
     @discardableResult
     package func makeRoom(by survey: VolumeSurvey, growth: PackedSize = 0) -> Bool {
         let hasRemoved = removeOlderFiles(by: survey, growth: growth)

@@ -1,8 +1,8 @@
 import Raft
 import Replication
 
-/// Writes the log, so that ticks and heartbeats never wait for a disk. It makes one write and one sync for all
-/// that the replica has gathered during the one before.
+/// Writes the log, so that ticks and heartbeats never wait for a disk. It makes one write and one sync for
+/// all that the replica has gathered during the one before.
 package struct JournalWorker: ~Copyable {
     /// Nil once the log is closed.
     private var journaler: Journaler?
@@ -17,7 +17,8 @@ package struct JournalWorker: ~Copyable {
             try journaler?.save(write)
             outbox.send(.replica(.event(.persisted(write.sequence))))
         case .snapshot(let metadata): try journaler?.record(metadata, into: &outbox)
-        case .claims(let indexes): try journaler?.keep(indexes)
+        case .claims(let indexes, let followSnapshot):
+            try journaler?.keep(indexes, areBounded: !followSnapshot)
         case .stop: isStopping = true
         }
     }

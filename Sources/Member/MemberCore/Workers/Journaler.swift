@@ -18,6 +18,8 @@ package struct Journaler: ~Copyable, Sendable {
     private var last: EntryID?
     /// Whether a snapshot was recorded since the start. No segment is removed before that.
     private var hasReleased = false
+    /// Whether other members may claim only as much as the database is large.
+    private var areClaimsBounded = true
     private var databaseSize: @Sendable () -> UInt64 = { .max }
     /// Returns the indexes from which the archive needs the WAL. Only the free space bounds them.
     package var archiveClaims: @Sendable () -> [LogIndex] = { [] }
@@ -67,8 +69,8 @@ package struct Journaler: ~Copyable, Sendable {
     }
 
     /// Keeps the segments with the entries from these indexes on, and removes those that nobody needs now.
-    mutating func keep(_ claims: [LogIndex]) throws(MemberFailure) {
-        log.memberClaims.indexes = claims
+    mutating func keep(_ claims: [LogIndex], areBounded: Bool) throws(MemberFailure) {
+        (log.memberClaims.indexes, areClaimsBounded) = (claims, areBounded)
         guard hasReleased else { return }
         do throws(JournalError) { try purge() } catch { throw .logNotWritten(error) }
     }
@@ -85,7 +87,7 @@ package struct Journaler: ~Copyable, Sendable {
     }
 
     private mutating func purge() throws(JournalError) {
-        (log.claims, log.memberClaims.sizeMax) = (archiveClaims(), databaseSize())
+        (log.claims, log.memberClaims.sizeMax) = (archiveClaims(), areClaimsBounded ? databaseSize() : .max)
         _ = try log.purge(maxWALs: log.segmentsMax)
     }
 

@@ -213,7 +213,8 @@ package struct ReplicaWorker: ~Copyable {
             claims.record(metadata.id.index)
             sendClaims(into: &outbox)
             outbox.send(.journal(.snapshot(metadata)))
-        case .archiveAdvanced: outbox.send(.journal(.claims(claims.indexes)))
+        case .archiveAdvanced:
+            outbox.send(.journal(.claims(claims.indexes, followSnapshot: claims.followSnapshot)))
         case .logDamaged(let reason): throw .logDamaged(reason: reason, replica.promises)
         case .stop: isStopping = true
         }
@@ -222,7 +223,7 @@ package struct ReplicaWorker: ~Copyable {
     private mutating func sendClaims(into outbox: inout Outbox) {
         areClaimsDue = false
         guard let indexes = claims.changed(by: isLeading ? replica.progress : []) else { return }
-        outbox.send(.journal(.claims(indexes)))
+        outbox.send(.journal(.claims(indexes, followSnapshot: claims.followSnapshot)))
     }
 
     private mutating func take(_ message: Message) {

@@ -97,8 +97,8 @@ package struct SnapshotWorker {
         verificationDue = Instant(nanoseconds: began.nanoseconds + Int64(period))
     }
 
-    /// Makes room on the volume, and asks for a checkpoint if one is needed before --snapshot-count brings it.
-    /// Has to be called after each `VolumeWatch.interval`, also while a file is written.
+    /// Makes room on the volume, and asks for a checkpoint if one is needed before --snapshot-count brings
+    /// it. Has to be called after each `VolumeWatch.interval`, also while a file is written.
     package mutating func look(into outbox: inout Outbox) {
         let (base, held) = (base, peers.held)
         watch?.look(base: base, held: held)

@@ -17,7 +17,8 @@ import Wire
 /// Every request but a change of the membership first waits for a read point. Then a majority has confirmed
 /// that this member still leads, and everything committed before the request is applied, so that a lease
 /// granted before is known. The requests of one pass share a read point, for which the member that
-/// asks may count (`Asker`). Some answers wait longer: until an expired lease is revoked, or until a promotion is applied.
+/// asks may count (`Asker`). Some answers wait longer: until an expired lease is revoked, or until a
+/// promotion is applied.
 final class LeaderQueryHandler {
     typealias Reply = (LeaderAnswer) -> Void
 
@@ -80,7 +81,11 @@ final class LeaderQueryHandler {
         let waiting = Waiting(
             request: request, committed: links.status.engineStatus.committed,
             deadline: loop.now + applyTimeout, reply: reply)
-        if links.status.allowsLocalReads { answer(waiting) } else { gathered[asker, default: []].append(waiting) }
+        if links.status.allowsLocalReads {
+            answer(waiting)
+        } else {
+            gathered[asker, default: []].append(waiting)
+        }
     }
 
     /// As `handle`, for a request that came over the peer port, which anybody may have sent.
@@ -143,7 +148,8 @@ final class LeaderQueryHandler {
         for (asker, waiting) in gathered {
             let token = drawID()
             rounds[token] = waiting
-            links.switchboard.deliver(.event(.readIndex(token: token, asker: asker)), to: links.switchboard.replica)
+            links.switchboard.deliver(
+                .event(.readIndex(token: token, asker: asker)), to: links.switchboard.replica)
             loop.schedule(after: applyTimeout) { [weak self] in self?.giveUp([token]) }
         }
         gathered.removeAll(keepingCapacity: true)

@@ -6,8 +6,9 @@ import Pacing
 import Services
 import Synchronization
 
-/// What the `Supervisor` needs to know of the disk: the list in --members-file, the free space, and the samples
-/// of revisions. Another thread reads and writes them, because the peers thread must not wait for a disk.
+/// What the `Supervisor` needs to know of the disk: the list in --members-file, the free space, and the
+/// samples of revisions. Another thread reads and writes them, because the peers thread must not wait for a
+/// disk.
 final class DiskFacts: Sendable {
     private struct State {
         var lastRead: Result<InitialCluster, InitialCluster.Problem>?

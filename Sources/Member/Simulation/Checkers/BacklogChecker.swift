@@ -72,8 +72,8 @@ struct BacklogChecker {
         cluster.referee.expect(cluster.referee.elections <= 4, "the leadership goes back and forth")
     }
 
-    /// The WAL has what was applied since the checkpoint before the last, and what is not applied. A snapshot file
-    /// is given up before it holds more back than its own size and 128 units.
+    /// The WAL has what was applied since the checkpoint before the last, and what is not applied. A snapshot
+    /// file is given up before it holds more back than its own size and 128 units.
     private mutating func checkWAL(of member: Member, _ running: Running) {
         if !running.replicaWorker.claims.indexes.isEmpty { lastClaim[member.place] = cluster.now }
         guard scenario.bottleneck != .absence, cluster.now - (lastClaim[member.place] ?? .start) > 500_000

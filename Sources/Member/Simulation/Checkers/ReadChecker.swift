@@ -25,11 +25,14 @@ struct ReadChecker {
 
     /// What is wrong with this message of the member, or nil.
     func verdict(on message: Message, voters: @autoclosure () -> [MemberID], isHealing: Bool) -> String? {
-        if isHealing, message.remarks.askerTerm != nil { return "\(message.from.hex) heals, and confirms a term" }
+        if isHealing, message.remarks.askerTerm != nil {
+            return "\(message.from.hex) heals, and confirms a term"
+        }
         guard case .readIndexResponse(_, let context) = message.payload, let request = requests[context]
         else { return nil }
         let hasAskerResponded = lastResponses[message.to] ?? 0 > request.time
-        let askerCounts = request.askerTerm == message.term && voters().contains(message.to) && !hasAskerResponded
+        let askerCounts =
+            request.askerTerm == message.term && voters().contains(message.to) && !hasAskerResponded
         let confirming = (askerCounts ? 2 : 1) + lastResponses.values.count { $0 > request.time }
         guard confirming <= min(request.voterCount, voters().count) / 2 else { return nil }
         return "leader \(message.from.hex) allows a read that only \(confirming) of the voters have confirmed"

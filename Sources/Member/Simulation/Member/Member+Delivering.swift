@@ -69,7 +69,7 @@ extension Member {
                 running.leaderChecker?.verdict(on: message)
                 ?? running.readChecker.verdict(
                     on: message, voters: running.replica.configuration.voters,
- isHealing: running.replica.status.healing != nil)
+                    isHealing: running.replica.status.healing != nil)
                 ?? cluster.transfers.verdict(on: message, of: self)
             if let verdict { cluster.referee.fail(verdict) }
             cluster.send(message, from: self)

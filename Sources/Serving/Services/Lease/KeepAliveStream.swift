@@ -102,9 +102,9 @@ final class KeepAliveStream: GRPCHandler {
         }
     }
 
-    /// Ends the stream if a renewal has waited for half an election timeout, which is several round trips. Its
-    /// client then opens another. One that requires a leader is left to the watchdog, because the next stream
-    /// would be told of no leader sooner than this one.
+    /// Ends the stream if a renewal has waited for half an election timeout, which is several round trips.
+    /// Its client then opens another. One that requires a leader is left to the watchdog, because the next
+    /// stream would be told of no leader sooner than this one.
     func sendOnIfOverdue() {
         let limits = service.context.limits
         let waited = limits.requestTimeout - (deadline - service.requests.now)
