@@ -8,7 +8,9 @@ import os
 
 import pytest
 
-from framework.faults.damage import count_keys, put_many, refused
+from framework.backup.archives import hash_of
+from framework.clients.rpc import Client, message
+from framework.faults.damage import count_keys, put_many, refused, segments, snapshots
 from framework.members.servers import OURS, Server, eventually
 from framework.migration.moving import MovingCluster, MovingMember, under_load
 
@@ -78,6 +80,23 @@ def test_members_of_the_previous_release_are_upgraded_and_go_back(tmp_path, comp
                 assert each.format() == data_format and "rebuilt" not in each.log_text()
         assert cluster.ids() == identities
         cluster.assert_equal_hashes()
+
+
+def test_a_directory_without_a_snapshot_file_goes_to_the_previous_release_and_back():
+    with Server(OURS, "--snapshot-count=20", "--max-wals=2") as server:
+        for binary in (os.environ["PREVIOUS_ETCD"], OURS):
+            client = Client(server.start().endpoint)
+            for number in range(200):
+                client.kv("Put", message("PutRequest")(key=b"%d" % number, value=os.urandom(10**6)))
+            expected = hash_of(client)
+            server.kill()
+            for each in snapshots(server):
+                each.unlink()
+            assert binary == OURS or not segments(server)[0].name.startswith("0" * 16)
+            server.binary = binary
+            assert hash_of(Client(server.start().endpoint)) == expected
+            eventually(lambda: snapshots(server))
+            server.stop()
 
 
 def test_an_earlier_release_refuses_a_compressed_directory_until_it_has_taken_the_way_back():

@@ -116,6 +116,18 @@ def test_a_database_is_rebuilt_from_a_wal_that_is_larger_than_the_limit():
             "Status", message("StatusRequest")()).header.revision == 1701
 
 
+def test_a_rebuild_that_was_killed_goes_on_within_the_limit():
+    with memory_cap(128) as prefix, Server(OURS) as server:
+        load(server.start().endpoint, 100, 100_000)
+        server.stop()
+        unfinished = database(server).read_bytes()
+        load(server.start().endpoint, 1700, 100_000, clients=10)
+        server.stop()
+        database(server).write_bytes(unfinished)
+        assert Client(server.start(prefix=prefix).endpoint).maintenance(
+            "Status", message("StatusRequest")()).header.revision == 1801
+
+
 def test_with_locked_memory_what_a_burst_has_taken_is_given_back():
     with Server(OURS, "--memory-mlock") as server:
         load(server.start().endpoint, 1000, 100_000)

@@ -1,10 +1,12 @@
 """A member lives within its volume, its WAL follows its flags, and its snapshots are spares."""
 
 import os
+import pathlib
 import re
 import shutil
 import signal
 import subprocess
+import tempfile
 import time
 
 import pytest
@@ -264,3 +266,36 @@ def test_a_start_without_lz4_removes_the_segments_that_it_would_expand_a_hundred
         assert sum(each.stat().st_size for each in segments(server)) < 330 * MB
         assert hash_of(Client(server.endpoint)) == expected
         assert_is_rebuilt(server)
+
+
+@needs_namespaces
+def test_check_warns_if_the_database_would_outgrow_its_volume_without_lz4(tmp_path):
+    with on_small_disk(tmp_path, 1000, LZ4) as server:
+        client = Client(server.start().endpoint)
+        for number in range(1000):
+            put(client, b"%d" % number, os.urandom(1000) * 100)
+        server.stop()
+        leave_free(server, 260)
+        assert "too small" not in check(server)[1]
+        server.flags = []
+        assert "too small" in check(server)[1]
+
+
+@needs_namespaces
+@pytest.mark.release
+def test_the_root_of_a_user_namespace_does_not_count_on_reserved_blocks(tmp_path):
+    image, mount = tmp_path / "image", pathlib.Path(tempfile.mkdtemp())
+    for command in (["truncate", "--size=1G", image], ["mkfs.ext4", "-q", "-m", "45", image],
+                    ["mount", "-o", "loop", image, mount]):
+        subprocess.run(command, check=True)
+    try:
+        subprocess.run(["fallocate", "--length=350M", mount / "neighbour"], check=True)
+        shutil.copy(OURS, mount)
+        mount.chmod(0o777)
+        as_nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "unshare", "--map-root-user"]
+        for prefix, is_short in (([], False), (as_nobody, True)):
+            done = subprocess.run([*prefix, "./etcd", "--check", "--data-dir=d"], cwd=mount, capture_output=True)
+            assert (b"too small" in done.stdout) == is_short, done.stdout + done.stderr
+    finally:
+        subprocess.run(["umount", mount], check=True)
+        mount.rmdir()
