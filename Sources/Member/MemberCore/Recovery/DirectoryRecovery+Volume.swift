@@ -1,3 +1,4 @@
+import Backend
 import Journal
 import Pacing
 import Raft
@@ -10,10 +11,18 @@ extension DirectoryRecovery {
 
     /// `growth` is the size of the database that a start is going to make, if it makes one.
     package func measureVolume(of survey: DirectorySurvey?, growth: PackedSize = 0) -> VolumeSurvey {
-        let checkpoint = survey?.outline?.snapshots.last?.id.index ?? LogIndex(0)
+        let (checkpoint, expansion) = (survey?.outline?.snapshots.last?.id.index ?? LogIndex(0), expansion)
         return volume.survey(
             checkpoint: checkpoint, newest: volume.snapshot(through: checkpoint),
-            database: growth > 0 ? growth : databaseSize, growth: growth)
+            database: growth > 0 ? growth : databaseSize + expansion, growth: growth + expansion)
+    }
+
+    /// What the database gains as its compressed values are replaced by plain ones.
+    private var expansion: PackedSize {
+        guard databaseOptions.compression == nil, !findsEtcd,
+            let environment = try? Environment(reading: directory.database), environment.hasCompressedValues
+        else { return 0 }
+        return max(PackedSize(environment.sizeInUse.bytes) - databaseSize, 0)
     }
 
     private var databaseSize: PackedSize {
