@@ -33,6 +33,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot write its WAL, and counts for no majority"
+      - alert: EtcdSnapshotsFail
+        expr: etcd_disk_snapshot_failing{job=~".*etcd.*"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write a snapshot"
       - alert: EtcdSendsClientsOn
         expr: etcd_server_sends_clients_on{job=~".*etcd.*"} == 1
         for: 1m

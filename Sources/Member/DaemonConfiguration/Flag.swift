@@ -85,7 +85,9 @@ extension Flag {
         switch target {
         case .string(let path): settings[keyPath: path] = text
         case .choice(let path, let words):
-            guard words.contains(text) else { throw ValueError("invalid value") }
+            guard words.contains(text) else {
+                throw ValueError("invalid value; the choices are \(words.joined(separator: ", "))")
+            }
             settings[keyPath: path] = text
         case .boolean(let path):
             guard let value = GoValue.boolean(text) else { throw .syntax }

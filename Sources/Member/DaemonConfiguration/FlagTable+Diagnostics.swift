@@ -83,7 +83,7 @@ extension FlagTable {
             "Time between comparisons of compaction hashes.", experimental: true),
         Flag(
             "compaction-batch-limit", .integer(\.configuration.compaction.batchLimit),
-            "Revisions a compaction visits at once (0: 1000).", experimental: true),
+            "Records that a compaction deletes at once (0: 1000).", experimental: true),
         Flag(
             "compaction-sleep-interval", .duration(\.configuration.compaction.sleepInterval),
             "Time from one batch of a compaction to the next (0: 10ms).", experimental: true),

@@ -66,7 +66,8 @@ extension FlagTable {
             experimental: true),
         Flag(
             "snapshot-catchup-entries", .unsigned(\.configuration.consensus.snapshotCatchUpEntries),
-            "Entries kept in memory behind a snapshot for slow members.", experimental: true),
+            "Entries kept in memory behind a snapshot for slow members, up to 16 MiB.",
+            experimental: true),
         Flag(
             "socket-reuse-port", .boolean(\.configuration.listeners.reusePort),
             "Set SO_REUSEPORT on listeners.", file: ["socket-options", "reuse-port"]),
