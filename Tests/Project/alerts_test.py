@@ -47,6 +47,7 @@ TROUBLES = [
     ("MembersDiffer", {"etcd_server_member_to_replace": "1x30"}),
     ("Healing", {"etcd_server_is_healing": "1x30"}),
     ("Damage", {"etcd_disk_scrub_damages_total": "0x10 1x20"}),
+    ("SnapshotsFail", {"etcd_disk_snapshot_failing": "1x30"}),
     ("Archive", {"etcd_archive_lag_seconds": "61x30"}),
     ("", {"etcd_archive_backlog_ratio": "0.5x30"}),
     ("ArchiveBacklog", {"etcd_archive_backlog_ratio": "0.6x30"}),
