@@ -6,6 +6,7 @@ import socket
 import time
 
 from framework.clients.rpc import Client, message, outcome
+from framework.faults.damage import wait_for_spare
 from framework.members.servers import OURS, REAL, Server
 
 import pytest
@@ -64,6 +65,7 @@ def test_snapshots_and_segments_beyond_the_limits_go_and_the_rest_recovers():
             client.kv("Put", PUT(key=b"more", value=value))
             client.close()
             time.sleep(0.2)
+        wait_for_spare(server)
         server.kill()
         (folder / "snap/db").unlink()
         server.start()

@@ -9,7 +9,7 @@ import pytest
 from framework.backup.restores import restore, save
 from framework.clients.rpc import Client, message, outcome
 from framework.commands.tools import PROGRAMS
-from framework.faults.damage import count_keys, put_many, segments
+from framework.faults.damage import count_keys, put_many, segments, wait_for_spare
 from framework.members.clusters import Cluster
 from framework.members.servers import OURS, REAL, REAL_3_4, Server, eventually
 from framework.migration.moving import minor_version, revert
@@ -144,6 +144,7 @@ def test_renaming_the_old_database_of_etcd_by_hand_loses_nothing():
     with Server(REAL, "--snapshot-count=20", "--max-wals=1") as server:
         put_many(taken_over(server), 130, size=1 << 20)
         eventually(lambda: not segments(server)[0].name.startswith("0" * 16))
+        wait_for_spare(server)
         server.stop()
         folder = server.data / "d/member/snap"
         (folder / "db.etcd").rename(folder / "db")

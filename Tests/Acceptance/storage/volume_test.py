@@ -14,7 +14,7 @@ import pytest
 from framework.backup.archives import doctor, hash_of, metric, put, restored, wait_until_archived
 from framework.clients.rpc import Client, message
 from framework.commands.checks import check
-from framework.faults.damage import PUT, flush, segments, snapshots
+from framework.faults.damage import PUT, flush, segments, snapshots, wait_for_spare
 from framework.faults.lagging import fill_segment
 from framework.faults.relays import run
 from framework.faults.small_disks import MB, leave_free, on_small_disk
@@ -52,7 +52,7 @@ def write_only_wal(server, megabytes, value=bytes(MB)):
 
 def assert_is_rebuilt(server):
     expected = hash_of(Client(server.endpoint))
-    eventually(lambda: time.sleep(0.6) or Metrics(server)["etcd_disk_snapshot_missing"] == 0)
+    wait_for_spare(server)
     server.stop()
     database(server).unlink()
     assert hash_of(Client(server.start().endpoint)) == expected

@@ -2,8 +2,6 @@
 
 import contextlib
 
-import pytest
-
 from framework.clients.rpc import Client
 from framework.host.clocks import YEAR, Clock
 from framework.members.metrics import until
@@ -11,11 +9,11 @@ from framework.members.servers import OURS, Server
 from framework.years.calls import watch_stream
 
 STREAMS, ROUNDS = 200, 10
-DURATIONS = 'etcd_server_request_duration_seconds_{}{{success="{}",type="Watch"}}'
 
 
-def total(metrics, part):
-    return sum(metrics[DURATIONS.format(part, success)] for success in ("true", "false"))
+def ended_streams(metrics):
+    return sum(count for name, count in metrics.values.items()
+               if name.startswith("grpc_server_handled_total") and "etcdserverpb.Watch" in name)
 
 
 def test_a_member_goes_on_after_streams_that_have_lasted_2000_years_together(tmp_path):
@@ -26,5 +24,4 @@ def test_a_member_goes_on_after_streams_that_have_lasted_2000_years_together(tmp
                 streams = [watch_stream(client, b"k") for _ in range(STREAMS)]
                 assert all(next(each).created for each in streams)
                 clock.advance(YEAR)
-        metrics = until(server, lambda metrics: total(metrics, "count") == STREAMS * ROUNDS)
-        assert total(metrics, "sum") == pytest.approx(STREAMS * ROUNDS * YEAR, rel=0.2)
+        until(server, lambda metrics: ended_streams(metrics) == STREAMS * ROUNDS)

@@ -73,7 +73,10 @@ extension StartCommand {
             "invalid value \"http://localhost:1/x\" for flag -listen-client-urls: "
                 + "URL must not contain a path: http://localhost:1/x"
         ),
-        ("--initial-cluster-state=x", "invalid value \"x\" for flag -initial-cluster-state: invalid value; the choices are new, existing, auto"),
+        (
+            "--initial-cluster-state=x",
+            "invalid value \"x\" for flag -initial-cluster-state: invalid value; the choices are new, existing, auto"
+        ),
         (
             "--max-concurrent-streams=x",
             "invalid value \"x\" for flag -max-concurrent-streams: "

@@ -47,7 +47,10 @@ package struct Volume: Sendable {
         return summary.metadata.id == id ? summary : nil
     }
 
-    func has(_ snapshot: SnapshotSummary) -> Bool { (try? disk.identity(snapshot.path)) != nil }
+    func has(_ snapshot: SnapshotSummary) -> Bool { (try? disk.identity(path(of: snapshot))) != nil }
+
+    /// A program of etcd may have renamed the file.
+    private func path(of snapshot: SnapshotSummary) -> String { snapshots.path(of: snapshot.metadata.id) }
 
     /// Nothing behind `checkpoint` may be removed, nor the `held` snapshots, which are being sent. `database`
     /// is what the database has in use, and `growth` what it is about to take of the free space.
@@ -147,10 +150,10 @@ package struct Volume: Sendable {
         }
         // A file takes its space until its last name has gone.
         let names = Dictionary(grouping: spares, by: \.file.node)
-        let newestNode = newest.flatMap { try? disk.identity($0.path).node }
+        let newestNode = newest.flatMap { try? disk.identity(path(of: $0)).node }
         let removable = spares.filter { names[$0.file.node]?.count == $0.file.nameCount }
         survey.olderSnapshots = files(removable.filter { $0.file.node != newestNode }.map(\.path))
-        survey.newestSnapshot = files(newest.map { [$0.path] } ?? [])
+        survey.newestSnapshot = files(newest.map { [path(of: $0)] } ?? [])
         survey.newestSnapshot.paths = removable.filter { $0.file.node == newestNode }.map(\.path)
     }
 

@@ -5,6 +5,8 @@ import time
 import google_crc32c
 
 from framework.clients.rpc import Client, message
+from framework.members.metrics import Metrics
+from framework.members.servers import eventually
 
 PUT = message("PutRequest")
 
@@ -37,6 +39,11 @@ def segments(server):
 def snapshots(server):
     """A member writes them in the background, and drops an unfinished one when it stops: wait for them."""
     return sorted((server.data / "d/member/snap").glob("0*.snap"))
+
+
+def wait_for_spare(server):
+    """Waits until the files could rebuild the database. A member looks at them twice a second."""
+    eventually(lambda: time.sleep(0.6) or Metrics(server)["etcd_disk_snapshot_missing"] == 0)
 
 
 def last_record_end(path):
