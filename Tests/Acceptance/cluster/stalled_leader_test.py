@@ -110,7 +110,7 @@ def test_a_hiccup_of_the_disk_changes_no_leader_and_a_member_alone_waits(shim):
             alone.release(member)
             writers.wait_for_more(20)
             assert not writers.failures
-        assert "stalled" not in member.log_text()
+        assert '"now":"waits"' in member.log_text()
 
 
 def test_a_leader_that_was_paused_does_not_renew_a_lease_that_is_gone():

@@ -294,7 +294,8 @@ def test_the_root_of_a_user_namespace_does_not_count_on_reserved_blocks(tmp_path
         mount.chmod(0o777)
         as_nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "unshare", "--map-root-user"]
         for prefix, is_short in (([], False), (as_nobody, True)):
-            done = subprocess.run([*prefix, "./etcd", "--check", "--data-dir=d"], cwd=mount, capture_output=True)
+            done = subprocess.run(
+                [*prefix, "./etcd", "--check", "--data-dir=d"], cwd=mount, capture_output=True, check=False)
             assert (b"too small" in done.stdout) == is_short, done.stdout + done.stderr
     finally:
         subprocess.run(["umount", mount], check=True)
