@@ -309,7 +309,7 @@ subject(
                 "Server", "Services", "HTTP", "Telemetry", "Journal", "Raft", "Replication", "Store", "MVCC",
                 "Backend", "EtcdAPI", "Net", "Simulation", "DaemonConfiguration", logging,
             ]),
-        tests("SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["Mutations"]),
+        tests("SimulationTests", ["Simulation", "Raft", "Journal", "Store"], exclude: ["mutations.toml"]),
     ])
 
 subject(

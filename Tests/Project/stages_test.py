@@ -35,7 +35,7 @@ def release(tmp_path):
 
 @pytest.mark.parametrize(("change", "again"), [
     ("git add --all", []),
-    ("touch README.md docs/CHANGELOG.md tools/mutate Tests/bug.patch", []),
+    ("touch README.md docs/CHANGELOG.md tools/mutate Tests/mutations.toml", []),
     ("touch Benchmarks/RESULTS.md Benchmarks/{chart.svg,recorded/cloud.json}", ["api"]),
     ("touch docs/tour.md", ["manual"]),
     ("touch Tests/Acceptance/api/put_test.py", ["api"]),
