@@ -71,8 +71,8 @@ static void report(int number, void *context) {
 void platform_crash(int number, void *context) {
     if (is_reporting) report(number, context);
     // The signal arrives when the handler returns, so a core dump shows the thread as it was.
-    signal(number, SIG_DFL);
-    raise(number);
+    (void)signal(number, SIG_DFL);
+    (void)raise(number);
 }
 
 static void handle(int number, siginfo_t *information, void *context) {

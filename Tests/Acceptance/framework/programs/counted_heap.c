@@ -20,7 +20,9 @@ typedef struct {
 static heap_counts early, *counts = &early;
 
 __attribute__((constructor)) static void begin(void) {
-    int file = open(getenv("HEAP_COUNTS"), O_RDWR);
+    const char *path = getenv("HEAP_COUNTS");
+    if (!path) abort();
+    int file = open(path, O_RDWR);
     counts = mmap(NULL, sizeof *counts, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     close(file);
     counts->live = early.live;
@@ -32,7 +34,7 @@ static void *counted(void *block) {
 }
 
 static void *allocate(size_t size, int flags) {
-    int64_t made = counts->leaks_made;
+    int64_t made = atomic_load(&counts->leaks_made);
     if (made < counts->leaks_wanted && atomic_compare_exchange_strong(&counts->leaks_made, &made, made + 1))
         counted(mallocx(counts->leak_size, 0));
     return counted(mallocx(size ? size : 1, flags));
@@ -40,7 +42,8 @@ static void *allocate(size_t size, int flags) {
 
 void free(void *block) {
     if (!block) return;
-    int64_t live = counts->live -= sallocx(block, 0), lowest = counts->lowest;
+    int64_t size = (int64_t)sallocx(block, 0);
+    int64_t live = atomic_fetch_sub(&counts->live, size) - size, lowest = atomic_load(&counts->lowest);
     while (live < lowest && !atomic_compare_exchange_weak(&counts->lowest, &lowest, live)) continue;
     dallocx(block, 0);
 }

@@ -8,10 +8,11 @@ static volatile int goes_on = 1;
 static int descend(volatile char *above) {
     volatile char here[256];
     here[0] = above[0];
-    return goes_on ? descend(here) + here[1] : 0;
+    return goes_on ? descend(here) + here[0] : 0;
 }
 
 int fdatasync(int descriptor) {
-    if (access(getenv("CRASH_WHEN"), F_OK) == 0) descend("");
+    const char *path = getenv("CRASH_WHEN");
+    if (path && access(path, F_OK) == 0) descend("");
     return (int)syscall(SYS_fdatasync, descriptor);
 }

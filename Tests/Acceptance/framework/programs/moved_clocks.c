@@ -13,7 +13,9 @@ static const volatile struct { int64_t wall, monotonic; } *offsets;
 static int (*next)(clockid_t, struct timespec *);
 
 __attribute__((constructor)) static void begin(void) {
-    int file = open(getenv("CLOCK_OFFSETS"), O_RDONLY);
+    const char *path = getenv("CLOCK_OFFSETS");
+    if (!path) abort();
+    int file = open(path, O_RDONLY);
     offsets = mmap(NULL, sizeof *offsets, PROT_READ, MAP_SHARED, file, 0);
     close(file);
     next = dlsym(RTLD_NEXT, "clock_gettime");
