@@ -42,6 +42,11 @@ STORIES = {
         # Our proxy chooses its member by chance, so both pause in turn.
         [Incident("freeze", (2,), at=1.5, seconds=2.5), Incident("freeze", (3,), at=4.5, seconds=2.5)],
         calm_seconds=0.5),
+    "a-renewal-at-the-proxy-outlasts-a-cut": Story(
+        Setup(),
+        [Client(("renew-once",), (3,), front="grpc-proxy", deadline=None)],
+        [Incident("cut", (3,), at=0.5, seconds=10)],
+        calm_seconds=2),
     "a-thin-follower-slows-no-writer": Story(
         Setup(),
         [Client(("heavy-write",), (1,))],

@@ -24,6 +24,15 @@ final class SharedRenewalStreams {
         stream.renew(lease, for: client)
     }
 
+    /// Asks again after a pause, for those of the clients that are still there.
+    fileprivate func retry(_ waiting: [Int64: [ClientRenewals]]) {
+        members.loop.schedule(after: Self.retryPause) { [self] in
+            for (lease, clients) in waiting {
+                for client in clients where client.isOpen { renew(lease, for: client) }
+            }
+        }
+    }
+
     /// A caller has no more clients that wait. With tokens there is a stream for each login, so the one that
     /// has been idle longest goes when there are too many.
     fileprivate func rest(_ stream: SharedRenewals) {
@@ -38,6 +47,7 @@ final class SharedRenewalStreams {
     }
 
     private static let idleMax = 64
+    private static let retryPause = Duration.milliseconds(100)
 
     fileprivate func forget(_ stream: SharedRenewals) {
         if streams[stream.caller] === stream { streams[stream.caller] = nil }
@@ -76,11 +86,14 @@ private final class SharedRenewals: GRPCResponseHandler {
 
     func ended(_ call: GRPCClientCall, _ status: GRPCStatus) {
         streams.forget(self)
-        let clients = waiting.values.joined()
-        waiting = [:]
-        // A client of etcd opens another stream, and asks again.
-        let reason = status.code == .ok ? GRPCStatus(.unavailable, "the member has ended the stream") : status
-        for client in clients { client.end(reason) }
+        let unanswered = exchange(&waiting, with: [:])
+        if isOutlasted(status) { return streams.retry(unanswered) }
+        for client in unanswered.values.joined() { client.end(status) }
+    }
+
+    /// As with etcd's proxy, a renewal waits through an outage unless its client requires a leader.
+    private func isOutlasted(_ status: GRPCStatus) -> Bool {
+        status.isLeaderless ? !caller.requiresLeader : [.ok, .unavailable].contains(status.code)
     }
 }
 
@@ -101,6 +114,8 @@ final class ClientRenewals: GRPCHandler {
         caller = Caller(call)
         call.begin()
     }
+
+    var isOpen: Bool { call.isOpen }
 
     func acceptsMessage(_ call: GRPCCall) -> Bool { pending < Self.pendingMax && !call.hasTooMuchUnread() }
 
