@@ -7,13 +7,14 @@ what it puts down to chance.
 import collections
 import dataclasses
 import itertools
+import math
 import re
 from collections.abc import Iterator
 
 from framework.clients.steady import Record
 from twins.outcome import Outcome
 from twins.responses import strange_responses
-from twins.story import Story
+from twins.story import Client, Story
 
 CALLS = ("write", "heavy-write", "read", "renew-once", "lock", "backup")
 # A call that takes so long has waited. Half of it is enough for etcd's, so that two calls near the limit are equal.
@@ -31,6 +32,8 @@ ERROR_NOISE = re.compile(r"rpc error: code = \w+ desc = |read tcp \S+ |; transpo
 LEADERLESS_SECONDS = 3
 # A member may get twice the bytes of etcd's busiest, because of a snapshot, and so many more.
 SPARE_BYTES = 30_000_000
+REQUEST_TIMEOUT = 7
+SENT_ON = "there is no connection available"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -65,7 +68,7 @@ def differences(story: Story, ours: Outcome, etcds: Outcome) -> list[Difference]
     for client in range(len(story.clients)):
         subject = f"client {client + 1}"
         findings = [
-            *(each for kind in CALLS for each in worse_calls(kind, client, ours, etcds)),
+            *(each for kind in CALLS for each in worse_calls(story, kind, client, ours, etcds)),
             *worse_watches(client, ours, etcds),
             *worse_session(client, story.clients[client].ttl, ours, etcds)]
         found += [Difference(subject, *each, may_be_chance=True) for each in findings]
@@ -83,10 +86,20 @@ def differences_of_members(ours: Outcome, etcds: Outcome) -> Iterator[Difference
             yield Difference(name, "is flooded", f"it gets {size // 10**6} MB, and etcd's at most {most // 10**6}")
 
 
-def worse_calls(kind: str, client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
+def is_known_exception(story: Story, client: Client, call: Record, began: float) -> bool:
+    """Whether a client with few attempts has used them up in one of the two ways that docs/guarantees.md lists."""
+    is_in_long_outage = any(
+        each.at + REQUEST_TIMEOUT <= call.ended - began <= each.end + CHANCE_SECONDS for each in story.incidents)
+    is_near_deadline = call.seconds >= 0.8 * (client.deadline or math.inf)
+    return SENT_ON in call.error and (
+        (client.attempts < 70 and is_in_long_outage) or (client.attempts <= 3 and is_near_deadline))
+
+
+def worse_calls(story: Story, kind: str, client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
     own, theirs = ours.seen(client, kind), etcds.seen(client, kind)
     rate = len(own) / (ours.ended - ours.began)
     failed, their_failed = ([each for each in calls if each.error] for calls in (own, theirs))
+    failed = [each for each in failed if not is_known_exception(story, story.clients[client], each, ours.began)]
     # A failure is no better than a wait, so it counts among etcd's waits.
     their_waits = sum(bool(each.error) or each.seconds >= WAIT_SECONDS / 2 for each in theirs)
     stray = max(STRAY_CALLS, STRAY_SECONDS * rate)

@@ -10,7 +10,7 @@ from twins.drawing import KINDS, draw
 from twins.incidents import Incidents
 from twins.judging import differences, lasting_differences
 from twins.outcome import Outcome
-from twins.story import Client, Setup, Story
+from twins.story import Client, Incident, Setup, Story
 
 SECONDS, RATE = 20, 5
 STORY = Story(Setup(), [Client(("write",), (1,))], [], SECONDS)
@@ -81,6 +81,13 @@ def test_harm_is_a_difference_only_if_our_client_has_it(what, ours, etcds):
 ], ids=["stray", "longer-election", "refusal-for-timeout", "near-the-limit", "wait-for-failure", "leader", "session"])
 def test_what_chance_explains_is_no_difference(ours, etcds):
     assert found(ours, etcds) == []
+
+
+@pytest.mark.parametrize(("attempts", "outage", "is_harm"), [(14, 10, False), (100, 10, True), (14, 4, True)])
+def test_only_few_attempts_in_a_long_outage_excuse_a_refusal(attempts, outage, is_harm):
+    story = Story(Setup(), [Client(("write",), (1,), attempts=attempts)], [Incident("cut", (1,), 0, outage)])
+    ours, etcds = (Outcome(0, SECONDS, [writes(3, error, 7)]) for error in (REFUSAL, ""))
+    assert bool(differences(story, ours, etcds)) == is_harm
 
 
 def test_a_difference_lasts_only_if_our_best_play_is_worse_than_etcds_worst():
