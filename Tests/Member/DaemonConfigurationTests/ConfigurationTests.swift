@@ -75,7 +75,8 @@ extension StartCommand {
         ),
         (
             "--initial-cluster-state=x",
-            "invalid value \"x\" for flag -initial-cluster-state: invalid value; the choices are new, existing, auto"
+            "invalid value \"x\" for flag -initial-cluster-state: invalid value; "
+                + "the choices are new, existing, auto"
         ),
         (
             "--max-concurrent-streams=x",
