@@ -9,6 +9,7 @@ from framework.clients.rpc import message
 from framework.faults.relays import run
 from framework.faults.small_disks import in_memory
 from framework.host.cloud_volumes import cloud_volume
+from framework.host.distances import long_link
 from framework.members.clusters import Member, NamespaceCluster
 from framework.members.servers import REAL
 from framework.migration.mixed import enable_auth, lead
@@ -30,11 +31,14 @@ def cluster_of(story: Story, binary: str, folder: pathlib.Path) -> Iterator[Name
     flags = ["--bcrypt-cost=4"]
     if setup.retention_seconds:
         flags.append(f"--auto-compaction-retention={setup.retention_seconds}s")
+    options = {"size": setup.size, "binary": binary, "is_routed": setup.round_trip_milliseconds > 0}
     if setup.has_tls:
-        cluster = SecureNamespaceCluster(folder, *flags, size=setup.size, binary=binary)
+        cluster = SecureNamespaceCluster(folder, *flags, **options)
     else:
-        cluster = NamespaceCluster(*flags, size=setup.size, binary=binary)
+        cluster = NamespaceCluster(*flags, **options)
     with contextlib.ExitStack() as stack:
+        if cluster.is_routed:
+            stack.enter_context(long_link(setup.round_trip_milliseconds / 1000))
         for number, member in enumerate(cluster.members, 1):
             data = wal = stack.enter_context(volume_of(story, number))
             if setup.has_wal_dir:

@@ -48,7 +48,8 @@ def draw_setup(chance: Chance) -> Setup:
         has_users=chance.happens(0.3),
         has_wal_dir=chance.happens(0.2),
         volume_mebibytes=chance.choice((640, 1024, 4096)),
-        retention_seconds=chance.choice((None, None, 1, 1, 5)))
+        retention_seconds=chance.choice((None, None, 1, 1, 5)),
+        round_trip_milliseconds=chance.choice((0, 0, 0, 2, 10, 30)))
 
 
 def draw_incidents(chance: Chance, setup: Setup) -> list[Incident]:

@@ -39,6 +39,8 @@ class Setup(Printable):
     volume_mebibytes: int = 2048
     # The history that automatic compactions keep. With None there are none.
     retention_seconds: int | None = None
+    # Between two members.
+    round_trip_milliseconds: int = 0
 
     @property
     def members(self) -> tuple[int, ...]:

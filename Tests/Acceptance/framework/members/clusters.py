@@ -15,6 +15,9 @@ from framework.host.rights import needs_namespaces
 from framework.clients.rpc import Client, message
 from framework.members.servers import OURS, REPOSITORY, Server
 
+# The addresses in a `NamespaceCluster`.
+MEMBERS, HUB = "10.77.0.0/25", "10.77.0.254"
+
 
 class Member(Server):
     """One member of a `Cluster`: a `Server` that knows the others."""
@@ -201,15 +204,17 @@ class NamespaceCluster(Cluster):
     """Members in network namespaces on one bridge, which can be cut from each other (needs iproute2).
 
     Only for tests that run `in_own_network`: the bridge is there, with an address from which they reach the members.
+    With `is_routed` they reach each other only through the hub's `long_link`.
     """
 
     member_class = Member
 
-    def __init__(self, *flags, size=3, **options):
+    def __init__(self, *flags, size=3, is_routed=False, **options):
+        self.is_routed = is_routed
         self.tag = f"e{os.getpid()}"
         self.count = 0
         ip("link", "add", "br0", "type", "bridge")
-        ip("addr", "add", "10.77.0.254/24", "dev", "br0")
+        ip("addr", "add", f"{HUB}/24", "dev", "br0")
         ip("link", "set", "br0", "up")
         super().__init__(*flags, size=size, **options)
 
@@ -222,6 +227,8 @@ class NamespaceCluster(Cluster):
         ip("-n", space, "addr", "add", f"{host}/24", "dev", "eth0")
         for device in ("eth0", "lo"):
             ip("-n", space, "link", "set", device, "up")
+        if self.is_routed:
+            ip("-n", space, "route", "add", MEMBERS, "via", HUB)
         ip("link", "set", port, "master", "br0")
         ip("link", "set", port, "up")
         member = self.member_class(self, name, host=host, prefix=["ip", "netns", "exec", space])

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	chance "math/rand"
 	"sync"
 	"time"
 
@@ -19,7 +20,6 @@ const (
 	// Readers take these keys in turn. They exist where twins/clusters.py has written them.
 	oldKeyCount = 300
 	heavySize   = 100_000
-	steadyPause = 200 * time.Millisecond
 	// A lease that has this many seconds outlasts the program.
 	longTTL = 600
 )
@@ -36,16 +36,18 @@ type job struct {
 var running sync.WaitGroup
 
 var calls = map[string]func(*clientv3.Client) job{
-	"write": func(client *clientv3.Client) job { return every(steadyPause, put(client, watchedPrefix, 500)) },
+	"write": func(client *clientv3.Client) job { return every(steadyPause(), put(client, watchedPrefix, 500)) },
 	"heavy-write": func(client *clientv3.Client) job {
 		pause := time.Second * heavySize / time.Duration(*megabytes*1_000_000)
 		return every(pause, put(client, "heavy/", heavySize))
 	},
-	"read":       func(client *clientv3.Client) job { return every(steadyPause, get(client)) },
-	"renew-once": func(client *clientv3.Client) job { return every(2*steadyPause, renewOnce(client)) },
-	"lock":       func(client *clientv3.Client) job { return every(2*steadyPause, contend(client)) },
+	"read":       func(client *clientv3.Client) job { return every(steadyPause(), get(client)) },
+	"renew-once": func(client *clientv3.Client) job { return every(2*steadyPause(), renewOnce(client)) },
+	"lock":       func(client *clientv3.Client) job { return every(2*steadyPause(), contend(client)) },
 	"backup":     func(client *clientv3.Client) job { return job{pause: 2 * time.Second, call: backUp(client)} },
 }
+
+func steadyPause() time.Duration { return time.Second / time.Duration(*rate) }
 
 func every(pause time.Duration, call call) job {
 	return job{pause: pause, deadline: *deadline, call: call}
@@ -58,7 +60,7 @@ func (j job) named(kind string) job {
 
 func (j job) repeat(stop <-chan struct{}) {
 	defer running.Done()
-	for number, next := 0, time.Now(); ; number, next = number+1, next.Add(j.pause) {
+	for number, next := 0, time.Now(); ; number, next = number+1, next.Add(j.nextPause()) {
 		select {
 		case <-stop:
 			return
@@ -67,6 +69,13 @@ func (j job) repeat(stop <-chan struct{}) {
 			go j.once(number)
 		}
 	}
+}
+
+func (j job) nextPause() time.Duration {
+	if *isRandom {
+		return time.Duration(chance.ExpFloat64() * float64(j.pause))
+	}
+	return j.pause
 }
 
 func (j job) once(number int) {

@@ -29,6 +29,8 @@ var (
 	requiresLeader = flag.Bool("require-leader", false, "watches as Kubernetes does")
 	watches        = flag.Int("watches", 1, "of each kind, each on a stream of its own")
 	ttl            = flag.Int64("ttl", 10, "of its session, in seconds")
+	rate           = flag.Int("rate", 5, "writes a second, as many reads, and half as many renewals and locks")
+	isRandom       = flag.Bool("at-random", false, "draws the times of its calls, at the same rates")
 	megabytes      = flag.Int("megabytes", 10, "a second, of the heavy writer")
 	login          = flag.String("user", "", "NAME:PASSWORD")
 	files          transport.TLSInfo
