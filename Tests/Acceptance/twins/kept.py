@@ -47,6 +47,11 @@ STORIES = {
         [Client(("renew-once",), (3,), front="grpc-proxy", deadline=None)],
         [Incident("cut", (3,), at=0.5, seconds=10)],
         calm_seconds=2),
+    "a-call-at-the-proxy-waits-for-its-member": Story(
+        Setup(),
+        [Client(("write",), (3,), front="grpc-proxy", deadline=None)],
+        [Incident("kill", (3,), at=0.5, seconds=9)],
+        calm_seconds=8),
     "a-thin-follower-slows-no-writer": Story(
         Setup(),
         [Client(("heavy-write",), (1,))],

@@ -16,7 +16,8 @@ import Wire
 final class Relay: GRPCHandler, GRPCResponseHandler {
     /// Bytes that wait for the client beyond which its member is held back.
     private static let waitingMax = 1024 * 1024
-    /// How long a request without a deadline looks for a member that answers.
+    /// How long a request without a deadline is repeated at members that refuse it. While none is reached
+    /// it waits without a limit, as at etcd's proxy.
     private static let patience: Duration = .seconds(5)
     private static let pauseMax: Duration = .seconds(1)
 
@@ -164,7 +165,7 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
             return false
         }
         // The deadline of a call that has one ends it without us.
-        return call.deadline != nil || calls.members.loop.now - call.began < Self.patience
+        return call.deadline != nil || !asked.wasSent || calls.members.loop.now - call.began < Self.patience
     }
 }
 
