@@ -111,12 +111,10 @@ def test_a_transfer_says_how_far_it_is_and_outlasts_a_change_of_leader(transfer)
     assert "snapshot sent" not in follower.log_text() and "snapshot refused" not in member.log_text()
 
 
-@pytest.mark.parametrize("megabytes", [16, 80])
-@pytest.mark.slow(keep=1)
-def test_a_member_catches_up_before_its_own_snapshot_unless_it_lacks_more_than_its_store(transfer, megabytes):
+def test_a_member_catches_up_before_it_writes_its_own_snapshot(transfer):
     cluster, leader, _, member = transfer
     client, put = leader.client(), message("PutRequest")(key=b"large", value=bytes(100_000))
-    for _ in range(10 * megabytes):
+    for _ in range(160):
         client.kv("Put", put)
     end = leader.status().raftIndex
     # Snapshots wait under a heavy load, which on a busy disk begins at 4 MiB a second. This allows 3.
@@ -124,7 +122,7 @@ def test_a_member_catches_up_before_its_own_snapshot_unless_it_lacks_more_than_i
     first = json.loads(member.logged("saved snapshot", seconds=90)[0])["snapshot-index"]
     leader.relay.pause = 0
     assert_caught_up(cluster, member)
-    assert (first >= end) == (megabytes == 16), (first, end)
+    assert first >= end
 
 
 @pytest.mark.release

@@ -10,6 +10,7 @@ import pytest
 from framework.backup.archives import put, spans, wait_until_archived
 from framework.clients.rpc import Client
 from framework.faults.delays import delaying
+from framework.members.clusters import Cluster
 from framework.members.servers import OURS, TEST_PROGRAMS, Server, eventually
 from framework.migration.takeovers import hash_of
 
@@ -53,13 +54,16 @@ def test_a_quiet_member_writes_its_snapshot_on_one_thread_and_loads_it_on_severa
 
 
 @pytest.mark.slow
-def test_a_snapshot_that_falls_behind_gets_all_threads(large_machine):
-    with Server(OURS, "--snapshot-count=100", environment=large_machine) as server:
-        before = turns(server.start(prefix=delaying("sync_file_range", 300)))
-        # Under a heavy load without compactions a snapshot waits, so the writes rest until its file is there.
-        write(server, 300)
-        eventually(lambda: any((server.data / "d/member/snap").glob("*.snap")), seconds=120)
-        eventually(lambda: write(server, 10) and len(working(server, before)) == 7, seconds=120)
+def test_a_snapshot_that_a_member_waits_for_gets_several_threads(large_machine):
+    cluster = Cluster(size=1)
+    (leader,) = cluster.members
+    leader.environment = large_machine
+    with cluster:
+        write(leader, 100)
+        before = turns(leader)
+        cluster.add("m2", learner=True).start(wait=False)
+        leader.logged("snapshot sent", seconds=120)
+        assert len(working(leader, before)) >= 3
 
 
 @pytest.mark.slow

@@ -17,6 +17,9 @@ from framework.members.servers import eventually
 from twins.clusters import LOGIN, OLD_KEY_COUNT, OLD_VALUE_SIZE
 from twins.story import Incident, Story
 
+# etcd stays in the quorum for 7 s more if a watch is open. Its member would then be away for less time than ours.
+GRACE_SECONDS = 1
+
 
 def sleep_until(moment: float) -> None:
     time.sleep(max(0, moment - time.time()))
@@ -85,7 +88,10 @@ class Incidents:
     def down(self, member: Member, how: signal.Signals, seconds: float) -> Iterator[None]:
         back = time.time() + seconds
         self.note_death(member)
-        member.stop(how)
+        try:
+            member.stop(how, GRACE_SECONDS)
+        except subprocess.TimeoutExpired:
+            member.kill()
         yield
         sleep_until(back)
         member.start(wait=False)

@@ -72,7 +72,7 @@ def differences(story: Story, ours: Outcome, etcds: Outcome) -> list[Difference]
             *worse_watches(client, ours, etcds),
             *worse_session(client, story.clients[client].ttl, ours, etcds)]
         found += [Difference(subject, *each, may_be_chance=True) for each in findings]
-        own, usual = strange_responses(client, ours), strange_responses(client, etcds)
+        own, usual = (strange_responses(client, each, story.ends_processes) for each in (ours, etcds))
         found += [Difference(subject, what, detail) for what, detail in own.items() if what not in usual]
     return found
 

@@ -13,8 +13,8 @@ USUAL_ERRORS = re.compile(
     "etcdserver: |auth: |proposal dropped|deadline exceeded|context canceled|code = Unavailable|RST_STREAM|EOF|^$")
 
 
-def strange_responses(client: int, outcome: Outcome) -> dict[str, str]:
-    """Says of each kind where it was seen last."""
+def strange_responses(client: int, outcome: Outcome, may_resume: bool) -> dict[str, str]:
+    """Says of each kind where it was seen last. With `may_resume` a process has ended, and its streams with it."""
     writes = sorted(
         (each for records in outcome.records for each in records if each.kind == "write" and not each.error),
         key=lambda each: each.ended)
@@ -23,7 +23,7 @@ def strange_responses(client: int, outcome: Outcome) -> dict[str, str]:
     for watch in {each.key for each in records if each.kind == "created"}:
         # A quiet watch follows none of these writes.
         followed = sorted(each.revision for each in writes) if watch.startswith("watch/") else []
-        found += strange_events([each for each in records if each.key == watch], followed)
+        found += strange_events([each for each in records if each.key == watch], followed, may_resume)
     return {what: f"at {each.ended - outcome.began:.1f} s: {each.key or each.kind} {each.error or each.revision}"
             for what, each in found}
 
@@ -41,7 +41,7 @@ def stale_reads(records: list[Record], writes: list[Record]) -> Iterator[tuple[s
             yield "a read misses a write", read
 
 
-def strange_events(records: list[Record], followed: list[int]) -> Iterator[tuple[str, Record]]:
+def strange_events(records: list[Record], followed: list[int], may_resume: bool) -> Iterator[tuple[str, Record]]:
     """Takes the records of one watch, and the sorted revisions that it must not leave out."""
     created = last = 0
     for each in records:
@@ -50,6 +50,9 @@ def strange_events(records: list[Record], followed: list[int]) -> Iterator[tuple
         elif each.kind == "progress":
             yield "a progress notification that it did not ask for", each
         elif each.kind == "event":
+            # Go resumes a watch that has had no event at the revision of its creation, and not behind it.
+            if may_resume and each.revision == created == last:
+                continue
             if each.revision <= created:
                 yield "an event from before its watch began", each
             elif each.revision <= last:

@@ -100,6 +100,10 @@ class Story:
     def needs_devices(self) -> bool:
         return any(each.kind in AT_VOLUME for each in self.incidents)
 
+    @property
+    def ends_processes(self) -> bool:
+        return any(each.kind in ("kill", "restart", "replace") for each in self.incidents)
+
     def __str__(self) -> str:
         clients = "".join(f"        {each},  # client {number}\n" for number, each in enumerate(self.clients, 1))
         incidents = "".join(f"        {each},\n" for each in self.incidents)
