@@ -52,6 +52,11 @@ STORIES = {
         [Client(("write",), (3,), front="grpc-proxy", deadline=None)],
         [Incident("kill", (3,), at=0.5, seconds=9)],
         calm_seconds=8),
+    "a-loop-that-has-hung-times-no-later-call-out": Story(
+        Setup(has_wal_dir=True, retention_seconds=1),
+        [Client(("write",), (1,)), Client(("write", "read", "watch", "renew-once"), (3,), deadline=10)],
+        [Incident("hang", (3,), at=2, seconds=14), Incident("evict", (3,), at=2.25)],
+        calm_seconds=2),
     "a-thin-follower-slows-no-writer": Story(
         Setup(),
         [Client(("heavy-write",), (1,))],

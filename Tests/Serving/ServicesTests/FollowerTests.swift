@@ -189,6 +189,18 @@ import Testing
         return member.status(stream)?.text
     }
 
+    @Test func `a write that comes after a long pause of the member has its whole time`() throws {
+        let member = try TestMember()
+        member.isStalled = true
+        member.freeze(for: .seconds(10))
+        let stream = member.open(.put)
+        try member.send(stream, PutRequest.with { $0.key = data("k") }, end: true)
+        member.advance(.seconds(6))
+        #expect(member.status(stream) == nil)
+        member.advance(.seconds(2))
+        #expect(member.status(stream)?.text == "etcdserver: request timed out")
+    }
+
     @Test func `a leader with its quorum says only that time is over`() throws {
         #expect(try statusOfStalledPut { _ in } == "etcdserver: request timed out")
     }

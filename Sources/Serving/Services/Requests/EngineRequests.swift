@@ -26,11 +26,7 @@ final class EngineRequests {
     /// The bytes of entries since the last portion, what is left of the present one, and when it may begin.
     var portion = (bytes: 0, left: 0, start: MonotonicTime(nanoseconds: 0))
     /// The time of the last tick.
-    var now: MonotonicTime {
-        didSet { deadline = now + context.limits.requestTimeout }
-    }
-    /// The time at which a request that is made now times out.
-    private(set) var deadline: MonotonicTime
+    var now: MonotonicTime
     var unread = UnreadStreams()
 
     init(_ context: ServicesContext, _ responder: Responder, _ access: Access, loop: Int) {
@@ -43,8 +39,11 @@ final class EngineRequests {
         reads = ReadRounds(
             tick: context.limits.heartbeatInterval, electionTimeout: context.limits.electionTimeout)
         now = context.clock()
-        deadline = now + context.limits.requestTimeout
     }
+
+    /// The time at which a request that is made now times out. The last tick may be long ago, if the process
+    /// was paused or the thread has waited for a page.
+    var deadline: MonotonicTime { context.clock() + context.limits.requestTimeout }
 
     /// Calls that wait for their clients to read are left out. Jobs among those hold no `requestBytes`.
     var isEmpty: Bool {

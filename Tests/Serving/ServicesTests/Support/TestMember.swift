@@ -133,6 +133,9 @@ final class TestMember: SessionHost {
         }
     }
 
+    /// Moves the clock while nothing runs, as when the process is stopped.
+    func freeze(for duration: Duration) { clock.value.withLock { $0 = $0 + duration } }
+
     /// What the quota gate sees.
     func setDatabaseBytes(inUse: Int64) { engine.state.withLock { $0.size.inUse = inUse } }
 
