@@ -40,7 +40,7 @@ package struct PeerSnapshots {
     package private(set) var newest: SnapshotMetadata?
     private var waiting: [Want] = []
     private var sending: [MemberID: EntryID] = [:]
-    /// The file that each member was given last.
+    /// The members that were given the file which was given last.
     private var given: [MemberID: EntryID] = [:]
 
     package init(newest: SnapshotMetadata?) { self.newest = newest }
@@ -88,6 +88,7 @@ package struct PeerSnapshots {
 
     private mutating func give(_ file: SnapshotMetadata, to member: MemberID) {
         sending[member] = file.id
+        given = given.filter { $0.value == file.id }
         given[member] = file.id
     }
 

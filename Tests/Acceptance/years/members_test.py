@@ -11,6 +11,8 @@ from framework.years.rounds import assert_level
 
 # Changes wait for heartbeats, and with the check none is allowed for five seconds after a jump of the clocks.
 QUICK = ("--heartbeat-interval=20", "--strict-reconfig-check=false")
+# The id of a removed member stays for ever, as in etcd. Three hash tables and two lists have it.
+ID_BYTES = 72
 
 
 def test_elections(tmp_path):
@@ -42,7 +44,7 @@ def add_and_remove(cluster, url, times):
 def test_members_that_are_added_and_removed_before_they_start(tmp_path):
     with AgeingCluster(tmp_path, *QUICK) as cluster:
         change = functools.partial(add_and_remove, cluster, f"http://127.0.0.1:{free_ports(1)[0]}")
-        assert_level(cluster, change, short=10, full=50)
+        assert_level(cluster, change, kept=ID_BYTES, short=10, full=50)
 
 
 def test_members_that_join_get_a_snapshot_and_leave(tmp_path):
@@ -63,4 +65,4 @@ def test_members_that_join_get_a_snapshot_and_leave(tmp_path):
 
         numbers = itertools.count()
         # A member keeps something of the last 32 members that it has known, so the first round has more.
-        assert_level(cluster, change, short=1, full=35)
+        assert_level(cluster, change, kept=ID_BYTES, short=1, full=35)

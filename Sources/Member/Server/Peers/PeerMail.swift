@@ -17,7 +17,7 @@ final class PeerMail: PeerHost {
     private let loop: EventLoop
     private var messages: [Message] = []
     private var alarm: (time: MonotonicTime, timer: Timer)?
-    /// What the replica was told last of each member.
+    /// What the replica was told last of each member, while that is connected.
     private var etcdVersions: [MemberID: ClusterVersion?] = [:]
 
     init(loop: EventLoop, switchboard: Switchboard, guests: GuestTurns, ending: Ending) {
@@ -57,6 +57,7 @@ final class PeerMail: PeerHost {
     }
 
     func connected(to members: Set<MemberID>) {
+        etcdVersions = etcdVersions.filter { members.contains($0.key) }
         switchboard.deliver(.connected(members), to: switchboard.replica)
     }
 

@@ -11,8 +11,8 @@ from framework.years.form import FORM
 
 # The bytes that the test makes one program leak for each operation. A test then passes only if it notices that.
 LEAK = int(os.environ.get("YEARS_LEAK", "0"))
-# The ids of removed members stay for ever, as in etcd, and take up to so many bytes each.
-HEAP_BYTES_PER_OPERATION = 16
+# A heap may grow by so many bytes for each operation, unless the kind of work names what it keeps.
+KEPT_BYTES = 16
 # What else may be added in a stretch. The spare connections between members come and go.
 MARGINS = {"stacks": 48 << 10, "descriptors": 12, "threads": 2, "files": 3, "file bytes": 128 << 10}
 COST_RATIO_MAX = 3
@@ -21,8 +21,8 @@ COST_RATIO_MAX = 3
 class Life:
     """The rounds of one kind of work. `work(n)` does it n times, and leaves the live state as it was."""
 
-    def __init__(self, cluster, work, n, leak):
-        self.cluster, self.work, self.n, self.leak = cluster, work, n, leak
+    def __init__(self, cluster, work, n, leak, kept):
+        self.cluster, self.work, self.n, self.leak, self.kept = cluster, work, n, leak, kept
 
     def round(self):
         """Returns the processor time of an operation, in all programs together."""
@@ -43,7 +43,7 @@ class Life:
             rounds = len(costs) + 1 if costs else FORM.rounds
             costs += [self.round() for _ in range(rounds)]
             after = self.cluster.holdings()
-            grown = excesses(before, after, rounds * self.n) | rise_of_cost(costs)
+            grown = excesses(before, after, rounds * self.n, self.kept) | rise_of_cost(costs)
             suspects = {key: text for key, text in grown.items() if suspects is None or key in suspects}
             if not suspects:
                 break
@@ -51,8 +51,8 @@ class Life:
         return suspects
 
 
-def excesses(before, after, operations):
-    margins = {**MARGINS, "heap": FORM.heap_noise + HEAP_BYTES_PER_OPERATION * operations}
+def excesses(before, after, operations, kept):
+    margins = {**MARGINS, "heap": FORM.heap_noise + kept * operations}
     growth = {key: after[key] - before[key] for key in after}
     changes = ", ".join(f"{quantity} of {name} {amount:+}" for (name, quantity), amount in growth.items() if amount)
     print(f"{operations} operations, noticing {margins['heap'] // operations + 1} bytes of heap each: {changes}")
@@ -67,13 +67,13 @@ def rise_of_cost(costs):
     return {("all", "processor time"): text} if late > COST_RATIO_MAX * early else {}
 
 
-def lasting_growth(cluster, work, n, leak=0):
-    return Life(cluster, work, n, leak).lasting_growth()
+def lasting_growth(cluster, work, n, leak=0, kept=KEPT_BYTES):
+    return Life(cluster, work, n, leak, kept).lasting_growth()
 
 
-def assert_level(cluster, work, **n_by_form):
+def assert_level(cluster, work, kept=KEPT_BYTES, **n_by_form):
     """`short` and `full` give the number of operations in a round."""
-    grown = lasting_growth(cluster, work, n_by_form[FORM.name], LEAK)
+    grown = lasting_growth(cluster, work, n_by_form[FORM.name], LEAK, kept)
     if LEAK:
         assert (cluster.front, "heap") in grown, f"a leak of {LEAK} bytes was not noticed"
     else:
