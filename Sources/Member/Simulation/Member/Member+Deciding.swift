@@ -111,6 +111,7 @@ extension Member {
     /// Lets the journal worker do its next piece of work.
     func write(_ running: Running) throws(MemberFailure) {
         let input = running.journaling.removeFirst()
+        if case .snapshot(let checkpoint) = input { judge(checkpoint: checkpoint.id.index, running) }
         try running.journalWorker.take(input, into: &running.outbox)
         guard case .write(let write) = input else { return }
         running.synced = write.entries.last?.index ?? write.snapshot?.id.index ?? running.synced

@@ -4,6 +4,7 @@ import MVCC
 import MemberCore
 import Pacing
 import Raft
+import Store
 
 /// Gives a member a volume that its files can fill. The operator enlarges it when the member
 /// has ended for that, and when the faults end. The database is a real file, whose size is taken from
@@ -33,7 +34,29 @@ extension Member {
         running.nextLook = cluster.now + watch.interval.delay
         running.snapshotWorker.look(into: &running.outbox)
         if watch.wantsCheckpoint { cluster.count(.snapshotIsTakenEarly) }
+        judgeLowSpace(running)
         deliver(running)
+    }
+
+    /// The record of a checkpoint releases the segments before it, so the database must have them already.
+    func judge(checkpoint: LogIndex, _ running: Running) {
+        guard let stored = try? StoredState.position(in: running.keyspace.environment.read()) else { return }
+        cluster.referee.expect(
+            checkpoint <= stored.id.index, "member \(place) releases entries that its database lacks")
+    }
+
+    /// Has to be called when the member has just looked at its volume.
+    private func judgeLowSpace(_ running: Running) {
+        guard let checkpoint = running.status.checkpoint, cluster.scenario.walsMax > 0, !disk.hasFailed,
+            let free = disk.freeBytes(at: directory.wal), free < cluster.scenario.segmentSize
+        else { return }
+        cluster.referee.expect(
+            !holdsSegments(before: checkpoint), "member \(place) keeps old segments on a nearly full volume")
+    }
+
+    private func holdsSegments(before checkpoint: LogIndex) -> Bool {
+        let segments = (disk.list(directory.wal) ?? []).compactMap(SegmentName.init)
+        return segments.count { $0.firstIndex < checkpoint } > 1
     }
 
     /// Has to be called when the WAL cannot be written. If the volume is full, the member must hold no file
@@ -44,15 +67,13 @@ extension Member {
         cluster.count(.volumeIsFull)
         enlargements += 1
         guard let running, let checkpoint = running.status.checkpoint else { return }
-        let segments = (disk.list(directory.wal) ?? []).compactMap(SegmentName.init)
         let all = (try? snapshots.snapshots()) ?? []
         func file(_ id: EntryID) -> UInt64? { try? disk.identity(snapshots.path(of: id)).node }
         let needless = Set(all.map(file)).subtracting(all.filter { $0.index >= checkpoint }.map(file))
         // A snapshot that is being written may be appended to an older file, and the newest one stays if the
         // others have freed a segment.
         cluster.referee.expect(
-            segments.count { $0.firstIndex < checkpoint } <= 1
-                && needless.count <= (running.isDrafting ? 2 : 1),
+            !holdsSegments(before: checkpoint) && needless.count <= (running.isDrafting ? 2 : 1),
             "member \(place) ends for lack of space, and holds files from before its checkpoint")
     }
 }
