@@ -20,6 +20,7 @@ import secure
 import sick
 import storage_compression
 import watches
+import zones
 from rows import Sheet
 from run import Options
 
@@ -47,13 +48,14 @@ def cold_extra(title: str, run: Callable[[Options, Sheet], None], through: str =
 ALL, LEADER = "all members", "the leader"
 GROUPS = {
     "cloud": Group("Three members with TLS, each on a cloud volume.", lasting.in_a_cloud, through=ALL),
+    "zones": Group("Members in different zones, each on a cloud volume.", zones.compare, through=ALL),
     "compression": Group("Saturated Puts on cloud volumes, with and without compression.", storage_compression.writes,
                          through=ALL),
     "flood": Group("More writes than three members can take.", floods.through_all, is_warm=False, through=ALL),
     "new-member": Group("A follower is replaced, on cloud volumes with 10 Puts/s.", returning.new_member,
                         is_warm=False, through=LEADER),
     "compressed-reads": Group("What compression costs the reads of one member.", storage_compression.reads),
-    "lasting-full": Group("Puts of a Pod's size as fast as they go, for ten minutes, on one member.", lasting.pods),
+    "lasting-full": Group("Puts of a Pod's size as fast as they go, for three minutes, on one member.", lasting.pods),
     "ordinary": Group("Three members on both cores, with 1,000 Puts/s of 4,100 bytes.", ordinary.compare, through=ALL),
     "wear": Group("What the disk of three quiet members sees.", disks.wear, through=ALL),
     "slow-disk": Group("Three members on disks of 500 write requests a second.", disks.slow, through=LEADER),

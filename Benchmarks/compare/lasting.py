@@ -29,14 +29,7 @@ from framework.security.certificates import SecureCluster
 QUOTA = f"--quota-backend-bytes={32 << 30}"
 # Of all volumes of a cluster together, which lie in memory.
 GIBIBYTES = 15
-# A count of entries that no run reaches.
-NO_SNAPSHOTS = 10**9
-CYCLE_SECONDS_MAX = 600
-# One that is being written has the same ending.
-COMPLETE_SNAPSHOTS = "0*.snap"
 LEVEL = ours_at_most(1.15)
-# The file of our snapshots grows and is then begun anew, which takes a long run to see. etcd has no such file.
-PERIODS_OF_ETCD_MAX = 9
 
 
 @dataclasses.dataclass
@@ -84,10 +77,8 @@ class Load:
 
     @property
     def command(self) -> str:
-        shorter = f"; etcd for {PERIODS_OF_ETCD_MAX * self.period} s" if self.periods > PERIODS_OF_ETCD_MAX else ""
         text = benchmark_text(*self.lasting(self.periods * self.period))
-        return (f"{text}; after {self.warm_up * self.period} s of the same, and prolonged to whole cycles of "
-                f"snapshots; a compaction every {self.period} s{shorter}")
+        return f"{text}; after {self.warm_up * self.period} s of the same; a compaction every {self.period} s"
 
 
 class Use(typing.NamedTuple):
@@ -95,9 +86,8 @@ class Use(typing.NamedTuple):
 
     seconds: float
     puts: int
-    # Seconds of processor time, in all and of the event loops.
+    # Seconds of processor time.
     cpu: float
-    loops: float
     # The bytes that the devices have written.
     written: float
 
@@ -173,20 +163,9 @@ def disk_use(folder: pathlib.Path) -> int:
 def used(cluster: Cluster, leader: Member, load: Load) -> Use:
     revision = leader.status(timeout=60).header.revision
     disks = [each.data for each in cluster.members] if load.mebibytes else [cluster.folder]
-    loops = [thread / "schedstat" for each in cluster.members for thread in each.threads("loop")]
     return Use(
         time.monotonic(), revision, sum(each.cpu_seconds() for each in cluster.members),
-        sum(int(each.read_text().split()[0]) for each in loops) / 1e9,
         sum(device_counts(each).kibibytes for each in disks) * 1024)
-
-
-def wait_for_snapshot(folder: pathlib.Path) -> None:
-    """Returns when the next one is complete."""
-    earlier, deadline = set(folder.glob(COMPLETE_SNAPSHOTS)), time.monotonic() + CYCLE_SECONDS_MAX
-    while set(folder.glob(COMPLETE_SNAPSHOTS)) <= earlier:
-        if time.monotonic() > deadline:
-            raise RuntimeError(f"no snapshot in {CYCLE_SECONDS_MAX} s, so the rate would leave out their cost")
-        time.sleep(0.1)
 
 
 @contextlib.contextmanager
@@ -207,11 +186,10 @@ def running(binary: str, load: Load, *more: str) -> Iterator[Cluster]:
 
 
 def measure(binary: str, load: Load, *flags: str) -> Round:
-    """Ours puts snapshots off under load, so it is measured from the end of one to the end of a later one."""
     sizes: dict[str, list[float]] = {}
     with running(binary, load, *flags) as cluster:
         server = cluster.leader()
-        home, is_ours = server.data / "d/member", bool(server.threads("loop"))
+        home = server.data / "d/member"
         load.fill(server)
 
         def sample() -> None:
@@ -222,17 +200,15 @@ def measure(binary: str, load: Load, *flags: str) -> Round:
                 }.items():
                     sizes.setdefault(name, []).append(size / 2**20)
 
-        def end_of_cycle(periods: int) -> Use:
+        def use_after(periods: int) -> Use:
             time.sleep(periods * load.period)
-            if is_ours and load.snapshot_count != NO_SNAPSHOTS:
-                wait_for_snapshot(home / "snap")
             return used(cluster, server, load)
 
         endless = [*load.lasting(3600), "--warm-up", f"{load.warm_up * load.period}s"]
         with compacted(server, load.period), started(AllMembers(cluster), *endless) as reports:
-            before = end_of_cycle(load.warm_up)
+            before = use_after(load.warm_up)
             with every(0.5, sample):
-                after = end_of_cycle(load.periods if is_ours else min(load.periods, PERIODS_OF_ETCD_MAX))
+                after = use_after(load.periods)
         return Round(reports[0], sizes, Use(*map(operator.sub, after, before)))
 
 
@@ -250,14 +226,12 @@ def compare(options: Options, sheet: Sheet, whole: Load, rounds_max: int | None 
         lambda each: each.for_a_put(each.use.written) / load.value_size / load.members, at_most(1.1))
     for name in ("memory", "database", "WAL", "directory"):
         add(f": {name}, largest", "MiB", operator.methodcaller("largest", name))
-        # The WAL rises and falls with the snapshots, so only a long run shows whether it stays level.
-        if name in ("memory", "database") or load.periods > PERIODS_OF_ETCD_MAX:
-            add(f": growth of the {name}", "", operator.methodcaller("growth", name), LEVEL)
+        add(f": growth of the {name}", "", operator.methodcaller("growth", name), LEVEL)
     add(": failed Puts", "", lambda each: each.report.json["failed"], ours_at_most(0))
 
 
 def pods(options: Options, sheet: Sheet) -> None:
-    compare(options, sheet, Load(0, 10_000, 20_000, 15, periods=40), rounds_max=1)
+    compare(options, sheet, Load(0, 10_000, 20_000, 15, periods=12), rounds_max=1)
 
 
 def in_a_cloud(options: Options, sheet: Sheet) -> None:

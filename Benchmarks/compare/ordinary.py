@@ -4,7 +4,6 @@ import dataclasses
 import pathlib
 import re
 
-from lasting import COMPLETE_SNAPSHOTS
 from loads import AllMembers, Report, benchmark, benchmark_text
 from rows import Sheet, at_most, ours_at_most
 from run import Options, check_calls, wait_until_idle, warm_flags
@@ -20,6 +19,8 @@ KEYS, VALUE_SIZE, RATE, SECONDS = 60_000, 4100, 1000, 40
 SNAPSHOT_COUNT = 10_000
 # Then the WAL has more than --max-wals segments, as in any cluster that is not new.
 FILLS = 2
+# One that is being written has the same ending.
+COMPLETE_SNAPSHOTS = "0*.snap"
 
 
 @dataclasses.dataclass
@@ -88,7 +89,7 @@ def measure(cluster: Cluster, fill: list[object], load: list[object]) -> Round:
 
 
 def owes_snapshot(member: Member) -> bool:
-    """Ours puts off the snapshots of a fill until some seconds after its end."""
+    """Ours leaves out the snapshots of a fill, and makes one up some seconds after its end."""
     indexes = [int(each.stem[-16:], 16) for each in (member.data / "d/member/snap").glob(COMPLETE_SNAPSHOTS)]
     return bool(member.threads("loop")) and int(member.status().raftIndex) > max(indexes, default=0) + SNAPSHOT_COUNT
 

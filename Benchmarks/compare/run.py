@@ -7,8 +7,10 @@ turns are compared, because machines are noisy.
 import concurrent.futures
 import contextlib
 import dataclasses
+import json
 import pathlib
 import re
+import subprocess
 import sys
 import threading
 import time
@@ -111,6 +113,20 @@ def three_members(options):
         yield clusters
         for cluster in clusters.values():
             check_calls(cluster.leader())
+
+
+def measure_in_own_network(script: str, *arguments: object) -> dict[str, float]:
+    """Runs a script that takes its arguments and prints its figures, both as JSON."""
+    command = ["unshare", "--net", "--mount", sys.executable, script, json.dumps(arguments)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True) as process:
+        try:
+            output = process.communicate()[0]
+        finally:
+            # SIGKILL would leave a volume hanging.
+            process.terminate()
+    if process.returncode:
+        raise subprocess.CalledProcessError(process.returncode, command)
+    return dict(json.loads(output))
 
 
 def wait_until_idle(targets, seconds_max=60):

@@ -14,14 +14,13 @@ import os
 import pathlib
 import signal
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
 
 from rows import Sheet, ours_at_most
-from run import Options, warm_flags
+from run import Options, measure_in_own_network, warm_flags
 
 # The imports above have put the folder of the acceptance tests on the path.
 # isort: split
@@ -110,24 +109,11 @@ def one_member(options: Options, sheet: Sheet) -> None:
     with tempfile.TemporaryDirectory() as folder:
         program = build("GoSteady", pathlib.Path(folder))
         for title, fault in FAULTS.items():
-            sample = functools.partial(measure_in_own_network, title, str(program), options.scale)
+            sample = functools.partial(measure_in_own_network, __file__, title, str(program), options.scale)
             samples = options.samples(options.binaries(), sample, rounds_max=1)
             for figure, bound in fault.bounds.items():
                 (what, unit), target = ROWS[figure], None if bound is None else ours_at_most(bound)
                 sheet.add(f"{title}: {what}", unit, samples, operator.itemgetter(figure), command, target)
-
-
-def measure_in_own_network(*arguments: object) -> dict[str, float]:
-    command = ["unshare", "--net", "--mount", sys.executable, __file__, json.dumps(arguments)]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True) as process:
-        try:
-            output = process.communicate()[0]
-        finally:
-            # SIGKILL would leave a volume hanging.
-            process.terminate()
-    if process.returncode:
-        raise subprocess.CalledProcessError(process.returncode, command)
-    return dict(json.loads(output))
 
 
 def measure(title: str, program: str, scale: float, binary: str) -> dict[str, float]:

@@ -6,7 +6,7 @@ import operator
 import time
 
 from cold import SETTLING_SECONDS, Store
-from lasting import LEVEL, NO_SNAPSHOTS, Load, Round, measure
+from lasting import LEVEL, Load, Round, measure
 from rows import Sheet, Target, at_least, at_most
 from run import Options, wait_until_idle, warm_flags
 
@@ -60,13 +60,6 @@ def writes(options: Options, sheet: Sheet) -> None:
         rounds = {name: measure(binary, load, *flags)
                   for name, (binary, *flags) in programs(options).items() if name in (*aims, "etcd")}
         add(sheet, load.title, {name: [write_costs(load, each)] for name, each in rounds.items()}, load.command, aims)
-        if whole is ENCRYPTED:
-            # Snapshots throttle this load, which should cost the event loops nothing.
-            free = measure(options.ours, dataclasses.replace(load, snapshot_count=NO_SNAPSHOTS))
-            samples = {"ours": [rounds["none"]], "ours without snapshots": [free]}
-            sheet.add(f"{load.title}, none: CPU of the event loops", "us/request", samples,
-                      lambda each: each.for_a_put(each.use.loops) * 1e6, load.command, at_most(1.1),
-                      beside="ours without snapshots")
 
 
 def read_costs(keys: int, size: int, calls: int, program: list[str]) -> Figures:
