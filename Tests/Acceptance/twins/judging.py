@@ -69,7 +69,7 @@ def differences(story: Story, ours: Outcome, etcds: Outcome) -> list[Difference]
         subject = f"client {client + 1}"
         findings = [
             *(each for kind in CALLS for each in worse_calls(story, kind, client, ours, etcds)),
-            *worse_watches(client, ours, etcds),
+            *worse_watches(story, client, ours, etcds),
             *worse_session(client, story.clients[client].ttl, ours, etcds)]
         found += [Difference(subject, *each, may_be_chance=True) for each in findings]
         own, usual = (strange_responses(client, each, story.ends_processes) for each in (ours, etcds))
@@ -121,12 +121,14 @@ def worse_calls(story: Story, kind: str, client: int, ours: Outcome, etcds: Outc
             f"{waits} of {len(own)}, up to {longest:.1f} s, and with etcd {their_waits}, up to {their_longest:.1f} s")
 
 
-def worse_watches(client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
+def worse_watches(story: Story, client: int, ours: Outcome, etcds: Outcome) -> Iterator[Finding]:
     lost, their_lost = (first_losses(each, client) for each in (ours, etcds))
     # Where etcd was nearly as long without a leader, chance has decided.
     if longest_outage(etcds, client) >= LEADERLESS_SECONDS:
         lost = [each for each in lost if "no leader" not in each.error]
-    if len(lost) > len(their_lost):
+    # A proxy cannot replace a token that a restart has voided. Ours ends the watch; etcd's stays silent for good.
+    is_token_void = story.ends_processes and story.clients[client].has_password
+    if len(lost) > len(their_lost) and not (is_token_void and story.clients[client].front == "grpc-proxy"):
         yield "more watches end", f"{errors(lost)}, and with etcd {errors(their_lost)}"
     silence, their_silence = (watch_silence(each, client) for each in (ours, etcds))
     if silence > their_silence * (1 + CHANCE_SHARE) + CHANCE_SECONDS:

@@ -6,6 +6,8 @@ again in further stretches, each as long as all before it. An array that leaks d
 
 import os
 
+import pytest
+
 from framework.host.clocks import YEAR
 from framework.years.form import FORM
 
@@ -75,6 +77,9 @@ def assert_level(cluster, work, kept=KEPT_BYTES, **n_by_form):
     """`short` and `full` give the number of operations in a round."""
     grown = lasting_growth(cluster, work, n_by_form[FORM.name], LEAK, kept)
     if LEAK:
+        counts = cluster.heaps[cluster.front].counts
+        if counts.leaks_made < counts.leaks_wanted // 10:
+            pytest.skip("a leak is made with an allocation, and this work needs next to none")
         assert (cluster.front, "heap") in grown, f"a leak of {LEAK} bytes was not noticed"
     else:
         assert not grown, grown
