@@ -17,7 +17,7 @@ from framework.members.servers import eventually
 from twins.clusters import LOGIN, OLD_KEY_COUNT, OLD_VALUE_SIZE
 from twins.story import Incident, Story
 
-# etcd stays in the quorum for 7 s more if a watch is open. Its member would then be away for less time than ours.
+# etcd stays in the quorum for some 8 s while it stops. Its member would then be away for less time than ours.
 GRACE_SECONDS = 1
 
 

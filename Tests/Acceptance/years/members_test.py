@@ -11,7 +11,7 @@ from framework.years.rounds import assert_level
 
 # Changes wait for heartbeats, and with the check none is allowed for five seconds after a jump of the clocks.
 QUICK = ("--heartbeat-interval=20", "--strict-reconfig-check=false")
-# The id of a removed member stays for ever, as in etcd. Three hash tables and two lists have it.
+# The id of a removed member stays for ever, as in etcd. Several tables have it.
 ID_BYTES = 72
 
 
