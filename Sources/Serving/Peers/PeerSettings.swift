@@ -26,6 +26,7 @@ package struct PeerSettings: Sendable {
     /// Bytes of the entries waiting for one stream (shared with the log, not copies); beyond it as above.
     package var streamBytesMax = 256 << 20
     /// Messages waiting for the pipeline of one peer, and how many it posts at once; more are dropped.
+    /// Proposals have the limits of a stream.
     package var pipelineMessagesMax = 64
     package var pipelineConnectionsMax = 4
     /// One message on the wire (etcd takes 512 MiB); a larger one ends its stream.

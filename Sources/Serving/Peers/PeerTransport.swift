@@ -64,7 +64,12 @@ package final class PeerTransport {
             loop: loop, configuration: HTTPConfiguration(limits: limits, routes: GRPCRoutes([])), grpc: nil,
             web: RaftPages(context, peers: peers, snapshots: receiver, others: pages), budget: budget)
         repeatEvery(settings.readTimeout / 3) { [peers] in for peer in peers.all { peer.sendHeartbeats() } }
-        repeatEvery(settings.readTimeout / 10) { [peers, sender, receiver] in
+        var lastCheck = loop.now
+        repeatEvery(settings.readTimeout / 10) { [peers, sender, receiver, unowned loop] in
+            defer { lastCheck = loop.now }
+            // This member was paused, and its peers may have been too. Streams that it closed now would lose
+            // the proposals that have waited, so the peers get until the next check to be heard.
+            if loop.now - lastCheck > settings.readTimeout / 2 { return }
             for peer in peers.all { peer.checkStreams() }
             sender.checkProgress()
             receiver.checkProgress()

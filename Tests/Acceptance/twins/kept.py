@@ -57,6 +57,11 @@ STORIES = {
         [Client(("write",), (1,)), Client(("write", "read", "watch", "renew-once"), (3,), deadline=10)],
         [Incident("hang", (3,), at=2, seconds=14), Incident("evict", (3,), at=2.25)],
         calm_seconds=2),
+    "writes-outlast-a-pause-of-all-members": Story(
+        Setup(),
+        [Client(("write", "lock"), (member,), front="nginx", deadline=30) for member in (2, 2, 3, 3)],
+        [Incident("freeze", ALL, at=1, seconds=9)],
+        calm_seconds=8),
     "a-thin-follower-slows-no-writer": Story(
         Setup(),
         [Client(("heavy-write",), (1,))],

@@ -40,9 +40,7 @@ final class OutgoingStream: WebStreamSource {
     /// Adds a message to the queue; false when that is full.
     func send(_ message: Message) -> Bool {
         if queue.isEmpty, !owesHeartbeat { lastProgress = loop.now }
-        guard queue.count < settings.streamMessagesMax, queue.bytes < settings.streamBytesMax else {
-            return false
-        }
+        guard queue.hasRoom(settings) else { return false }
         queue.append(message)
         stream?.requestFlush()
         return true
@@ -110,6 +108,10 @@ struct MessageQueue {
 
     var isEmpty: Bool { start == messages.count }
     var count: Int { messages.count - start }
+
+    func hasRoom(_ settings: PeerSettings) -> Bool {
+        count < settings.streamMessagesMax && bytes < settings.streamBytesMax
+    }
 
     mutating func append(_ message: Message) {
         bytes += Self.size(message)

@@ -6,7 +6,7 @@ import Telemetry
 final class Pipeline {
     private unowned let peer: Peer
     private let context: PeerContext
-    private var queue: [Message] = []
+    private var queue = MessageQueue()
     private var postCount = 0
     private var isClosed = false
 
@@ -17,26 +17,29 @@ final class Pipeline {
 
     /// Returns false when too many messages wait, when no URL is known, or when the peer hangs.
     func send(_ message: Message) -> Bool {
-        guard !isClosed, !peer.hangs, peer.urls.current != nil,
-            queue.count < context.settings.pipelineMessagesMax
-        else {
-            return false
-        }
+        guard !isClosed, !peer.hangs, peer.urls.current != nil, hasRoom(for: message) else { return false }
         queue.append(message)
         postNext()
         return true
     }
 
+    /// Raft repeats every message but a proposal, whose client would wait for the whole request timeout.
+    private func hasRoom(for message: Message) -> Bool {
+        if case .proposal = message.payload { return queue.hasRoom(context.settings) }
+        return queue.count < context.settings.pipelineMessagesMax
+    }
+
     func close() {
         isClosed = true
-        queue = []
+        queue = MessageQueue()
     }
 
     private func postNext() {
-        if peer.hangs { queue.removeAll() }
-        while postCount < context.settings.pipelineConnectionsMax, !queue.isEmpty, let url = peer.urls.current
+        if peer.hangs { queue = MessageQueue() }
+        while postCount < context.settings.pipelineConnectionsMax, let url = peer.urls.current,
+            let message = queue.popFirst()
         {
-            post(queue.removeFirst(), url)
+            post(message, url)
         }
     }
 
