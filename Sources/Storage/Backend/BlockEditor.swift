@@ -19,6 +19,7 @@ import CPlatform
     private(set) var padding = 0
     /// The size of the largest block that was written.
     private(set) var largestBlock = 0
+    private(set) var writtenPages = 0
     private(set) var removed: [RemovedRecords.Record] = []
     /// The run. Its bytes are those of the edits, or copies in `arena`: LMDB may reuse what was taken out.
     private var records: [StoredRecord] = unsafe []
@@ -223,6 +224,7 @@ import CPlatform
             let bound = unsafe end == shares.count ? self.bound : records[end - 1].key
             let size = draft?.size ?? shares[start..<end].reduce(Block.headerSize + floor.count, +)
             largestBlock = max(largestBlock, size)
+            writtenPages += Packing.pages(ofBlock: size)
             let target = try unsafe tree.reserve(size, under: bound, isAppending: isAppending)
             let stored = unsafe draft?.records[...] ?? records[start..<end]
             unsafe Block.write(stored, floor: floor, bound: bound, plainSizes: draft?.plainSizes, to: target)

@@ -15,6 +15,7 @@ import Synchronization
     private var removed: [RemovedRecords.Record] = []
     private var padding = 0
     private var largestBlock = 0
+    private var writtenPages = 0
 
     init(_ environment: Environment, _ generation: Generation) throws(BackendError) {
         environment.beginWriting()
@@ -119,6 +120,7 @@ import Synchronization
         removed += editor.removed
         padding += editor.padding
         largestBlock = max(largestBlock, editor.largestBlock)
+        writtenPages += editor.writtenPages
     }
 
     /// Removes the record of `key`; answers whether there was one.
@@ -146,7 +148,7 @@ import Synchronization
 
     /// Makes all of it durable and visible, or throws and leaves the database as it was.
     package consuming func commit() throws(BackendError) {
-        if let pages = environment.clearing.withLock({ $0.due.take() }) { try tree(.key).clear(pages) }
+        if let move = environment.clearing.withLock({ $0.due.take() }) { try tree(.key).carryOut(move) }
         ledger?.commits += 1
         if let ledger { try generation.check("mdb_put", unsafe ledger.store(in: transaction)) }
         let open = unsafe transaction
@@ -165,7 +167,8 @@ import Synchronization
         environment.measure(generation, addedPadding: padding)
         let largest = Packing.pages(ofBlock: largestBlock)
         guard largest > 1, let reader = try? ReadTransaction(generation, .vital) else { return }
-        environment.clearing.withLock { $0.committed(largest: largest, reader) }
+        let pages = writtenPages
+        environment.clearing.withLock { $0.committed(pages: pages, largest: largest, reader) }
     }
 
     /// Leaves the database as it was.

@@ -1,7 +1,14 @@
 """Years of snapshots, backups, defragmentations and evictions from the page cache leave nothing behind."""
 
+import os
+import random
+import statistics
+
+import pytest
 from framework.backup import backups
+from framework.clients.rpc import Client
 from framework.host.page_cache import evict
+from framework.members.servers import OURS, Server
 from framework.years.ageing import LIVE_KEYS, AgeingCluster
 from framework.years.calls import call, in_batches, put
 from framework.years.rounds import assert_level
@@ -43,3 +50,30 @@ def test_evictions_from_the_page_cache(tmp_path):
                 assert call(cluster.client, "KV", "Range", key=b"live/", range_end=b"live0").result().kvs
 
         assert_level(cluster, read_cold, short=5, full=50)
+
+
+@pytest.mark.slow
+def test_a_large_value_gets_cheap_again_after_a_scattered_half_of_many_others_was_deleted():
+    keys, small, large = [b"%d" % number for number in range(120_000)], os.urandom(8000), os.urandom(100_000)
+    with Server(OURS, "--quota-backend-bytes=8000000000") as server:
+        client = Client(server.start().endpoint)
+
+        def change(operations):
+            in_batches((call(client, "KV", "Txn", success=operations[start:start + 100])
+                        for start in range(0, len(operations), 100)), size=1)
+
+        def cost(times):
+            """The median processor time of a Put of the large value and its compaction."""
+            seconds = []
+            for _ in range(times):
+                before = server.cpu_seconds()
+                revision = call(client, "KV", "Put", key=b"large", value=large).result().header.revision
+                client.compact(revision, physical=True)
+                seconds.append(server.cpu_seconds() - before)
+            return statistics.median(seconds)
+
+        change([{"request_put": {"key": key, "value": small}} for key in keys])
+        before = cost(60)
+        change([{"request_delete_range": {"key": key}} for key in random.Random(1).sample(keys, len(keys) // 2)])
+        cost(120)
+        assert cost(120) < 3 * before
