@@ -204,7 +204,8 @@ import Testing
         let connection = TestConnection(to: member, from: "10.0.0.1:1")
         connection.put(bytes: 500, times: 400)
         member.serve([connection], passes: 20)
-        #expect((2...257).contains(connection.answered))
+        // The first one begins the pause, and a pause of a second lets 256 more pass.
+        #expect(connection.answered == 257)
         member.portion.value.withLock { $0 = nil }
         member.advance(.seconds(1))
         member.serve([connection], passes: 60)

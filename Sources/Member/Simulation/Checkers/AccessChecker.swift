@@ -70,7 +70,8 @@ struct AccessChecker {
     /// Whether the member may have applied a change of the accounts during the call. etcd then refuses a read
     /// too. A serializable one may be served by a member that has still to apply earlier changes.
     private func mayMeetChange(_ call: Call, begunAt begun: CallChecker.Horizon) -> Bool {
-        let possible = states(since: call.operation.isSerializable ? CallChecker.Horizon() : begun)
+        let possible = states(
+            since: call.operation.isSerializable ? .init(index: call.appliedAtStart) : begun)
         return possible.first?.revision != possible.last?.revision
     }
 

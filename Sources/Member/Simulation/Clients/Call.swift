@@ -1,4 +1,5 @@
 import HTTP
+import Raft
 import Services
 import Store
 import Wire
@@ -23,6 +24,8 @@ final class Call: GRPCResponseHandler {
     /// Of a write: the calls with the same request, and the number of their proposals before this one.
     private var write: (calls: EqualCalls, earlier: Int)?
     private(set) var connection: ClientConnection?
+    /// The last entry that its member had applied when it was sent.
+    private(set) var appliedAtStart = LogIndex(0)
     private var stream: GRPCClientCall?
     /// The request, and an acknowledgement.
     private var uncontrolledBytes = 0
@@ -56,6 +59,7 @@ final class Call: GRPCResponseHandler {
         (self.connection, self.whenAnswered) = (connection, whenAnswered)
         guard let connection else { return cluster.queue.add(.callEnds(self), at: began + 200) }
         cluster.note("\(caller) to \(connection.member.place): \(operation)")
+        appliedAtStart = connection.member.running?.published ?? appliedAtStart
         let request = operation.request
         if let kind = operation.entryKind {
             let calls = cluster.referee.sent(operation, as: kind, request)
