@@ -73,7 +73,7 @@ let package = Package(
             name: "Workloads",
             dependencies: [
                 "Services", "Store", "MVCC", "Backend", "Journal", "HTTP", "Net", "Raft", "EtcdAPI", "Wire",
-                "CPlatform", protobuf,
+                "Replication", "CPlatform", protobuf,
             ],
             path: "Benchmarks/Workloads", swiftSettings: strict),
         .target(name: "CAllocations", path: "Benchmarks/CAllocations"),

@@ -1,5 +1,6 @@
 import Net
 import Raft
+import Replication
 import Scheduling
 import Services
 import Store
@@ -25,7 +26,7 @@ final class DirectEngine: Engine {
         waiting.withLock { $0.entries.append(Entry(id: .zero, data: data)) }
     }
 
-    func readIndex(_ token: UInt64) { waiting.withLock { $0.tokens.append(token) } }
+    func readIndex(_ token: UInt64, of subject: ReadSubject) { waiting.withLock { $0.tokens.append(token) } }
 
     func proposeWhileLeading(_ term: Term, _ id: UInt64, _ data: [UInt8]) {
         propose(id, data)

@@ -25,10 +25,15 @@ extension Node {
             loss = LogLoss(leader: message.from, acknowledged: commit, last: log.last)
         case .heartbeat(let commit, let context):
             log.commit(through: commit)
-            send(.heartbeatResponse(context: context), to: message.from, revealing: .nothing)
+            if let durable = message.remarks.durable {
+                receipt.leaderDurable = max(receipt.leaderDurable, durable)
+            } else {
+                send(.heartbeatResponse(context: context), to: message.from, revealing: .nothing)
+            }
         case .snapshot(let metadata): take(metadata, from: message.from)
         default: fatalError("A message that no leader sends was handled as a leader's.")
         }
+        if loss == nil { commitWithLeader() }
     }
 
     /// Whether a follower takes more entries. Once it is full it waits until half of them are applied and

@@ -155,6 +155,7 @@ extension Node {
     mutating func acknowledgeOwn() {
         guard let place = roster.place(of: settings.id) else { return }
         if roster[place].acknowledge(log.persisted) { advanceCommit() }
+        tellDurable()
     }
 
     /// Commits the entries that a quorum has, if the last of them is of this term (Raft §5.4.2, figure 8).

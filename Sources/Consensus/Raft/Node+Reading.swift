@@ -10,7 +10,8 @@ package struct Asker: Hashable, Sendable {
 extension Node {
     /// Asks for an index at which a read is linearizable. The answer comes as `readable` or `droppedReads`.
     /// There is none when the request was sent to a leader that was lost meanwhile: then the caller asks
-    /// again with another token.
+    /// again with another token. It has to do so too when the leader changes before the index is committed,
+    /// because the next leader's log may be shorter.
     ///
     /// A `token` must never be used twice, not even after a restart, because a late answer to the first
     /// request would be too old for the second.
@@ -30,15 +31,15 @@ extension Node {
     /// The read index for the one call that `asker` asks for, if this leader and that member are a quorum.
     /// Nil if the call needs a round. The request confirms no other read, because it may have been delayed.
     package func readIndex(confirmedBy asker: Asker) -> LogIndex? {
-        let own = settings.id
         guard role == .leader, asker.term == term, log.term(at: log.committed) == term,
-            roster.tally({ $0.id == own || $0.id == asker.member }) == .won
+            isQuorum(with: asker.member)
         else { return nil }
-        return log.committed
+        return readPoint
     }
 
     mutating func takeRead(of message: Message, context: [UInt8]) {
-        let origin = ReadRounds.Origin.remote(message.from, context: context)
+        let origin = ReadRounds.Origin.remote(
+            message.from, context: context, needsCommit: message.remarks.askerTerm == nil)
         let index = message.remarks.askerTerm.flatMap { readIndex(confirmedBy: Asker(message.from, in: $0)) }
         if let index { answerRead(origin, at: index) } else { beginRead(origin) }
     }
@@ -52,14 +53,15 @@ extension Node {
         if log.term(at: log.committed) != term {
             reads.waitForCommit(origin)
         } else if isSoleVoter {
-            answerRead(origin, at: log.committed)
+            answerRead(origin, at: readPoint)
         } else {
-            reads.wait(origin, index: log.committed)
+            reads.wait(origin, index: readPoint)
         }
     }
 
-    /// The commit index has risen, so reads that waited for the first commit of the term go on.
+    /// The commit index has risen, so reads that waited for it go on.
     mutating func releaseReads() {
+        for read in reads.takeUncommitted(through: log.committed) { answerRead(read.origin, at: read.index) }
         for origin in reads.takeEarly() { beginRead(origin) }
     }
 
@@ -88,7 +90,9 @@ extension Node {
     private mutating func answerRead(_ origin: ReadRounds.Origin, at index: LogIndex) {
         switch origin {
         case .local(let token): reads.answer(token, at: index)
-        case .remote(let member, let context):
+        case .remote(_, _, needsCommit: true) where index > log.committed:
+            reads.waitForCommit(origin, of: index)
+        case .remote(let member, let context, _):
             send(.readIndexResponse(index, context: context), to: member, revealing: .ballot)
         }
     }

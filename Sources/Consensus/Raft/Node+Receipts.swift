@@ -4,6 +4,8 @@ struct Receipt {
     var index = LogIndex(0)
     /// The appends since the last write became durable.
     var waitingCount = 0
+    /// The highest `Remarks.durable`.
+    var leaderDurable = LogIndex(0)
 }
 
 /// Keeps appends coming while their acknowledgements wait for the follower's disk.

@@ -68,7 +68,10 @@ extension Node {
         }
     }
 
-    private func needsCommit(_ place: Int) -> Bool { roster[place].toldCommit < log.committed }
+    /// A follower commits by itself what it has acknowledged and was told to be durable.
+    private func needsCommit(_ place: Int) -> Bool {
+        max(roster[place].toldCommit, min(roster[place].toldDurable, roster[place].match)) < log.committed
+    }
 
     /// Sends one append, or a snapshot where the WAL begins too late; false when nothing was sent.
     mutating func sendAppend(at place: Int, allowsEmpty: Bool) -> Bool {

@@ -2,7 +2,7 @@
 ///
 /// Order of reading: this file (state, time, settling), `Node+Receiving` (the term rules), `Node+Elections`,
 /// `Node+Following`, `Node+Leading`, `Node+Replicating`, `Node+CatchUp`, `Node+Reading`, `Node+Membership`,
-/// `Node+Receipts`, `Node+Healing`.
+/// `Node+Receipts`, `Node+DurableIndex`, `Node+Healing`.
 ///
 /// Invariants:
 /// 1. No message leaves before the term, vote or entries it promises are durable (`Outbox`).
@@ -111,7 +111,7 @@ package struct Node: Sendable {
         if let last = outbox.persisted(sequence) {
             log.markPersisted(through: last)
             receipt.waitingCount = 0
-            if role == .leader { acknowledgeOwn() }
+            if role == .leader { acknowledgeOwn() } else { commitWithLeader() }
         }
         if let metadata = applying.takeRestore(durable: outbox.durable) {
             // Entries that were given out before and that nobody has taken yet are part of the snapshot.
@@ -246,6 +246,8 @@ struct LeaderState {
     var pendingConfigurationIndex = LogIndex(0)
     /// The ticks for which entries have waited and none was committed.
     var uncommittedTicks: UInt64 = 0
+    /// A follower may have committed the entries up to here (`Remarks.durable`).
+    var toldDurable = LogIndex(0)
     var search = SuccessorSearch()
     /// The reads that the present call has asked for.
     var logReads: [LogRead] = []

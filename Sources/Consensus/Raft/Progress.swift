@@ -30,6 +30,8 @@ struct Progress {
     private(set) var next: LogIndex
     /// The commit index the member was told last.
     private(set) var toldCommit = LogIndex(0)
+    /// The `Remarks.durable` that it was told last.
+    var toldDurable = LogIndex(0)
     /// True when the member is probed and has not answered the last append.
     private(set) var isAwaitingAnswer = false
     private(set) var inflights: Inflights
@@ -215,6 +217,7 @@ struct Progress {
         self.state = state
         isAwaitingAnswer = false
         toldCommit = min(toldCommit, match)
+        toldDurable = LogIndex(0)
         inflights.removeAll()
     }
 

@@ -6,12 +6,14 @@
 struct ReadRounds {
     enum Origin {
         case local(UInt64)
-        case remote(MemberID, context: [UInt8])
+        /// `needsCommit` is true for etcd and releases up to 1.5.0, which would wait for any index that they
+        /// are given, even after its entry is lost with this leader.
+        case remote(MemberID, context: [UInt8], needsCommit: Bool)
     }
 
     struct Waiting {
         var origin: Origin
-        /// The commit index when the read came: what it must see.
+        /// The leader's read point when the read came: what it must see.
         var index: LogIndex
         var round: UInt64
     }
@@ -23,6 +25,8 @@ struct ReadRounds {
     /// Reads that came before the leader committed an entry of its term: it does not know the commit index.
     private var early: [Origin] = []
     private var waiting: [Waiting] = []
+    /// Reads that are confirmed, and wait for the commit of their index.
+    private var uncommitted: [Waiting] = []
     /// The round of the heartbeats sent last.
     private(set) var current: UInt64 = 0
     private var confirmed: UInt64 = 0
@@ -49,6 +53,18 @@ struct ReadRounds {
 
     mutating func waitForCommit(_ origin: Origin) {
         if early.count < waitingMax { early.append(origin) } else { drop(origin) }
+    }
+
+    mutating func waitForCommit(_ origin: Origin, of index: LogIndex) {
+        if uncommitted.count < waitingMax {
+            uncommitted.append(Waiting(origin: origin, index: index, round: 0))
+        }
+    }
+
+    mutating func takeUncommitted(through commit: LogIndex) -> [Waiting] {
+        if uncommitted.isEmpty { return [] }
+        defer { uncommitted.removeAll { $0.index <= commit } }
+        return uncommitted.filter { $0.index <= commit }
     }
 
     mutating func takeEarly() -> [Origin] {
@@ -101,6 +117,7 @@ struct ReadRounds {
         for read in waiting { drop(read.origin) }
         early.removeAll()
         waiting.removeAll()
+        uncommitted.removeAll()
         current = 0
         confirmed = 0
     }

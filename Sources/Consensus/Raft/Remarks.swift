@@ -1,5 +1,5 @@
-/// What a member adds to its heartbeats, and to its responses to a leader. Only `askerTerm` is a promise.
-/// etcd and releases before 1.3.0 make none, and ignore those of others.
+/// What a member adds to its heartbeats, and to its responses to a leader. Only `askerTerm` and
+/// `durable` are promises. etcd and releases before 1.3.0 make none, and ignore those of others.
 package struct Remarks: Equatable, Sendable {
     /// From a leader: a member that gets a snapshot needs the entries behind this index. The followers keep
     /// them too, in case one of them leads next.
@@ -35,6 +35,11 @@ package struct Remarks: Equatable, Sendable {
     package var isLeftBehind = false
     /// On a ReadIndex: the term of the `Asker`.
     package var askerTerm: Term?
+    /// From a leader, on a heartbeat that needs no response: it has the entries up to this index on its disk,
+    /// and the receiver may commit those that it has too.
+    package var durable: LogIndex?
+    /// From a follower: it would.
+    package var takesDurable = false
 
     package init(claim: LogIndex? = nil, incomingSnapshot: LogIndex? = nil, stallTicks: UInt64 = 0) {
         (self.claim, self.incomingSnapshot, self.stallTicks) = (claim, incomingSnapshot, stallTicks)
@@ -60,6 +65,7 @@ extension Node {
             if healing != nil || applying.restore != nil { told.isUnfit = true }
             if case .heartbeatResponse = payload { told.received = toldReceipt }
             if impediment == .disk { told.isDiskStalled = true }
+            told.takesDurable = takesDurable
             return told
         case .transferLeadership where healing != nil:
             var told = Remarks()

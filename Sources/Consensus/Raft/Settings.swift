@@ -13,6 +13,9 @@ extension Node {
         /// Drawn from by election timeouts; must differ between members and between boots.
         package var seed: UInt64
         package var limits: Limits
+        /// Whether an entry may be committed before the leader knows of it. That is wrong for any entry on
+        /// which the leader acts without a read, such as the end of a lease.
+        package var isCommittedByFollowers: @Sendable (Entry) -> Bool = { _ in false }
 
         package init(
             id: MemberID, electionTicks: UInt64 = 10, heartbeatTicks: UInt64 = 1, isPreVoting: Bool = true,

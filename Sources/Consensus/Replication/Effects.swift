@@ -47,7 +47,7 @@ extension Replica {
         case proposeConfigurationChange(tag: UInt64, ConfigurationProposal)
         /// A reader needs a read point. Answered by `readable` or `droppedReads`. `asker` is the member
         /// that has forwarded all calls of this token.
-        case readIndex(token: UInt64, asker: Asker? = nil)
+        case readIndex(token: UInt64, of: ReadSubject = .keys, asker: Asker? = nil)
         /// A message of another member. A snapshot message comes after its file is complete, verified and
         /// durable.
         case message(Message)

@@ -54,7 +54,8 @@ package struct Replica: Sendable {
         case .proposeWhileLeading(let term, let entries):
             proposeWhileLeading(term, entries, into: &effects)
         case .proposeConfigurationChange(let tag, let proposal): propose(proposal, tag: tag, into: &effects)
-        case .readIndex(let token, let asker): read(token, for: asker, into: &effects)
+        case .readIndex(let token, let subject, let asker):
+            read(token, of: subject, for: asker, into: &effects)
         case .message(let message): step(message, into: &effects)
         case .persisted(let sequence): node.persisted(sequence, into: &effects.node)
         case .applied(let index): node.applied(index, into: &effects.node)
@@ -130,11 +131,16 @@ package struct Replica: Sendable {
         reading.expire(at: ticks, dropped: &effects.droppedReads)
     }
 
-    private mutating func read(_ token: UInt64, for asker: Asker?, into effects: inout Effects) {
-        if let index = asker.flatMap({ node.readIndex(confirmedBy: $0) }) {
-            effects.readable.append(ReadState(token: token, index: index))
+    private mutating func read(
+        _ token: UInt64, of subject: ReadSubject, for asker: Asker?, into effects: inout Effects
+    ) {
+        let committed = node.status.committed
+        if let index = asker.flatMap({ node.readIndex(confirmedBy: $0) }),
+            subject == .leases || index <= committed
+        {
+            effects.readable.append(ReadState(token: token, index: committed))
         } else {
-            reading.ask(token, refused: &effects.droppedReads)
+            reading.ask(token, of: subject, refused: &effects.droppedReads)
         }
     }
 
@@ -245,12 +251,17 @@ package struct Replica: Sendable {
 
     /// Begins the read round that is due, and repeats one that was lost.
     private mutating func readOn(_ status: Node.Status, into effects: inout Effects) {
-        reading.receive(&effects.node.readable, dropped: &effects.node.droppedReads, into: &effects.readable)
+        takeReads(into: &effects)
         guard let leader = status.leader,
             let token = reading.nextRound(leader: .init(leader: leader, term: status.term), at: ticks, time)
         else { return }
         node.readIndex(token, into: &effects.node)
-        reading.receive(&effects.node.readable, dropped: &effects.node.droppedReads, into: &effects.readable)
+        takeReads(into: &effects)
+    }
+
+    private mutating func takeReads(into effects: inout Effects) {
+        reading.receive(
+            &effects.node.readable, dropped: &effects.node.droppedReads, node.status, into: &effects.readable)
     }
 
     private mutating func evictOldEntries(_ status: Node.Status) {

@@ -1,5 +1,6 @@
 import Raft
 import Replication
+import Store
 
 /// What the workers of a member are told at its start: by the flags in the daemon, by the seed in the
 /// simulation.
@@ -18,6 +19,7 @@ package struct MemberSettings: Sendable {
         leaderPriority: UInt = 0
     ) {
         self.replica = replica
+        self.replica.node.isCommittedByFollowers = { $0.concernsKeysOnly }
         self.heartbeatInterval = heartbeatInterval
         self.electionTimeout = electionTimeout
         self.leaderPriority = leaderPriority

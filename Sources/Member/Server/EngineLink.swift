@@ -81,11 +81,11 @@ final class EngineLink: Engine {
         switchboard.deliver(.event(.proposeConfigurationChange(tag: id, proposal)), to: switchboard.replica)
     }
 
-    func readIndex(_ token: UInt64) {
+    func readIndex(_ token: UInt64, of subject: ReadSubject) {
         if memberStatus.allowsLocalReads {
             gathered[RequestIDs.loop(of: token)].gathered.withLock { $0.readableNow.append(token) }
         } else {
-            switchboard.deliver(.event(.readIndex(token: token)), to: switchboard.replica)
+            switchboard.deliver(.event(.readIndex(token: token, of: subject)), to: switchboard.replica)
         }
     }
 

@@ -6,6 +6,13 @@ import Store
 extension Cluster {
     func send(_ message: Message, from member: Member) {
         guard let to = place(of: message.to) else { return }
+        delays.noteSending(of: message, in: self)
+        var message = message
+        if member.etcdVersion != nil || members[to].etcdVersion != nil {
+            // etcd neither makes nor reads these promises.
+            (message.remarks.askerTerm, message.remarks.durable) = (nil, nil)
+            message.remarks.takesDurable = false
+        }
         let isCalm = phase.isCalm
         let arrivals = network.arrivals(
             from: member.place, to: to, mayRepeat: message.payload.mayRepeat, isCalm: isCalm, at: now)

@@ -46,6 +46,7 @@ final class Cluster {
     var damage: DiskDamage
     var steadiness = SteadinessChecker()
     var progress = ProgressChecker()
+    var delays = DelayChecker()
     var catchUp = CatchUpChecker()
     var transfers = TransferChecker()
     var hungLeader = HungLeaderChecker()

@@ -4,6 +4,7 @@ package enum LongPath: CaseIterable, Sendable {
     case entriesAreReadFromTheWAL
     case entriesAreAppliedAheadOfTheWAL
     case powerFailsAheadOfTheWAL
+    case followerCommitsBeforeItsLeader
     case callIsSentOn
     case snapshotIsSentWithItsParts
     case writesAreSlowed

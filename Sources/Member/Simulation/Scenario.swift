@@ -39,6 +39,8 @@ struct Scenario {
     var duplicatePermille: Int
     /// The time that every message takes besides its delay, in the calm too.
     var latency: UInt64 = 0
+    /// The members are tens of milliseconds apart, and all else is quick (`DelayChecker`).
+    var isDistant = false
     var delayMin: UInt64 = 100
     var delayMax: UInt64
     /// The share of messages that are delayed by up to `lateMax` more.
@@ -154,6 +156,8 @@ struct Scenario {
             makeOrderly(&chance)
             (isOld, voters, changeInterval, thinkTime) = (true, 3, 0, max(thinkTime, 100_000))
             wildTime = Ageing.firstPart + Ageing.secondPart
+        } else if seed % 16 == 1 {
+            makeDistant(&chance)
         } else {
             liveness = LivenessScenario(seed: seed)
             drawFaults(&chance)
@@ -205,6 +209,13 @@ struct Scenario {
         hangsLeader = false
         node = Node.Limits()
         replica = Replica.Limits(tick: .microseconds(tick), requestTimeout: .microseconds(callTimeout))
+    }
+
+    /// A run with the usual faults and the daemon's limits.
+    private mutating func makeDistant(_ chance: inout Chance) {
+        (isDistant, hangsLeader, voters) = (true, false, chance.pick([2, 3, 3, 3, 4, 5]))
+        (syncTime, applyTime, turnTime) = (min(syncTime, 1_000), min(applyTime, 200), min(turnTime, 100))
+        (thinkTime, etcdPermille) = (100_000, chance.pick([0, 0, 300]))
     }
 
     /// A run with few requests and many terms, for bugs that only a certain order of leaders shows.

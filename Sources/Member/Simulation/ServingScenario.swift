@@ -30,7 +30,7 @@ struct ServingScenario {
         passTime = chance.pick([1, 100, 500])
         limits.electionTimeout = .microseconds(scenario.electionTimeout)
         limits.heartbeatInterval = .microseconds(scenario.tick)
-        guard scenario.lasting == nil else { return }
+        guard scenario.lasting == nil, !scenario.isDistant else { return }
         if scenario.incidents.isEmpty, !scenario.chasesLeaders, !scenario.isOld {
             carelessClients = scenario.isCrowded ? 3 : chance.below(2)
             hasScriptedClients = carelessClients > 0

@@ -39,8 +39,8 @@ package protocol Engine: AnyObject, Sendable {
 
     /// Asks for a linearizable read point. `readable([token])` may be called only when this member has
     /// applied at least the read index (an item queued to the apply thread behind the entries committed
-    /// so far is enough). Called at most once per loop and pass; it covers every read that loop gathered.
-    func readIndex(_ token: UInt64)
+    /// so far is enough). It covers every read of that subject which the loop has gathered in a pass.
+    func readIndex(_ token: UInt64, of subject: ReadSubject)
 
     /// Whether this member decides alone, so that `readIndex` is answered at once.
     var decidesAlone: Bool { get }

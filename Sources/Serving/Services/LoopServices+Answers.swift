@@ -125,7 +125,7 @@ extension LoopServices {
         requests.launchReads()
         kv.releaseIdleReads()
         kv.endOfPass()
-        return requests.scheduler.isDue || watches.watchers.haveWork || requests.reads.hasGathered
+        return requests.scheduler.isDue || watches.watchers.haveWork || requests.reads.gatheredSubject != nil
     }
 
     /// Ends calls that have timed out, repeats read rounds, and does the periodic work. Called about every

@@ -105,7 +105,7 @@ extension Tree {
     }
 
     /// The keys of enough blocks with pages of their own: those before the first gap, the nearest first, and
-    /// then those at the end of the file. What this transaction has written is not in the map, and is left out.
+    /// then those at the end of the file. What this transaction has written is not in the map.
     private func bounds(for move: Clearing.Move) throws(BackendError) -> [[UInt8]] {
         var (blocks, distanceMax) = ([(distance: UInt, bound: [UInt8])](), UInt.max)
         var next = try unsafe step(MDB_LAST)

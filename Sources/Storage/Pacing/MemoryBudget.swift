@@ -4,7 +4,7 @@ import Synchronization
 ///
 /// A buffer gets a share of the cgroup's limit, up to the size beyond which the member would be no faster.
 /// Full buffers and their copies take about half of the limit. The rest is for the program, the index of
-/// keys, sockets and the page cache. docs/operating/sizing.md has the table for operators.
+/// keys, sockets and the page cache. docs/operating/sizing.md has the sum for operators.
 package struct MemoryBudget: Sendable {
     package enum Buffer: CaseIterable, Sendable {
         /// Requests in progress and unread responses, unless --max-inflight-bytes is set.

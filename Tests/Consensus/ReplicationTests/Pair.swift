@@ -16,9 +16,10 @@ struct Pair {
         let configuration = ConfigurationState(voters: [Self.id] + others)
         let snapshot = SnapshotMetadata(id: id, configuration: configuration)
         let restart = Node.Restart(hardState: HardState(term: id.term), entries: [], snapshot: snapshot)
-        let settings = Replica.Settings(
+        var settings = Replica.Settings(
             node: Node.Settings(id: Self.id, seed: 5), snapshotCount: 1000, lastSnapshot: LogIndex(0),
             limits: limits, requestID: { $0.first.map(UInt64.init) })
+        settings.node.isCommittedByFollowers = { _ in true }
         replica = try Replica(settings, start: .restart(restart))
     }
 
@@ -56,6 +57,12 @@ struct Pair {
     mutating func follow() {
         hear(.heartbeat(commit: LogIndex(0), context: []), term: 1)
         effects.removeAll()
+    }
+
+    /// The other leads term 1, and has committed so many entries.
+    mutating func follow(through index: UInt64) {
+        let entries = (1...index).map { Entry(id: EntryID(term: Term(1), index: LogIndex($0)), data: []) }
+        hear(.append(Message.Append(previous: .zero, entries: entries, commit: LogIndex(index))), term: 1)
     }
 
     /// The contexts of read requests sent to the leader, and forgets them.

@@ -7,7 +7,7 @@ import Testing
 @Suite struct ReadBatchTests {
     @Test func `readers that come while a round is out form the next`() throws {
         var pair = try Pair()
-        pair.follow()
+        pair.follow(through: 6)
         pair.handle(.readIndex(token: 1))
         pair.handle(.readIndex(token: 2))
         pair.handle(.readIndex(token: 3))
@@ -25,7 +25,7 @@ import Testing
 
     @Test func `an unanswered round is asked for again, and any of its answers will do`() throws {
         var pair = try Pair()
-        pair.follow()
+        pair.follow(through: 6)
         pair.handle(.readIndex(token: 1))
         let first = pair.takeReadContexts()
         for _ in 0..<5 { pair.handle(.tick) }
@@ -39,7 +39,7 @@ import Testing
 
     @Test func `an answer to an earlier batch does not serve a later one`() throws {
         var pair = try Pair()
-        pair.follow()
+        pair.follow(through: 6)
         pair.handle(.readIndex(token: 1))
         let first = pair.takeReadContexts()
         pair.hear(.readIndexResponse(LogIndex(4), context: first[0]), term: 1)
@@ -48,9 +48,41 @@ import Testing
         #expect(pair.effects.readable.map(\.token) == [1])
     }
 
+    @Test func `a reader waits here for the commit of its index, and asks the next leader again`() throws {
+        var pair = try Pair()
+        pair.follow(through: 6)
+        pair.handle(.readIndex(token: 1))
+        pair.hear(.readIndexResponse(LogIndex(9), context: pair.takeReadContexts()[0]), term: 1)
+        #expect(pair.effects.readable.isEmpty)
+        pair.hear(.heartbeat(commit: LogIndex(6), context: []), term: 2)
+        pair.hear(.readIndexResponse(LogIndex(6), context: pair.takeReadContexts()[0]), term: 2)
+        #expect(pair.effects.readable == [ReadState(token: 1, index: LogIndex(6))])
+    }
+
+    @Test(arguments: [nil, Asker(Pair.other, in: Term(1))])
+    func `a read waits for the entries that a follower may have committed, and a renewal does not`(
+        asker: Asker?
+    ) throws {
+        var pair = try Pair()
+        pair.lead()
+        var response = Message(
+            from: Pair.other, to: Pair.id, term: Term(1), payload: .heartbeatResponse(context: []))
+        response.remarks.takesDurable = true
+        pair.handle(.message(response))
+        pair.handle(.propose([ProposedEntry(tag: 1, data: [1])]))
+        pair.handle(.readIndex(token: 1, of: .leases, asker: asker))
+        pair.handle(.readIndex(token: 2, of: .keys, asker: asker))
+        for round: UInt8 in 1...2 {
+            pair.hear(.heartbeatResponse(context: [round, 0, 0, 0, 0, 0, 0, 0]), term: 1)
+        }
+        #expect(pair.effects.readable == [ReadState(token: 1, index: LogIndex(1))])
+        pair.hear(.appendAccepted(LogIndex(2)), term: 1)
+        #expect(pair.effects.readable.last == ReadState(token: 2, index: LogIndex(2)))
+    }
+
     @Test func `a new leader is asked at once`() throws {
         var pair = try Pair()
-        pair.follow()
+        pair.follow(through: 6)
         pair.handle(.readIndex(token: 1))
         _ = pair.takeReadContexts()
         pair.hear(.vote(last: EntryID(term: Term(1), index: LogIndex(9)), isTransfer: true), term: 2)
@@ -92,8 +124,8 @@ import Testing
         var first = ReadBatches(seed: 1, limits: Replica.Limits())
         var second = ReadBatches(seed: 2, limits: Replica.Limits())
         var refused: [UInt64] = []
-        first.ask(1, refused: &refused)
-        second.ask(1, refused: &refused)
+        first.ask(1, of: .keys, refused: &refused)
+        second.ask(1, of: .keys, refused: &refused)
         let leader = ReadBatches.Leadership(leader: Pair.other, term: Term(1))
         #expect(
             first.nextRound(leader: leader, at: 0, .zero) != second.nextRound(leader: leader, at: 0, .zero))
@@ -103,7 +135,7 @@ import Testing
         throws
     {
         var pair = try Pair()
-        pair.follow()
+        pair.follow(through: 6)
         for token in 1...3 as ClosedRange<UInt64> { pair.handle(.readIndex(token: token)) }
         #expect(pair.takeReadContexts().count == 1 && pair.replica.readsDue == .milliseconds(1))
         pair.replica.pass(to: .microseconds(999), into: &pair.effects)

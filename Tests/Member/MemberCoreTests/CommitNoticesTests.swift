@@ -20,6 +20,13 @@ private struct Leader {
         append(to: member, after: index, [], commit: index)
     }
 
+    static func durable(to member: UInt64, _ index: UInt64) -> Message {
+        let payload = Message.Payload.heartbeat(commit: LogIndex(0), context: [])
+        var message = Message(from: MemberID(1), to: MemberID(member), term: Term(1), payload: payload)
+        message.remarks.durable = LogIndex(index)
+        return message
+    }
+
     mutating func send(_ messages: [Message], at time: Int64) -> [Message] {
         var messages = messages
         notices.hold(from: &messages, at: Instant(nanoseconds: time * 1000))
@@ -92,12 +99,35 @@ private struct Leader {
         let answer = Message(
             from: MemberID(2), to: MemberID(1), term: Term(1), payload: .appendAccepted(LogIndex(5)))
         var notice = Leader.notice(to: 2, 5)
-        #expect(CommitNotices.isNeedless(answer, to: notice, committed: LogIndex(4)))
-        #expect(!CommitNotices.isNeedless(answer, to: notice, committed: LogIndex(5)))
-        let append = Leader.append(to: 2, after: 4, [Leader.put], commit: 5)
-        #expect(!CommitNotices.isNeedless(answer, to: append, committed: LogIndex(3)))
+        func isLastNeedless(_ messages: Message...) -> Bool {
+            var notices = CommitNotices()
+            return messages.map { notices.isNeedless(answer, to: $0) }.last == true
+        }
+        #expect(isLastNeedless(notice))
+        #expect(!isLastNeedless(notice, notice))
+        #expect(!isLastNeedless(Leader.append(to: 2, after: 4, [Leader.put], commit: 5)))
         // A new leader does not know yet what the follower has.
         notice.term = Term(2)
-        #expect(!CommitNotices.isNeedless(answer, to: notice, committed: LogIndex(4)))
+        #expect(!isLastNeedless(notice))
+    }
+
+    @Test func `in a flow a durable index waits a millisecond, unless its follower has proposed the entry`() {
+        var leader = Leader()
+        leader.replicate(1, at: 0)
+        _ = leader.send([2, 3].map { Leader.append(to: $0, after: 1, [Leader.put], commit: 1) }, at: 1000)
+        leader.notices.proposed(by: MemberID(3), through: LogIndex(2))
+        #expect(
+            leader.send([2, 3].map { Leader.durable(to: $0, 2) }, at: 1200) == [Leader.durable(to: 3, 2)])
+        #expect(leader.notices.due == Instant(nanoseconds: 2_200_000))
+        #expect(leader.send([], at: 2200) == [Leader.durable(to: 2, 2)])
+    }
+
+    @Test func `a durable index that a commit index overtakes is never sent`() {
+        var leader = Leader()
+        leader.replicate(1, at: 0)
+        _ = leader.send([Leader.append(to: 2, after: 1, [Leader.put], commit: 1)], at: 500)
+        #expect(leader.send([Leader.durable(to: 2, 2)], at: 600) == [])
+        let next = Leader.append(to: 2, after: 2, [Leader.put], commit: 2)
+        #expect(leader.send([next], at: 1000) == [next] && leader.notices.due == nil)
     }
 }

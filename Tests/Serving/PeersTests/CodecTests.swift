@@ -55,6 +55,7 @@ private func decode(_ bytes: [UInt8]) throws -> Message? { try unsafe Message.re
         var remarks = Remarks(claim: LogIndex(1), incomingSnapshot: LogIndex(2), stallTicks: 3)
         (remarks.snapshotIdleTicks, remarks.priority, remarks.reach) = (4, .max, 5)
         (remarks.isUnfit, remarks.healer, remarks.isSendingSnapshot) = (true, MemberID(6), true)
+        (remarks.askerTerm, remarks.durable, remarks.takesDurable) = (Term(7), LogIndex(8), true)
         sent.remarks = remarks
         var bytes: [UInt8] = []
         bytes.append(WireMessage(sent))

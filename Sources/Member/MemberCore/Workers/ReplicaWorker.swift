@@ -233,15 +233,14 @@ package struct ReplicaWorker: ~Copyable {
             status.replayEnd = max(status.replayEnd, append.commit)
         }
         if case .timeoutNow = message.payload { status.countHandover() }
-        let (committed, place) = (replica.status.committed, effects.node.messages.count)
+        let place = effects.node.messages.count
         replica.handle(.message(message), into: &effects)
         if case .heartbeat = message.payload, message.from == replica.status.leader {
             pace.follow(message.remarks)
         }
         if case .proposal = message.payload {
             notices.proposed(by: message.from, through: replica.status.last)
-        } else if place < effects.node.messages.count,
-            CommitNotices.isNeedless(effects.node.messages[place], to: message, committed: committed),
+        } else if notices.isNeedless(effects.node.messages.dropFirst(place).first, to: message),
             !etcdPeers.contains(message.from), replica.status.healing == nil
         {
             // A member that heals does answer, because it acknowledges an entry only once that is committed.

@@ -31,6 +31,13 @@ final class LeaderQueryHandler {
         var reply: Reply
     }
 
+    /// Requests share a read point if these are equal.
+    private struct Group: Hashable {
+        var subject = ReadSubject.keys
+        /// The member that vouches for their term.
+        var asker: Asker?
+    }
+
     private let configuration: ServerConfiguration
     private let store: MemberStore
     private let links: MemberLinks
@@ -38,8 +45,8 @@ final class LeaderQueryHandler {
     private let loop: EventLoop
     private var ids: RequestIDs
     private var promotions: [UInt64: Reply] = [:]
-    /// The requests of this pass, by the member that vouches for their term.
-    private var gathered: [Asker?: [Waiting]] = [:]
+    /// The requests of this pass.
+    private var gathered: [Group: [Waiting]] = [:]
     /// Requests that wait for a read point, by its token.
     private var rounds: [UInt64: [Waiting]] = [:]
     private(set) lazy var membership = MembershipChanger(
@@ -84,7 +91,12 @@ final class LeaderQueryHandler {
         if links.status.allowsLocalReads {
             answer(waiting)
         } else {
-            gathered[asker, default: []].append(waiting)
+            let subject: ReadSubject =
+                switch request {
+                case .keepAlive, .timeToLive(_, false): .leases
+                default: .keys
+                }
+            gathered[Group(subject: subject, asker: asker), default: []].append(waiting)
         }
     }
 
@@ -124,7 +136,7 @@ final class LeaderQueryHandler {
 
     /// As `whenUpToDate`; `proceed` is told whether the read point was reached.
     func afterReadPoint(_ proceed: @escaping (Bool) -> Void) {
-        gathered[nil, default: []].append(
+        gathered[Group(), default: []].append(
             Waiting(request: nil, committed: LogIndex(0), deadline: loop.now) {
                 proceed($0 != Self.notPrimary)
             })
@@ -145,11 +157,12 @@ final class LeaderQueryHandler {
     /// Asks for a read point for all requests of this pass.
     func endOfPass() {
         if gathered.isEmpty { return }
-        for (asker, waiting) in gathered {
+        for (group, waiting) in gathered {
             let token = drawID()
             rounds[token] = waiting
             links.switchboard.deliver(
-                .event(.readIndex(token: token, asker: asker)), to: links.switchboard.replica)
+                .event(.readIndex(token: token, of: group.subject, asker: group.asker)),
+                to: links.switchboard.replica)
             loop.schedule(after: applyTimeout) { [weak self] in self?.giveUp([token]) }
         }
         gathered.removeAll(keepingCapacity: true)

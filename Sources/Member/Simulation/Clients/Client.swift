@@ -77,6 +77,8 @@ struct Client {
         if let verdict = cluster.progress.verdict(on: answer, begunAt: call.began, in: cluster) {
             cluster.referee.fail("client \(number) \(verdict), for \(call.operation)")
         }
+        cluster.delays.noteEnd(
+            of: call.operation, begunAt: call.began, at: cluster.members[member], in: cluster)
         if scenario.lasting?.isLight(number) == true {
             cluster.lasting?.pace.lightCallEnded(after: cluster.now - call.began, at: member)
         }
@@ -87,7 +89,8 @@ struct Client {
             answeredInCalm += 1
         }
         // The calm only has to show that every client is answered. Faults are found before it.
-        let isSeldom = cluster.phase.isCalm || scenario.lasting?.isLight(number) == true
+        let isSeldom =
+            (cluster.phase.isCalm && !scenario.isDistant) || scenario.lasting?.isLight(number) == true
         let rest = isSeldom ? max(400_000, scenario.thinkTime) : scenario.thinkTime
         let pause = answer == .dropped ? 50_000 : chance.skewed(100, rest)
         cluster.queue.add(.clientActs(number), at: cluster.now + pause)

@@ -1,3 +1,4 @@
+import EtcdAPI
 import Raft
 import Store
 
@@ -27,6 +28,8 @@ enum Operation {
         default: false
         }
     }
+
+    var writesKeys: Bool { [.put, .deleteRange, .txn].contains(entryKind) }
 
     struct Put {
         var key: Int

@@ -48,6 +48,13 @@ struct Network {
 
     func reaches(from: Int, to: Int) -> Bool { !isCut[from][to] }
 
+    /// The time that every message between two members takes. In a distant run each pair has its own.
+    func distance(_ one: Int, _ other: Int) -> UInt64 {
+        guard scenario.isDistant else { return scenario.latency }
+        var chance = Chance(seed: scenario.seed << 16 | UInt64(min(one, other) << 8 | max(one, other)))
+        return one == other ? 0 : chance.between(20_000, 45_000)
+    }
+
     /// The times at which copies of a message arrive. If there are none, the message is lost.
     ///
     /// Some messages arrive at most once: peers send them over streams, which repeat nothing, and a forwarded
@@ -57,8 +64,8 @@ struct Network {
     ) -> [Moment] {
         guard !isCut[from][to] else { return [] }
         if trickling.contains(from) || trickling.contains(to), chance.below(30) > 0 { return [] }
-        let now = now + scenario.latency
-        if isCalm { return [now + chance.between(scenario.delayMin, 500)] }
+        let now = now + distance(from, to)
+        if isCalm { return [now + (scenario.isDistant ? 0 : chance.between(scenario.delayMin, 500))] }
         if chance.happens(scenario.lossPermille) { return [] }
         var arrivals = [now + delay()]
         if scenario.isOrdered {

@@ -6,7 +6,14 @@ import Replication
 extension Member {
     /// Adds an event for the replica, whose next turn handles all that have come by then.
     func tell(_ event: Replica.Event, in running: Running) {
-        if case .message(let message) = event { return tell(.messages([message]), running) }
+        if case .message(let message) = event {
+            running.durableChecker.noteArrival(of: message)
+            return tell(.messages([message]), running)
+        }
+        if case .readIndex(let token, _, _) = event {
+            running.readChecker.noteOwnRequest(
+                token, running.replica.status, voterCount: running.replica.configuration.voters.count)
+        }
         tell(.event(event), running)
     }
 
@@ -52,6 +59,13 @@ extension Member {
         if before.role == .leader { checkCommit(of: running.replica, since: before, by: voters) }
         if before.role == .candidate, running.replica.status.role == .leader {
             running.leaderChecker = LeaderChecker(candidate: before)
+            running.durableChecker.beginTerm()
+        }
+        if running.durableChecker.hasCommittedAlone(running, since: before) {
+            cluster.count(.followerCommitsBeforeItsLeader)
+            if let verdict = running.durableChecker.verdict(onCommitOf: running) {
+                cluster.referee.fail("follower \(place) \(verdict)")
+            }
         }
         if isHealing { observeStalemate(running) }
         observeLeadership(running)

@@ -18,6 +18,7 @@ extension Member {
         case .wakeReplica: planTurn(running)
         case .apply(let input):
             witness(input)
+            if case .readable(let reads) = input { judge(reads, running) }
             if case .restore(let metadata) = input { interruptInstall(of: metadata, running) }
             running.applying.append(input)
             if running.isApplyPlanned { return }
@@ -60,16 +61,30 @@ extension Member {
     /// Tells the referee of entries that the replica gives out as committed.
     func witness(_ input: ApplyInput) {
         guard case .committed(let entries, _) = input else { return }
-        for entry in entries { cluster.referee.committed(entry, by: id) }
+        for entry in entries {
+            cluster.referee.committed(entry, by: id)
+            cluster.delays.noteCommit(of: entry, at: self, in: cluster)
+        }
+    }
+
+    private func judge(_ reads: [ReadState], _ running: Running) {
+        let (status, count) = (running.replica.status, running.replica.configuration.voters.count)
+        for read in reads {
+            if let verdict = running.readChecker.verdict(on: read, status, voterCount: count) {
+                cluster.referee.fail("member \(place): \(verdict)")
+            }
+        }
     }
 
     private func send(_ messages: [Message], _ running: Running) {
+        var checker = running.durableChecker
+        defer { running.durableChecker = checker }
         for message in messages {
             let verdict =
                 running.leaderChecker?.verdict(on: message)
                 ?? running.readChecker.verdict(
-                    on: message, voters: running.replica.configuration.voters,
-                    isHealing: running.replica.status.healing != nil)
+                    on: message, running.replica.status, voters: running.replica.configuration.voters)
+                ?? checker.verdict(on: message, of: running, cluster.referee)
                 ?? cluster.transfers.verdict(on: message, of: self)
             if let verdict { cluster.referee.fail(verdict) }
             cluster.send(message, from: self)

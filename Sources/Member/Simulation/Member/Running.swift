@@ -30,6 +30,7 @@ final class Running {
     /// For the last term that it has won.
     var leaderChecker: LeaderChecker?
     var readChecker = ReadChecker()
+    var durableChecker = DurableChecker()
     /// A snapshot that it has received, and is going to receive once more.
     var repeated: SnapshotStream?
     /// The last term in which a client has read here because another member leads a later one.

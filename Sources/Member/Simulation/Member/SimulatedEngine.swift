@@ -12,7 +12,7 @@ final class SimulatedEngine: Engine {
     enum Request {
         case propose(ProposedEntry)
         case proposeWhileLeading(Term, ProposedEntry)
-        case readIndex(UInt64)
+        case readIndex(UInt64, ReadSubject)
         case renewAtLeader(UInt64, lease: Int64)
         case work(UInt64, SlowWork)
         /// From the flush, for the services.
@@ -42,7 +42,7 @@ final class SimulatedEngine: Engine {
         add(.proposeWhileLeading(term, ProposedEntry(tag: id, data: data)))
     }
 
-    func readIndex(_ token: UInt64) { add(.readIndex(token)) }
+    func readIndex(_ token: UInt64, of subject: ReadSubject) { add(.readIndex(token, subject)) }
 
     func askLeader(_ id: UInt64, _ request: LeaderQuery) {
         guard case .keepAlive(let lease) = request else { unexpected(request) }

@@ -158,11 +158,12 @@ final class SimulatedLoop {
                 // The replica is another thread, and may no longer lead when it gets this.
                 let delay = cluster.tormentor.delayOfExpiry(lease, at: member, in: cluster)
                 member.plan(.expire(boot, term, entry), in: delay)
-            case .readIndex(let token) where engine.decidesAlone:
+            case .readIndex(let token, _) where engine.decidesAlone:
                 var batch = AppliedBatch()
                 batch.readable = [token]
                 tell(.applied(batch))
-            case .readIndex(let token): member.tell(.readIndex(token: token), in: running)
+            case .readIndex(let token, let subject):
+                member.tell(.readIndex(token: token, of: subject), in: running)
             case .renewAtLeader(let id, let lease): forward(id, lease: lease)
             case .work(let id, let work):
                 member.plan(.worked(boot, .worked(id, perform(work))), in: member.chance.skewed(10, 20_000))

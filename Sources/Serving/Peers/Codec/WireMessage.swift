@@ -7,9 +7,7 @@ import Wire
 ///     1 type  2 to  3 from  4 term  5 logTerm  6 index  7 entries*  8 commit
 ///     9 snapshot {1 data, 2 metadata}  10 reject  11 rejectHint  12 context
 ///     (newer libraries add 13 vote and 14 responses)
-///     only between our members, and only if set: 100 claim  101 incomingSnapshot  102 stallTicks
-///     103 snapshotSize  104 snapshotIdleTicks  105 priority  106 reach  107 isUnfit  108 healer
-///     109 isSendingSnapshot
+///     only between our members, and only if set: 103 snapshotSize, and the `Remarks` from 100 on
 ///
 /// Written as etcd writes it (proto2 through gogo): every scalar also when zero, the snapshot also when
 /// there is none, entries and context only when there are any. Read with any of them missing, in any
@@ -117,6 +115,8 @@ extension [UInt8] {
         appendField(114, UInt64(message.remarks.writeRate))
         appendField(115, UInt64(message.remarks.isLeftBehind ? 1 : 0))
         appendField(116, message.remarks.askerTerm?.rawValue ?? 0)
+        appendField(117, message.remarks.durable?.rawValue ?? 0)
+        appendField(118, UInt64(message.remarks.takesDurable ? 1 : 0))
     }
 
     /// Field 9 of a message without a snapshot: empty metadata with an empty configuration, zeros included.
@@ -163,6 +163,8 @@ extension WireMessage {
             case 114: message.remarks.writeRate = UInt32(clamping: try field.number(114))
             case 115: message.remarks.isLeftBehind = try field.number(115) != 0
             case 116: message.remarks.askerTerm = Term(try field.number(116))
+            case 117: message.remarks.durable = LogIndex(try field.number(117))
+            case 118: message.remarks.takesDurable = try field.number(118) != 0
             default: break
             }
         }

@@ -64,30 +64,31 @@ final class EngineRequests {
             && reads.lease.covers(status.term, at: .nanoseconds(now.nanoseconds))
     }
 
-    /// Asks for one read point for all linearizable reads of this pass.
+    /// Asks for one read point for all linearizable reads of this pass, and for one for its renewals.
     func launchReads() {
-        guard reads.hasGathered else { return }
-        let token = drawID()
-        let status = context.engine.status
-        let term = status.leader == context.member ? status.term : nil
-        reads.launch(token: token, term: term, now: now, timeout: context.limits.requestTimeout)
-        askReadIndex(token)
+        while let subject = reads.gatheredSubject {
+            let token = drawID()
+            let status = context.engine.status
+            let term = status.leader == context.member ? status.term : nil
+            reads.launch(subject, token: token, term: term, now: now, timeout: context.limits.requestTimeout)
+            askReadIndex(token, of: subject)
+        }
     }
 
     /// Repeats the read rounds that have had no answer for too long.
     func retryReads() {
-        for token in reads.retry(now: now) {
+        for (token, subject) in reads.retry(now: now) {
             responder.counters.slowReadIndexes += 1
             context.log?.reportRetry(token, after: reads.retryInterval)
-            askReadIndex(token)
+            askReadIndex(token, of: subject)
         }
     }
 
     /// A member that was added as a voter answers no linearizable read before it is one. An operator who sees
     /// it healthy, or reads a key through it, goes on to the next member: were that one stopped now, the
     /// quorum would be lost. Its rounds wait like those without an answer.
-    private func askReadIndex(_ token: UInt64) {
-        if context.membership.localRole != .comingVoter { context.engine.readIndex(token) }
+    private func askReadIndex(_ token: UInt64, of subject: ReadSubject) {
+        if context.membership.localRole != .comingVoter { context.engine.readIndex(token, of: subject) }
     }
 
     func askLeader(_ request: LeaderQuery, _ waiter: LeaderWaiter) {

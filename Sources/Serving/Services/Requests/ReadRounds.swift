@@ -24,6 +24,8 @@ enum PendingRead {
     /// A read of a Lock or Election call.
     case step(any QueueStep)
 
+    var subject: ReadSubject { if case .renewals = self { .leases } else { .keys } }
+
     /// The bytes of its request, if its answer lists pairs.
     var listingBytes: Int? {
         switch self {
@@ -71,6 +73,7 @@ struct ReadRounds {
 
     private struct Round {
         var reads: [PendingRead]
+        var subject: ReadSubject
         /// When it was asked for first, and the term that this member led then.
         var asked: MonotonicTime
         var term: Term?
@@ -79,6 +82,7 @@ struct ReadRounds {
     }
 
     private var gathered: [PendingRead] = []
+    private var gatheredRenewals: [PendingRead] = []
     private var rounds: [UInt64: Round] = [:]
     /// The number of the round that new reads join.
     private(set) var number: UInt64 = 1
@@ -91,8 +95,9 @@ struct ReadRounds {
     }
 
     /// The number of waiting reads.
-    var count: Int { rounds.values.reduce(gathered.count) { $0 + $1.reads.count } }
-    var hasGathered: Bool { !gathered.isEmpty }
+    var count: Int { rounds.values.reduce(gathered.count + gatheredRenewals.count) { $0 + $1.reads.count } }
+    /// The subject of the next round to launch. Nil if no read is gathered.
+    var gatheredSubject: ReadSubject? { (gatheredRenewals.first ?? gathered.first)?.subject }
 
     /// Adds a read to the round that the end of this pass asks for. Its request counts as memory in use until
     /// `GRPCCall.releaseRequest`.
@@ -101,15 +106,22 @@ struct ReadRounds {
             call.times.waiting = .readPoint
             call.requestMemory = call.reserveRequest(bytes: read.heldBytes)
         }
-        gathered.append(read)
+        if read.subject == .leases { gatheredRenewals.append(read) } else { gathered.append(read) }
     }
 
-    /// Makes a round of all collected reads, under `token`. `term`: the one this member leads, if it does.
-    mutating func launch(token: UInt64, term: Term?, now: MonotonicTime, timeout: Duration) {
+    /// Makes a round of the gathered reads of a subject, under `token`. `term`: the one this member leads, if
+    /// it does.
+    mutating func launch(
+        _ subject: ReadSubject, token: UInt64, term: Term?, now: MonotonicTime, timeout: Duration
+    ) {
         rounds[token] = Round(
-            reads: gathered, asked: now, term: term, deadline: now + timeout,
-            retryAt: now + retryInterval)
-        gathered.removeAll(keepingCapacity: true)
+            reads: subject == .leases ? gatheredRenewals : gathered, subject: subject, asked: now, term: term,
+            deadline: now + timeout, retryAt: now + retryInterval)
+        if subject == .leases {
+            gatheredRenewals.removeAll()
+        } else {
+            gathered.removeAll(keepingCapacity: true)
+        }
         number += 1
     }
 
@@ -125,11 +137,11 @@ struct ReadRounds {
         tokens { $0.deadline <= now }.flatMap { rounds.removeValue(forKey: $0)?.reads ?? [] }
     }
 
-    /// The tokens of the rounds that must now be asked for again.
-    mutating func retry(now: MonotonicTime) -> [UInt64] {
+    /// The rounds that must now be asked for again.
+    mutating func retry(now: MonotonicTime) -> [(token: UInt64, subject: ReadSubject)] {
         let tokens = tokens { $0.retryAt <= now }
         for token in tokens { rounds[token]?.retryAt = now + retryInterval }
-        return tokens
+        return tokens.compactMap { token in rounds[token].map { (token, $0.subject) } }
     }
 
     /// The oldest round comes first, so that the order does not depend on hashes.
@@ -147,9 +159,8 @@ struct ReadRounds {
 
     /// Takes out everything.
     mutating func removeAll() -> [PendingRead] {
-        let all = rounds.keys.sorted().flatMap { rounds[$0]?.reads ?? [] } + gathered
-        rounds.removeAll()
-        gathered.removeAll()
+        let all = rounds.keys.sorted().flatMap { rounds[$0]?.reads ?? [] } + gathered + gatheredRenewals
+        (rounds, gathered, gatheredRenewals) = ([:], [], [])
         return all
     }
 }

@@ -27,6 +27,7 @@ struct Chaos {
         cluster.limits.messageBytesMax = 200
         cluster.limits.inflightMessagesMax = 3
         cluster.limits.applyingBytesMax = 300
+        cluster.isCommittedByFollowers = { $0.kind == .normal }
         cluster.start()
     }
 

@@ -15,6 +15,7 @@ struct Cluster {
     var checker = Checker()
     var limits = Node.Limits()
     var isPreVoting = true
+    var isCommittedByFollowers: @Sendable (Entry) -> Bool = { _ in false }
     /// Called with every message that arrives and every effect worth telling, in words.
     var trace: [String]?
 
@@ -37,7 +38,9 @@ struct Cluster {
     }
 
     func settings(_ site: Site) -> Node.Settings {
-        Node.Settings(id: site.id, isPreVoting: isPreVoting, seed: site.seed, limits: limits)
+        var settings = Node.Settings(id: site.id, isPreVoting: isPreVoting, seed: site.seed, limits: limits)
+        settings.isCommittedByFollowers = isCommittedByFollowers
+        return settings
     }
 
     func place(_ id: UInt64) -> Int {

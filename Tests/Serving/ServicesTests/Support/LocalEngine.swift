@@ -1,6 +1,7 @@
 import MVCC
 import Net
 import Raft
+import Replication
 import Scheduling
 import Store
 import Synchronization
@@ -44,7 +45,7 @@ final class LocalEngine: Engine {
         state.withLock { $0.entries.append((id, .configurationChange, data)) }
     }
 
-    func readIndex(_ token: UInt64) { state.withLock { $0.tokens.append(token) } }
+    func readIndex(_ token: UInt64, of subject: ReadSubject) { state.withLock { $0.tokens.append(token) } }
 
     func perform(_ id: UInt64, _ operation: MaintenanceOperation) {
         state.withLock { $0.operations.append((id, operation)) }
