@@ -26,6 +26,7 @@ LONGEST = [
 MAY_SKIP = {
     "RangeStream needs etcd 3.7 in JUDGE_ETCD or MORE_JUDGES",
     "no memory cgroup can be made",
+    "no processors are pretended",
     "one core has one loop",
     "the disk is too slow for the short way",
     "the judge allows only one learner",
@@ -42,7 +43,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "timed: fails on a busy machine, and so runs alone after the others")
     config.addinivalue_line("markers", "release: needs a long build or large downloads, so it runs before a release")
     config.addinivalue_line("markers", "slow(keep=0): takes too long for CI, which keeps so many of its cases")
-    config.addinivalue_line("markers", "postponed: a case of a slow test that is left to `tools/test slow`")
+    config.addinivalue_line("markers", "postponed: a case of a slow test that is left to `tools/test release`")
 
 
 def postpone_slow_cases(items):

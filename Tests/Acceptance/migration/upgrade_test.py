@@ -1,7 +1,7 @@
 """Clusters of earlier releases are upgraded member by member under load.
 
 EARLIER_ETCD names the server of the release with format 1, PLAIN_ETCD that of the last release without compression,
-and PREVIOUS_ETCD that of the previous release. `tools/test upgrade` builds them.
+and PREVIOUS_ETCD that of the previous release. `tools/test shipped` builds them.
 """
 
 import os

@@ -1,4 +1,4 @@
-// Preloaded by `tools/test four-loops`: the server sees four processors, and so runs four event loops.
+// Preloaded by `tools/test full`: the server sees four processors, and so runs four event loops.
 // Other tests define another number.
 #ifndef PROCESSORS
 #define PROCESSORS 4
