@@ -5,6 +5,7 @@ import random
 import statistics
 
 import pytest
+
 from framework.backup import backups
 from framework.clients.rpc import Client
 from framework.host.page_cache import evict
