@@ -6,6 +6,8 @@ package struct CallTimes {
     /// What the call waits for, or waited for last.
     package enum Waiting: UInt8 { case none, commit, readPoint }
 
+    /// How long its client is thought to have made the same request before, in vain.
+    package var tried = Duration.zero
     /// When the application began to handle the request.
     package var taken = MonotonicTime(nanoseconds: 0)
     package var waiting = Waiting.none

@@ -58,7 +58,7 @@ extension LoopServices {
         for id in ids {
             guard let waiter = requests.waiters.remove(id) else { continue }
             responder.counters.proposalsFailed += 1
-            requests.fail(waiter, status)
+            requests.fail(waiter, reason == .dropped && sendsOn(dropped: waiter) ? .sentOn : status)
         }
     }
 

@@ -31,6 +31,11 @@ STORIES = {
         [Client(("write",), ALL, deadline=10, attempts=attempts) for attempts in (3, 14)],
         [Incident("cut", ALL, at=0.5, seconds=5.5)],
         calm_seconds=1),
+    "a-patient-client-outlasts-a-long-outage": Story(
+        Setup(),
+        [Client(("write", "read"), members, deadline=deadline) for members, deadline in ((ALL, None), ((2,), 60))],
+        [Incident("kill", (1, 3), at=0.5, seconds=30)],
+        calm_seconds=3),
     "a-plain-watch-gets-only-its-events": Story(
         Setup(),
         [Client(("quiet-watch",), FROM_FOLLOWER)],

@@ -75,6 +75,35 @@ import Testing
         #expect(tenthsUntilEnd(of: write) == 1 && isSentOn(write))
     }
 
+    @Test(arguments: [20, 60, nil])
+    func `a hundred attempts of a request last until its deadline, or for minutes`(seconds: Int?) throws {
+        become(.cutOff)
+        member.advance(.seconds(7))
+        var (left, attempts) = (10 * (seconds ?? 240), 0)
+        while left > 1 {
+            let timeout = seconds == nil ? [] : [("grpc-timeout", "\(left * 100)m")]
+            left -= tenthsUntilEnd(of: try call(.put, put, Self.goClient + timeout))
+            attempts += 1
+        }
+        #expect(attempts < 100)
+    }
+
+    @Test func `an equal request with a deadline of its own is no repetition`() throws {
+        become(.cutOff)
+        for _ in 0..<3 {
+            member.advance(.seconds(7))
+            #expect(tenthsUntilEnd(of: try call(.put, put, Self.goClient + [("grpc-timeout", "60S")])) == 1)
+        }
+    }
+
+    @Test func `a write that has waited for a leader in vain is sent on`() throws {
+        member.isStalled = true
+        let write = try call(.put, put)
+        become(.cutOff)
+        member.dropProposals([.dropped])
+        #expect(isSentOn(write))
+    }
+
     @Test func `a member that lags serves the calls that have the time for it`() throws {
         become(.behind, expectedWait: 2)
         member.advance(.seconds(10))

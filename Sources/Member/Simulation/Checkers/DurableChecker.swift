@@ -21,6 +21,9 @@ struct DurableChecker {
     /// What is wrong with this message of the member, or nil.
     mutating func verdict(on message: Message, of running: Running, _ referee: Referee) -> String? {
         let status = running.replica.status
+        if status.healing != nil, message.remarks.takesDurable {
+            return "\(message.from.hex) heals, and offers to commit with its leader"
+        }
         guard status.role == .leader, status.term == message.term else { return nil }
         reserved.removeAll { $0 <= status.committed }
         if case .append(let append) = message.payload {

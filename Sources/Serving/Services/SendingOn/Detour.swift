@@ -17,6 +17,8 @@ struct Detour {
 
     /// etcd's Go client makes so many attempts by default (client/v3/options.go).
     private static let attempts = 100
+    /// Then all are forgotten, and the next attempt of each counts as its first.
+    private static let requestsMax = 16_384
 
     /// The oldest first.
     var held: [Held] = []
@@ -25,6 +27,8 @@ struct Detour {
     private var expectedWait = 0.0
     /// Since when no call at all could be answered in its time. Nil while one could.
     private var outageBegan: MonotonicTime?
+    /// The first attempt of each request, by its hash. See `note`.
+    private var firstAttempts: [Int: Duration] = [:]
 
     init(requestTimeout: Duration) { self.requestTimeout = requestTimeout }
 
@@ -38,12 +42,26 @@ struct Detour {
 
     func wouldTimeOut(_ call: GRPCCall) -> Bool { expectedWait >= time(of: call) / .seconds(1) }
 
+    /// Finds out for how long a client has repeated this request. An attempt shows that by the time which it
+    /// has left, so that an equal request with a deadline of its own is not taken for a repetition.
+    mutating func note(_ call: GRPCCall, _ request: borrowing RawSpan) {
+        var hasher = Hasher()
+        hasher.combine(call.deadline == nil)
+        // The hasher keeps no pointer.
+        unsafe request.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        let (key, clock) = (hasher.finalize(), call.began - (call.deadline ?? MonotonicTime(nanoseconds: 0)))
+        if firstAttempts.count >= Self.requestsMax { firstAttempts.removeAll() }
+        let first = min(firstAttempts[key] ?? clock, clock)
+        (firstAttempts[key], call.times.tried) = (first, clock - first)
+    }
+
     /// Whether a call has waited long enough to be refused. In an outage that is older than the request
-    /// timeout a short wait will do, because all attempts of a client together then last longer than that.
+    /// timeout a short wait will do, because another member may serve. If the request keeps coming back, none
+    /// does. etcd would keep that client waiting until its deadline, so its attempts have to last as long.
     func hasWaited(_ call: GRPCCall, at now: MonotonicTime) -> Bool {
         let waited = now - call.began
-        return waited >= time(of: call) / 2
-            || outage(at: now) >= requestTimeout && waited >= requestTimeout / Self.attempts
+        let shortWait = max(requestTimeout / Self.attempts, call.times.tried / 4)
+        return waited >= time(of: call) / 2 || outage(at: now) >= requestTimeout && waited >= shortWait
     }
 
     /// The time after which etcd, or the client, would give the call up.

@@ -9,7 +9,7 @@ import Wire
 /// Sends clients on to other members while this one cannot serve them (`Availability`).
 ///
 /// Invariants:
-/// 1. A call that was proposed is never sent on, because its client would make it a second time.
+/// 1. A call that may enter the log is never sent on, because its client would make it a second time.
 /// 2. No watch is sent on. It could not resume if the others have compacted meanwhile.
 extension LoopServices {
     /// Has to be called at each tick.
@@ -41,12 +41,20 @@ extension LoopServices {
     /// Returns whether it keeps a call whose request has just arrived during a detour. A Range is not kept,
     /// because it can be sent on while it waits for its ReadIndex.
     func holdsInDetour(_ call: GRPCCall, _ method: Method, _ request: borrowing RawSpan) -> Bool {
-        guard method.mayBeSentOn, method != .range, call.movesOn, detour?.wouldTimeOut(call) == true,
+        guard method.mayBeSentOn, call.movesOn, detour?.wouldTimeOut(call) == true,
             !isSerializable(method, request)
         else { return false }
+        detour?.note(call, request)
+        if method == .range { return false }
         call.requestMemory = call.reserveRequest(bytes: request.byteCount)
         detour?.held.append(Detour.Held(call: call, method: method, request: request.copied()))
         return true
+    }
+
+    /// Whether a write that has waited in vain for a leader is repeated by its client, as it is with etcd.
+    func sendsOn(dropped waiter: Waiter) -> Bool {
+        guard detour != nil, let (call, method) = waiter.call else { return false }
+        return call.movesOn && method.mayBeSentOn
     }
 
     func refuse(_ held: Detour.Held, _ status: GRPCStatus) {
