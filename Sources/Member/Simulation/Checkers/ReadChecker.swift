@@ -1,4 +1,5 @@
 import Raft
+import Replication
 
 /// Checks that a leader allows a read only when a majority has responded to a heartbeat since the request
 /// came. The follower that asks counts if it is a voter that has asked in the leader's term, and was whole. A
@@ -9,10 +10,13 @@ struct ReadChecker {
         var voterCount: Int
         /// The term that the follower has named. For a read of the leader itself, the term that it led.
         var term: Term?
+        /// What the leader had told its followers to be durable, and so has to show.
+        var told: EntryID
     }
 
     /// The number of heartbeat responses so far. It serves as the time.
     private var responseCount = 0
+    private var told = EntryID.zero
     private var lastResponses: [MemberID: Int] = [:]
     /// As each request first came, by its context or its token.
     private var requests: [[UInt8]: Request] = [:]
@@ -22,7 +26,7 @@ struct ReadChecker {
         switch message.payload {
         case .readIndex(let context) where requests[context] == nil:
             requests[context] = Request(
-                time: responseCount, voterCount: voterCount(), term: message.remarks.askerTerm)
+                time: responseCount, voterCount: voterCount(), term: message.remarks.askerTerm, told: told)
         case .readIndex(let context) where message.remarks.askerTerm != nil:
             requests[context]?.term = message.remarks.askerTerm
         case .heartbeatResponse:
@@ -33,15 +37,20 @@ struct ReadChecker {
     }
 
     /// An event loop of the member asks. The lease of a leader rests on these reads.
-    mutating func noteOwnRequest(_ token: UInt64, _ status: Node.Status, voterCount: Int) {
+    mutating func noteOwnRequest(
+        _ token: UInt64, of subject: ReadSubject, _ status: Node.Status, voterCount: Int
+    ) {
         guard ownRequests[token] == nil else { return }
         let term = status.role == .leader ? status.term : nil
-        ownRequests[token] = Request(time: responseCount, voterCount: voterCount, term: term)
+        ownRequests[token] = Request(
+            time: responseCount, voterCount: voterCount, term: term, told: subject == .keys ? told : .zero)
     }
 
     /// What is wrong with this message of the member, or nil.
-    func verdict(on message: Message, _ status: Node.Status, voters: @autoclosure () -> [MemberID]) -> String?
+    mutating func verdict(on message: Message, _ status: Node.Status, voters: @autoclosure () -> [MemberID])
+        -> String?
     {
+        if let index = message.remarks.durable { told = EntryID(term: message.term, index: index) }
         if status.healing != nil, message.remarks.askerTerm != nil {
             return "\(message.from.hex) heals, and confirms a term"
         }
@@ -53,7 +62,8 @@ struct ReadChecker {
         }
         let hasAskerResponded = lastResponses[message.to] ?? 0 > request.time
         let askerCounts = request.term == message.term && voters().contains(message.to) && !hasAskerResponded
-        return verdict(on: request, besides: askerCounts ? 2 : 1, voterCount: voters().count)
+        let point = EntryID(term: message.term, index: index)
+        return verdict(on: request, at: point, besides: askerCounts ? 2 : 1, voterCount: voters().count)
     }
 
     /// What is wrong with a read that the member allows itself, or nil.
@@ -61,10 +71,16 @@ struct ReadChecker {
         if read.index > status.committed { return "a reader waits for an index that is not committed" }
         guard let request = ownRequests[read.token], status.role == .leader, request.term == status.term
         else { return nil }
-        return verdict(on: request, besides: 1, voterCount: voterCount)
+        let point = EntryID(term: status.term, index: read.index)
+        return verdict(on: request, at: point, besides: 1, voterCount: voterCount)
     }
 
-    private func verdict(on request: Request, besides known: Int, voterCount: Int) -> String? {
+    private func verdict(on request: Request, at point: EntryID, besides known: Int, voterCount: Int)
+        -> String?
+    {
+        if point.term == request.told.term, point.index < request.told.index {
+            return "a leader allows a read that misses what a follower may have committed"
+        }
         let confirming = known + lastResponses.values.count { $0 > request.time }
         guard confirming <= min(request.voterCount, voterCount) / 2 else { return nil }
         return "a leader allows a read that only \(confirming) of the voters have confirmed"

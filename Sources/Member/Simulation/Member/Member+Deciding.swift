@@ -10,9 +10,10 @@ extension Member {
             running.durableChecker.noteArrival(of: message)
             return tell(.messages([message]), running)
         }
-        if case .readIndex(let token, _, _) = event {
+        if case .readIndex(let token, let subject, _) = event {
             running.readChecker.noteOwnRequest(
-                token, running.replica.status, voterCount: running.replica.configuration.voters.count)
+                token, of: subject, running.replica.status,
+                voterCount: running.replica.configuration.voters.count)
         }
         tell(.event(event), running)
     }
@@ -58,7 +59,8 @@ extension Member {
         do { try call() } catch { return end(for: error) }
         if before.role == .leader { checkCommit(of: running.replica, since: before, by: voters) }
         if before.role == .candidate, running.replica.status.role == .leader {
-            running.leaderChecker = LeaderChecker(candidate: before)
+            running.leaderChecker = LeaderChecker(
+                candidate: before, committed: running.replica.status.committed)
             running.durableChecker.beginTerm()
         }
         if running.durableChecker.hasCommittedAlone(running, since: before) {

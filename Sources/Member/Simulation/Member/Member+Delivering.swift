@@ -77,14 +77,12 @@ extension Member {
     }
 
     private func send(_ messages: [Message], _ running: Running) {
-        var checker = running.durableChecker
-        defer { running.durableChecker = checker }
         for message in messages {
             let verdict =
                 running.leaderChecker?.verdict(on: message)
                 ?? running.readChecker.verdict(
                     on: message, running.replica.status, voters: running.replica.configuration.voters)
-                ?? checker.verdict(on: message, of: running, cluster.referee)
+                ?? running.durableChecker.verdict(on: message, of: running, cluster.referee)
                 ?? cluster.transfers.verdict(on: message, of: self)
             if let verdict { cluster.referee.fail(verdict) }
             cluster.send(message, from: self)
