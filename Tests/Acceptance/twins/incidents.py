@@ -17,8 +17,10 @@ from framework.members.servers import eventually
 from twins.clusters import LOGIN, OLD_KEY_COUNT, OLD_VALUE_SIZE
 from twins.story import Incident, Story
 
-# etcd stays in the quorum for some 8 s while it stops. Its member would then be away for less time than ours.
+# etcd stays in the quorum for some 8 s while it stops. Its absence would then not meet the same incidents as ours.
 GRACE_SECONDS = 1
+# Before its members have been connected for so long, etcd refuses a new voter, and ours takes it as a learner.
+SETTLING_SECONDS = 5.5
 
 
 def sleep_until(moment: float) -> None:
@@ -28,6 +30,7 @@ def sleep_until(moment: float) -> None:
 class Incidents:
     def __init__(self, story: Story, cluster: NamespaceCluster) -> None:
         self.story, self.cluster = story, cluster
+        self.settled = time.time() + SETTLING_SECONDS
         self.ids = {member: f"{member.status().header.member_id:x}" for member in cluster.members}
         # The members that were found to have ended by themselves, with the ends of their logs.
         self.deaths: dict[str, str] = {}
@@ -81,17 +84,18 @@ class Incidents:
             for volume in set(member.volumes.values()):
                 shutil.rmtree(volume / member.name)
             insist("member", "remove", self.ids[member])
+            sleep_until(self.settled)
             insist("member", "add", member.name, f"--peer-urls={member.peer_url}")
             member.state = "existing"
 
     @contextlib.contextmanager
     def down(self, member: Member, how: signal.Signals, seconds: float) -> Iterator[None]:
-        back = time.time() + seconds
         self.note_death(member)
         try:
             member.stop(how, GRACE_SECONDS)
         except subprocess.TimeoutExpired:
             member.kill()
+        back = time.time() + seconds
         yield
         sleep_until(back)
         member.start(wait=False)

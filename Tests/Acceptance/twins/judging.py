@@ -126,13 +126,22 @@ def worse_watches(story: Story, client: int, ours: Outcome, etcds: Outcome) -> I
     # Where etcd was nearly as long without a leader, chance has decided.
     if longest_outage(etcds, client) >= LEADERLESS_SECONDS:
         lost = [each for each in lost if "no leader" not in each.error]
-    # A proxy cannot replace a token that a restart has voided. Ours ends the watch; etcd's stays silent for good.
-    is_token_void = story.ends_processes and story.clients[client].has_password
-    if len(lost) > len(their_lost) and not (is_token_void and story.clients[client].front == "grpc-proxy"):
+    if len(lost) > len(their_lost) and not is_proxy_silent(story, client, etcds):
         yield "more watches end", f"{errors(lost)}, and with etcd {errors(their_lost)}"
     silence, their_silence = (watch_silence(each, client) for each in (ours, etcds))
     if silence > their_silence * (1 + CHANCE_SHARE) + CHANCE_SECONDS:
         yield "a watch is silent for longer", f"{silence:.1f} s, and with etcd {their_silence:.1f} s"
+
+
+def is_proxy_silent(story: Story, client: int, etcds: Outcome) -> bool:
+    """Whether etcd's proxy has left the watches of this client silent for good, which is no better than their end.
+
+    It does so if a restart has voided their token, and it may after any long absence of its member.
+    """
+    if story.clients[client].front != "grpc-proxy" or not story.ends_processes:
+        return False
+    last = max((each.ended for each in etcds.seen(client, "event")), default=etcds.ended)
+    return story.clients[client].has_password or etcds.ended - last > story.calm_seconds
 
 
 def first_losses(outcome: Outcome, client: int) -> list[Record]:

@@ -72,6 +72,11 @@ STORIES = {
         [Client(("heavy-write",), (1,))],
         [Incident("thin", (3,), at=0, seconds=15, amount=12)],
         calm_seconds=0),
+    "a-new-member-of-etcd-serves-at-once": Story(
+        Setup(of_etcd=(3,), round_trip_milliseconds=10),
+        [Client(("write",), (1,)), Client(("write", "read"), (3,), deadline=10)],
+        [Incident("replace", (3,), at=0.5, seconds=6)],
+        calm_seconds=9),
     "a-new-leader-of-etcd-floods-no-hung-follower": Story(
         Setup(of_etcd=(1, 2)),
         # Each read makes the leader send a heartbeat.

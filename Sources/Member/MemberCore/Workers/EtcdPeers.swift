@@ -11,7 +11,14 @@ struct EtcdPeers {
     private var versions: [MemberID: ClusterVersion] = [:]
     /// The entry that was last logged as withheld from each member.
     private var logged: [MemberID: LogIndex] = [:]
+    /// See `park`. The oldest comes first.
+    private var parked: [(proposal: Message, end: Instant)] = []
     private let logger: Logger
+
+    /// Further proposals do not wait.
+    private static let parkedMax = 64
+    /// By then its sender has given a proposal up.
+    private static let parkingTime = Duration.seconds(7)
 
     init(logger: Logger) { self.logger = logger }
 
@@ -19,6 +26,26 @@ struct EtcdPeers {
     mutating func met(_ id: MemberID, etcd version: ClusterVersion?) { versions[id] = version }
 
     func contains(_ id: MemberID) -> Bool { versions[id] != nil }
+
+    /// Keeps a proposal of a member that has acknowledged no entry yet, and returns whether it does.
+    ///
+    /// A new member of etcd serves no client before it has applied its own first request. If that is in its
+    /// snapshot, it waits for the request timeout.
+    mutating func park(_ proposal: Message, at now: Instant) -> Bool {
+        parked.removeAll { $0.end <= now }
+        guard parked.count < Self.parkedMax else { return false }
+        parked.append((proposal, now + Self.parkingTime))
+        return true
+    }
+
+    /// The proposals that have waited for this message of their sender.
+    mutating func proposals(releasedBy message: Message, at now: Instant) -> [Message] {
+        guard !parked.isEmpty, case .appendAccepted(let index) = message.payload, index > LogIndex(0) else {
+            return []
+        }
+        defer { parked.removeAll { $0.proposal.from == message.from } }
+        return parked.filter { $0.proposal.from == message.from && now < $0.end }.map(\.proposal)
+    }
 
     /// Has to be called while the WAL stalls. A leader of etcd repeats an append that is not acknowledged for
     /// each response to a heartbeat, and sends a heartbeat for each read. Its own followers are silent then.

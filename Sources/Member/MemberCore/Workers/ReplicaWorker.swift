@@ -197,7 +197,11 @@ package struct ReplicaWorker: ~Copyable {
             default: break
             }
             replica.handle(event, into: &effects)
-        case .messages(let messages): for message in messages { take(message) }
+        case .messages(let messages):
+            for message in messages where !parks(message, at: now) {
+                take(message)
+                for proposal in etcdPeers.proposals(releasedBy: message, at: now) { take(proposal) }
+            }
         case .met(let member, let version):
             etcdPeers.met(member, etcd: version)
             replica.handle(.met(member, respectsTerms: version == nil), into: &effects)
@@ -224,6 +228,13 @@ package struct ReplicaWorker: ~Copyable {
         areClaimsDue = false
         guard let indexes = claims.changed(by: isLeading ? replica.progress : []) else { return }
         outbox.send(.journal(.claims(indexes, followSnapshot: claims.followSnapshot)))
+    }
+
+    private mutating func parks(_ message: Message, at now: Instant) -> Bool {
+        guard case .proposal = message.payload, isLeading, etcdPeers.contains(message.from),
+            replica.progress.contains(where: { $0.id == message.from && $0.match == LogIndex(0) })
+        else { return false }
+        return etcdPeers.park(message, at: now)
     }
 
     private mutating func take(_ message: Message) {
