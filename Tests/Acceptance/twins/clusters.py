@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import subprocess
 from collections.abc import Iterator
 
 from framework.clients.rpc import message
@@ -19,6 +20,9 @@ from twins.story import AT_VOLUME, Story
 LOGIN = "--user=root:secret"
 # The readers of GoOrdinary take these keys in turn.
 OLD_KEY_COUNT, OLD_VALUE_SIZE = 300, 40_000
+# TCP doubles its pause up to minutes. Which side resumes first after an isolation would then depend on when each has
+# sent its last packet. Linux has the first setting since 6.15, and the second keeps connections from giving up sooner.
+STEADY_TCP = ["net.ipv4.tcp_rto_max_ms=1000", "net.ipv4.tcp_retries2=255"]
 
 
 @contextlib.contextmanager
@@ -47,6 +51,8 @@ def cluster_of(story: Story, binary: str, folder: pathlib.Path) -> Iterator[Name
             member.volumes = {"data": data, "wal": wal}
             member.data, member.log_path = data / member.name, folder / f"{member.name}.log"
             member.binary = REAL if number in setup.of_etcd else binary
+        for prefix in ([], *(each.prefix for each in cluster.members)):
+            subprocess.run([*prefix, "sysctl", "--quiet", "--ignore", *STEADY_TCP], check=True)
         stack.enter_context(cluster)
         if any(each.kind == "evict" for each in story.incidents):
             write_old_keys(cluster)

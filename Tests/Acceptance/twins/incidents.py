@@ -21,6 +21,8 @@ from twins.story import Incident, Story
 GRACE_SECONDS = 1
 # Before its members have been connected for so long, etcd refuses a new voter, and ours takes it as a learner.
 SETTLING_SECONDS = 5.5
+# The next incident has to meet a member that serves, on both sides. Without a majority it waits only so long.
+READY, START_SECONDS = "ready to serve client requests", 3
 
 
 def sleep_until(moment: float) -> None:
@@ -98,7 +100,9 @@ class Incidents:
         back = time.time() + seconds
         yield
         sleep_until(back)
+        starts, latest = member.log_text().count(READY), time.time() + START_SECONDS
         member.start(wait=False)
+        eventually(lambda: member.log_text().count(READY) > starts or time.time() > latest)
 
     def freeze(self, member: Member, incident: Incident) -> None:
         member.process.send_signal(signal.SIGSTOP)

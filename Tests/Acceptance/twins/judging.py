@@ -33,6 +33,8 @@ LEADERLESS_SECONDS = 3
 # A member may get twice the bytes of etcd's busiest, because of a snapshot, and so many more.
 SPARE_BYTES = 30_000_000
 REQUEST_TIMEOUT = 7
+# Our members close the streams of a peer that is silent for so long.
+SILENCE_SECONDS = 5
 SENT_ON = "there is no connection available"
 
 
@@ -87,7 +89,10 @@ def differences_of_members(ours: Outcome, etcds: Outcome) -> Iterator[Difference
 
 
 def is_known_exception(story: Story, client: Client, call: Record, began: float) -> bool:
-    """Whether a client with few attempts has used them up in one of the two ways that docs/guarantees.md lists."""
+    """Whether a call has failed in a way that docs/guarantees.md lists."""
+    if any(each.kind == "freeze" and each.seconds >= SILENCE_SECONDS and each.at <= call.began - began <= each.end + 0.5
+           and set(each.members) & set(story.setup.of_etcd) & set(client.members) for each in story.incidents):
+        return True
     is_in_long_outage = any(
         each.at + REQUEST_TIMEOUT <= call.ended - began <= each.end + CHANCE_SECONDS for each in story.incidents)
     is_near_deadline = call.seconds >= 0.8 * (client.deadline or math.inf)
