@@ -103,10 +103,17 @@ extension LoopServices {
         }
     }
 
-    /// Fails waiting reads because this member knows another leader than before, or none.
+    /// Fails waiting reads because this member knows another leader than before, or none. Logins, and writes
+    /// that wait for their admission, go on with the next leader: Go's client would not repeat them.
     func leaderChanged() {
-        responder.counters.failedReadIndexes += UInt64(requests.reads.count)
-        for read in requests.reads.removeAll() { requests.fail(read, .leaderChanged) }
+        let failing = requests.reads.remove { read in
+            switch read {
+            case .authenticate, .admission: false
+            default: true
+            }
+        }
+        responder.counters.failedReadIndexes += UInt64(failing.count)
+        for read in failing { requests.fail(read, .leaderChanged) }
     }
 
     /// Gives tasks their turns, sends new events, and asks for one read point for the reads of the pass.

@@ -12,6 +12,11 @@ STORIES = {
         [Client(("quiet-watch",), members, has_password=True) for members in (ALL, FROM_FOLLOWER, (2,))],
         [Incident("cut", ALL, at=0.5, seconds=4)],
         calm_seconds=4),
+    "a-login-outlasts-the-loss-of-the-leader": Story(
+        Setup(has_users=True),
+        [Client(("write", "quiet-watch"), (2, 1, 3), front="nginx", has_password=True, deadline=10) for _ in range(2)],
+        [Incident("kill", (1, 2), at=1, seconds=3)],
+        calm_seconds=5),
     "nginx-disables-no-member": Story(
         Setup(),
         [Client(("quiet-watch", "session", "write", "read"), ALL, front="nginx", deadline=10)],
