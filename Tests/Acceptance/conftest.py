@@ -13,6 +13,7 @@ pytest.register_assert_rewrite("framework")
 
 # The files that take longest, by `--durations`. They begin first, so that no worker is left with one at the end.
 LONGEST = [
+    "power", "package", "kubernetes", "image", "rpm",
     "thresholds", "differential", "console", "takeover", "membership", "etcdctl_commands", "after_disaster",
     "catch_up", "beside_etcd", "supervision", "other_history", "archive", "undo", "proxy", "cluster_etcdctl",
     "doctor_ways", "own_files", "flow_control", "console_tasks", "auth", "advice", "access", "names", "peer_healing",
