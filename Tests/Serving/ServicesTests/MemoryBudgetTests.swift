@@ -204,8 +204,8 @@ import Testing
         let connection = TestConnection(to: member, from: "10.0.0.1:1")
         connection.put(bytes: 500, times: 400)
         member.serve([connection], passes: 20)
-        // The first one begins the pause, and a pause of a second lets 256 more pass.
-        #expect(connection.answered == 257)
+        // These find a place among the proposals. The others queue, and the queue stands still in the pause.
+        #expect(connection.answered == 16)
         member.portion.value.withLock { $0 = nil }
         member.advance(.seconds(1))
         member.serve([connection], passes: 60)
