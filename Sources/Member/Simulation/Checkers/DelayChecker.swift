@@ -27,7 +27,7 @@ struct DelayChecker {
 
     /// A member gives an entry to its state machine, which makes the events.
     mutating func noteCommit(of entry: Entry, at member: Member, in cluster: Cluster) {
-        guard let began = appended[entry.index], cluster.referee.writesKeys(entry),
+        guard let began = appended[entry.index], entry.writesKeys,
             let way = Way(to: member, in: cluster)
         else { return }
         note("events", at: member, since: began, aim: way.delay + way.confirmation, in: cluster)

@@ -19,7 +19,7 @@ struct DurableChecker {
     }
 
     /// What is wrong with this message of the member, or nil.
-    mutating func verdict(on message: Message, of running: Running, _ referee: Referee) -> String? {
+    mutating func verdict(on message: Message, of running: Running) -> String? {
         let status = running.replica.status
         if status.healing != nil, message.remarks.takesDurable {
             return "\(message.from.hex) heals, and offers to commit with its leader"
@@ -29,7 +29,7 @@ struct DurableChecker {
         if case .append(let append) = message.payload {
             for entry in append.entries
             where entry.index > reserved.last ?? status.committed
-                && (entry.term != status.term || !referee.writesKeys(entry))
+                && (entry.term != status.term || !entry.writesKeys)
             {
                 reserved.append(entry.index)
             }
@@ -67,9 +67,13 @@ struct DurableChecker {
     }
 }
 
-extension Referee {
-    /// Whether the entry is a Put, a DeleteRange or a Txn.
-    func writesKeys(_ entry: Entry) -> Bool {
-        RequestID.of(entry).flatMap { proposals[$0] }?.operation.writesKeys ?? false
+extension Entry {
+    /// Whether it is an InternalRaftRequest {4 put, 5 delete_range, 6 txn}.
+    var writesKeys: Bool {
+        var reader = MessageReader(data[...])
+        while kind == .normal, let (field, _) = reader.next() {
+            if (4...6).contains(field) { return true }
+        }
+        return false
     }
 }

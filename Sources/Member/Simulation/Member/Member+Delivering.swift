@@ -82,7 +82,7 @@ extension Member {
                 running.leaderChecker?.verdict(on: message)
                 ?? running.readChecker.verdict(
                     on: message, running.replica.status, voters: running.replica.configuration.voters)
-                ?? running.durableChecker.verdict(on: message, of: running, cluster.referee)
+                ?? running.durableChecker.verdict(on: message, of: running)
                 ?? cluster.transfers.verdict(on: message, of: self)
             if let verdict { cluster.referee.fail(verdict) }
             cluster.send(message, from: self)
