@@ -120,7 +120,8 @@ def test_entries_that_a_new_leader_has_replaced_do_not_come_back():
         assert all(outcome(answer.result)[0] == "error" for answer in answers)
         for each in others:
             each.start(wait=False)
-        cluster.leader()
+        # Until an entry of the new term is committed, the old leader could win the next election.
+        run(cluster.leader(), "put kept 1")
         run(old.start(), "put kept 1")
         old.stop()
         code, _, err = revert(old, JUDGE)
