@@ -55,7 +55,7 @@ def test_evictions_from_the_page_cache(tmp_path):
 
 @pytest.mark.slow
 def test_a_large_value_gets_cheap_again_after_a_scattered_half_of_many_others_was_deleted():
-    keys, small, large = [b"%d" % number for number in range(120_000)], os.urandom(8000), os.urandom(100_000)
+    keys, small, large = [b"%d" % number for number in range(200_000)], os.urandom(8000), os.urandom(100_000)
     with Server(OURS, "--quota-backend-bytes=8000000000") as server:
         client = Client(server.start().endpoint)
 
@@ -63,18 +63,19 @@ def test_a_large_value_gets_cheap_again_after_a_scattered_half_of_many_others_wa
             in_batches((call(client, "KV", "Txn", success=operations[start:start + 100])
                         for start in range(0, len(operations), 100)), size=1)
 
-        def cost(times):
-            """The median processor time of a Put of the large value and its compaction."""
+        def costs(times):
+            """The processor time of each Put of the large value and its compaction."""
             seconds = []
             for _ in range(times):
                 before = server.cpu_seconds()
                 revision = call(client, "KV", "Put", key=b"large", value=large).result().header.revision
                 client.compact(revision, physical=True)
                 seconds.append(server.cpu_seconds() - before)
-            return statistics.median(seconds)
+            return seconds
 
         change([{"request_put": {"key": key, "value": small}} for key in keys])
-        before = cost(60)
+        # The snapshot of these writes takes processor time too, for a while.
+        before = statistics.quantiles(costs(300), n=4)[0]
         change([{"request_delete_range": {"key": key}} for key in random.Random(1).sample(keys, len(keys) // 2)])
-        cost(120)
-        assert cost(120) < 3 * before
+        costs(400)
+        assert statistics.mean(costs(400)) < 5 * before
