@@ -48,6 +48,16 @@ import Testing
         #expect(try ttls(member, stream) == [10, 10, 10, 10, 10])
     }
 
+    @Test func `that half counts from the round, and not from the tick before it`() throws {
+        let member = try leader()
+        let stream = member.open(.leaseKeepAlive)
+        for pause in [60, 40] {
+            member.freeze(for: .milliseconds(pause))
+            try member.send(stream, renewal(7))
+        }
+        #expect(try ttls(member, stream) == [10, 10] && member.askedReads == 1)
+    }
+
     @Test
     func `it does not once another was asked to lead, in another term, or while something is not applied`()
         throws

@@ -70,7 +70,10 @@ final class EngineRequests {
             let token = drawID()
             let status = context.engine.status
             let term = status.leader == context.member ? status.term : nil
-            reads.launch(subject, token: token, term: term, now: now, timeout: context.limits.requestTimeout)
+            // The leader's lease counts from here. From the last tick, it would often be over already.
+            reads.launch(
+                subject, token: token, term: term, now: context.clock(),
+                timeout: context.limits.requestTimeout)
             askReadIndex(token, of: subject)
         }
     }
