@@ -30,7 +30,7 @@ struct Clearing {
     private static let pagesPerCommit = 1024
     /// So many searches are cheaper than moves.
     private static let searchesMax = 3
-    /// A move writes this share of the list, which takes about as long as a search, and at most 8 MiB.
+    /// A move writes this share of the list, and at most 8 MiB.
     private static let (movesPerList, movedPagesMax) = (64, 2048)
 
     /// What the recent searches were worth in commits, minus the commits that needed none.
