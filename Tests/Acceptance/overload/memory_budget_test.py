@@ -77,6 +77,8 @@ def test_a_follower_catches_up_over_the_compaction_of_leases_that_lie_between_po
     assert peaks[follower.name] < limit * 2 // 3
 
 
+# Like etcd, a member refuses writes if other programs keep it from applying those that the others commit.
+@pytest.mark.timed
 @pytest.mark.release
 @pytest.mark.parametrize(("total", "size", "keys", "clients"), [
     (500_000, 8, 100_000, 1000), (300_000, 485, 100_000, 1000), (30_000, 10_000, 5000, 500), (300, 10**6, 50, 50)])

@@ -1,6 +1,7 @@
 """A clean Debian, booted with its own systemd in namespaces and cgroups of its own. It has no way to any network."""
 
 import contextlib
+import fcntl
 import os
 import pathlib
 import shutil
@@ -27,13 +28,16 @@ echo 127.0.0.1 localhost >etc/hosts
 
 
 def debian():
-    """The root folder that all machines start from. It is made once for each form of the commands."""
+    """The root folder that all machines start from. One worker makes it, once for each form of the commands."""
     root = REPOSITORY / f".build-debian/{zlib.crc32(BOOTSTRAP.encode()):08x}"
-    if not root.exists():
-        unfinished = root.with_suffix(f".{os.getpid()}")
-        unfinished.mkdir(parents=True)
-        shell(BOOTSTRAP, "unshare", "--mount", cwd=unfinished)
-        unfinished.rename(root)
+    root.parent.mkdir(exist_ok=True)
+    with root.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not root.exists():
+            unfinished = root.with_suffix(f".{os.getpid()}")
+            unfinished.mkdir()
+            shell(BOOTSTRAP, "unshare", "--mount", cwd=unfinished)
+            unfinished.rename(root)
     return root
 
 
