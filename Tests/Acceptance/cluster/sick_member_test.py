@@ -31,6 +31,9 @@ __all__ = ["shim"]
 NOTICE_SECONDS = 3
 SLOW_SYNC_SECONDS = 0.6
 CHEAP_PASSWORDS = "--bcrypt-cost=4"
+# The client draws an endpoint for each attempt, and each refusal takes half of the time that is left. With 5 s, about
+# one call in 500 draws the sick member until its time is over.
+PATIENT = "-deadline=20s"
 
 
 class SecureHangingCluster(SecureCluster, HangingCluster):
@@ -192,7 +195,7 @@ def test_writes_do_not_wait_for_the_slow_disk_of_their_member(program, shim, rol
 def test_at_the_bound_of_its_memory_a_hung_member_sends_its_clients_on_and_recovers(program, shim):
     with HangingCluster(shim) as cluster:
         leader, sick = cluster.leader(), cluster.followers()[0]
-        with steady_clients(program, cluster, sick) as clients:
+        with steady_clients(program, cluster, sick, PATIENT) as clients:
             with cluster.delayed(sick, math.inf):
                 revision = write_mebibytes(leader, 192)
                 memory = sick.memory()[0]
@@ -214,7 +217,7 @@ def test_a_follower_that_is_cut_off_sends_calls_and_renewals_on(program, is_secu
     with SecureNamespaceCluster(tmp_path, CHEAP_PASSWORDS) if is_secure else NamespaceCluster() as cluster:
         flags = [enable_users(cluster)] if is_secure else []
         sick = cluster.followers()[0]
-        with steady_clients(program, cluster, sick, *flags) as clients:
+        with steady_clients(program, cluster, sick, PATIENT, *flags) as clients:
             cluster.cut_from_peers(sick)
             time.sleep(NOTICE_SECONDS)
             assert_served(clients.of_all, clients.of_sound, since=time.time(), is_watch_stalled=True)
@@ -232,7 +235,7 @@ def test_a_follower_that_is_cut_off_sends_calls_and_renewals_on(program, is_secu
 def test_calls_wait_little_at_a_follower_that_has_been_cut_off_for_long(program):
     with NamespaceCluster() as cluster:
         sick = cluster.followers()[0]
-        with steady_clients(program, cluster, sick) as clients:
+        with steady_clients(program, cluster, sick, PATIENT) as clients:
             cluster.cut_from_peers(sick)
             cut = time.time()
             time.sleep(15)
@@ -246,7 +249,7 @@ def test_calls_wait_little_at_a_follower_that_has_been_cut_off_for_long(program)
 def test_a_client_with_nowhere_else_to_go_is_served_when_the_cut_ends(program):
     with NamespaceCluster() as cluster:
         sick = cluster.followers()[0]
-        with steady_clients(program, cluster, sick, "-deadline=20s") as clients:
+        with steady_clients(program, cluster, sick, PATIENT) as clients:
             cluster.cut_from_peers(sick)
             time.sleep(NOTICE_SECONDS)
             began = time.time()
