@@ -3,8 +3,9 @@
     tools/compare-with-etcd [--only GROUP,…] [--list] [--ours PATH] [--etcd PATH] [--rounds 3] [--scale 1]
                             [--data FOLDER] [--render] [--baseline PATH [--passes 6] [--together]]
 
-Each group records its rows in Benchmarks/recorded/GROUP.json as soon as it ends, and the page is made of all that are
-there. A group that fails, and a target that is missed, end nothing; the exit status is 1 if a group failed.
+Each group of the page records its rows in Benchmarks/recorded/GROUP.json as soon as it ends. The page is made anew when
+all are of one build. A group that fails, and a target that is missed, end nothing; the exit status is 1 if a group
+failed.
 """
 
 import argparse
@@ -18,9 +19,9 @@ import time
 import traceback
 
 from baseline import changes
-from groups import GROUPS, ROUTINE
+from groups import GROUPS, RECORDED
 from machine import OtherLoad, disk_reads, machine, page_waits
-from report import is_kept, render, save
+from report import MixedRecords, is_kept, render, save
 from rows import Sheet
 from run import REPOSITORY, Options
 
@@ -35,8 +36,7 @@ def main():
             print(f"{name:17} {'warm' if group.is_warm else 'cold'}  {group.title}")
         return 0
     if arguments.render:
-        render()
-        return 0
+        return 0 if try_to_render() else 1
     options = Options(**{field.name: getattr(arguments, field.name) for field in dataclasses.fields(Options)})
     # Ctrl-C and SIGTERM take the servers and their folders with them.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
@@ -50,6 +50,8 @@ def main():
         return 130
     finally:
         shutil.rmtree(tempfile.tempdir, ignore_errors=True)
+    if any(is_recorded(name, options) for name in arguments.only):
+        try_to_render()
     if failed:
         print(f"failed: {', '.join(failed)}", file=sys.stderr)
     return 1 if failed else 0
@@ -59,7 +61,7 @@ def parse():
     defaults = Options()
     parser = argparse.ArgumentParser(
         prog="compare-with-etcd", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", type=names, default=ROUTINE, help="groups, comma separated; --list names them")
+    parser.add_argument("--only", type=names, default=list(RECORDED), help="groups, comma separated; --list names them")
     parser.add_argument("--list", action="store_true", help="names the groups")
     parser.add_argument("--ours", default=defaults.ours)
     parser.add_argument("--etcd", default=defaults.etcd)
@@ -101,6 +103,19 @@ def compare_with_baseline(arguments, options):
     return 1 if "worse" in verdicts else 0
 
 
+def is_recorded(name: str, options: Options) -> bool:
+    return name in RECORDED and options.scale == 1
+
+
+def try_to_render() -> bool:
+    try:
+        render()
+    except MixedRecords as error:
+        print(error, file=sys.stderr)
+        return False
+    return True
+
+
 def run_group(name, options):
     group = GROUPS[name]
     began, others, sheet = time.monotonic(), OtherLoad(), Sheet()
@@ -117,11 +132,10 @@ def run_group(name, options):
     except Exception:
         traceback.print_exc()
         return False
-    if options.scale == 1 and is_kept(name, here):
+    if is_recorded(name, options) and is_kept(name, here):
         print(f"{name}: the first run of this build stays in the results")
-    elif options.scale == 1:
+    elif is_recorded(name, options):
         save(name, group.description, sheet.rows, here)
-        render()
     print(f"{name}: {time.monotonic() - began:.0f} s, in which other programs used {here['others']} % of a processor "
           f"and the host {here['stolen']} %; {here['read']:,} MiB were read from the disks\n", flush=True)
     return True

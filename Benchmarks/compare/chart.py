@@ -35,6 +35,7 @@ HEADLINES = [
     Headline(f"p99 at 300 writes a second: {IN_CLOUD}", f"{STEADY}: p99", True),
     Headline("Processor time at that load", f"{STEADY}: CPU of all members"),
     Headline("Memory at that load, without page cache", f"{STEADY}: memory, largest", True),
+    Headline("A write at a follower: three members, 10 ms apart", "3 members, 10 ms apart: write at a follower", True),
     Headline("Memory with a million keys", "anonymous memory, 1,000,000 keys, before a restart"),
     Headline("Reads of one key: one member, TLS", "linearizable Range of one key over TLS 1.3, 100 x 10", True),
     Headline("Reads of 1,000 keys: one member", "linearizable Range of 1000 keys, 10 x 1"),

@@ -136,7 +136,7 @@ def measure(store: Store, work: Callable[[Store], None], reboots: bool) -> Sampl
     return Sample(healthy, done, max(each.result() for each in medians), reads)
 
 
-def compare(keys: int, size: int, reboots: bool, options: Options, sheet: Sheet, rounds_max: int | None = 1) -> None:
+def compare(keys: int, size: int, reboots: bool, options: Options, sheet: Sheet) -> None:
     keys, calls = options.count(keys, least=200), options.count(CALLS)
     works = list(WORKS)[:None if reboots else -1]
 
@@ -146,7 +146,7 @@ def compare(keys: int, size: int, reboots: bool, options: Options, sheet: Sheet,
             store = Store(server.start(), keys, size, calls)
             return {name: measure(store, WORKS[name], reboots) for name in works}
 
-    rounds = options.samples(options.binaries(), sample, rounds_max)
+    rounds = options.samples(options.binaries(), sample, rounds_max=1)
     title = f"{keys:,} values of {size:,} bytes, {'rebooted' if reboots else 'evicted'}"
     command = (f"pages of {PAGE_KEYS} keys; {calls:,} Gets by {CLIENTS} clients; as many Txns, {TXN_RATE} a second"
                + ("; from the start on, with --memory-mlock" if reboots else ""))
@@ -160,7 +160,7 @@ def compare(keys: int, size: int, reboots: bool, options: Options, sheet: Sheet,
                   ours_at_most(10))
 
 
-rebooted = functools.partial(compare, 30_000, 10_000, True, rounds_max=None)
+rebooted = functools.partial(compare, 30_000, 10_000, True)
 rebooted_large = functools.partial(compare, 300_000, 10_000, True)
 rebooted_small = functools.partial(compare, 300_000, 500, True)
 evicted = functools.partial(compare, 10_000, 10_000, False)

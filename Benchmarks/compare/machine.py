@@ -14,6 +14,9 @@ import timeit
 
 from run import REPOSITORY
 
+# What the comparison consists of, besides the programs that it measures.
+BENCHMARK_SOURCES = ("Benchmarks/compare", "Sources/Tools/LoadGeneration", "Tests/Acceptance/framework")
+
 
 def output(*command):
     done = subprocess.run(command, capture_output=True, text=True, cwd=REPOSITORY)
@@ -47,12 +50,19 @@ def commit(program: str) -> str:
     return str(re.findall(r"^Git SHA: (.*)$", output(program, "--version"), re.M)[0])
 
 
+def benchmark_commit() -> str:
+    """The last commit that has changed the comparison, marked if the tree has further changes."""
+    mark = "-dirty" if output("git", "status", "--porcelain", "--", *BENCHMARK_SOURCES) else ""
+    return f"{output('git', 'log', '-1', '--format=%h', '--', *BENCHMARK_SOURCES)}{mark}"
+
+
 def machine(options):
     """Of one run of groups, as strings and numbers."""
     kind, sync = disk()
     return {
         "date": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%d %H:%M UTC"),
         "commit": commit(options.ours),
+        "benchmark": benchmark_commit(),
         "sync": sync,
         "machine": f"{processor()}, {os.cpu_count()} cores, {memory()}, Linux {platform.release()}, {kind}",
         "etcd": "etcd " + output(options.etcd, "--version").splitlines()[0].rpartition(" ")[2],

@@ -1,22 +1,23 @@
-"""Rows kept as JSON, a file per group, and the page made of the newest of each."""
+"""Rows kept as JSON, a file per group, and the page made of them."""
 
 import dataclasses
 import json
 from typing import Any
 
 from chart import HEADLINES, svg
-from groups import GROUPS, ROUTINE
+from groups import RECORDED
 from rows import Row, amount, number, row_from
 from run import RESULTS, ROWS
 
 HEAD = """# Beside {etcd}
 
 The ratio is ours ÷ etcd's: more is better for a rate, and less for everything else. A figure with a range is the median
-of several runs. Each link leads to the commands and the commit that was measured.
+of several runs. Each link leads to the commands.
 """
 
 METHOD = """
-`tools/compare-with-etcd` makes this page, and [README.md](README.md) has the method. The machine:
+`tools/compare-with-etcd` makes this page, and [README.md](README.md) has the method.
+The server is of commit {commit}, and the benchmark of {benchmark}. The machine:
 {machine}.
 `100 x 10` means 100 connections with 10 calls at a time on each."""
 
@@ -28,9 +29,13 @@ third of a run, divided by that in the middle third.
 """
 
 # What has to be equal for rows to stand on one page.
-SETTING = ("etcd", "machine")
+SETTING = ("commit", "benchmark", "etcd", "machine")
 # A run is disturbed if the host has taken more than so many percent of a processor.
 STOLEN_MAX = 20
+
+
+class MixedRecords(Exception):
+    """The records are not those of one whole comparison."""
 
 
 def is_kept(name: str, machine: dict[str, Any]) -> bool:
@@ -39,7 +44,7 @@ def is_kept(name: str, machine: dict[str, Any]) -> bool:
         return False
     earlier = json.loads(path.read_text())["machine"]
     is_sound = earlier["stolen"] <= STOLEN_MAX and earlier["rounds"] >= machine["rounds"]
-    return is_sound and all(earlier[key] == machine[key] for key in (*SETTING, "commit"))
+    return is_sound and all(earlier.get(key) == machine[key] for key in SETTING)
 
 
 def save(name, title, rows, machine):
@@ -50,22 +55,28 @@ def save(name, title, rows, machine):
 
 
 def saved():
-    """The groups measured so far, in their order, with the same etcd and machine as the newest."""
+    """The groups measured so far, in their order."""
     groups = {}
-    for name in GROUPS:
+    for name in RECORDED:
         path = ROWS / f"{name}.json"
         if path.exists():
             groups[name] = json.loads(path.read_text())
             groups[name]["rows"] = [row_from(each) for each in groups[name]["rows"]]
-    newest = max(groups.values(), key=lambda group: group["machine"]["date"], default=None)
-    return {name: group for name, group in groups.items()
-            if all(group["machine"][key] == newest["machine"][key] for key in SETTING)}
+    return groups
+
+
+def whole(groups: dict[str, Any]) -> dict[str, Any]:
+    """Returns them if each group of the page is there, with the `SETTING` of the newest. Else raises `MixedRecords`."""
+    settings = {name: [group["machine"].get(key) for key in SETTING] for name, group in groups.items()}
+    newest = max(groups, key=lambda name: groups[name]["machine"]["date"], default=None)
+    if wanted := [name for name in RECORDED if name not in settings or settings[name] != settings[newest]]:
+        raise MixedRecords(f"{RESULTS.name} stays as it is, because it shows one build on one machine. "
+                           f"To complete the newest run, add --only {','.join(wanted)}")
+    return groups
 
 
 def render() -> None:
-    if not (groups := saved()):
-        raise SystemExit(f"no rows are kept in {ROWS}")
-    for name, text in pages(groups).items():
+    for name, text in pages(whole(saved())).items():
         RESULTS.with_name(name).write_text(text)
 
 
@@ -77,8 +88,6 @@ def pages(groups: dict[str, Any]) -> dict[str, str]:
     parts = [HEAD.format(**machine), "| what | ours | etcd | ratio |", "|---|---|---|---|"]
     parts += [f"| [{each.title}](#{name}) | {cells(row)} |" for each, name, row in headlines]
     parts.append(METHOD.format(**machine))
-    if missing := [name for name in ROUTINE if name not in groups]:
-        parts.append(f"Not measured: {', '.join(missing)}.")
     parts += [BEHIND, *table([(f"[{load_of(row)}](#{name})", row) for name, row in rows if row.is_behind])]
     for name, group in groups.items():
         parts += section(name, group)
@@ -123,5 +132,5 @@ def section(name: str, group: dict[str, Any]) -> list[str]:
     return [
         f"\n## {name}\n", f"{group['title']}\n", *verdict([row for row in group["rows"] if row.is_check]),
         *table(loads), "", *(f"{index}. `{command}`" for command, index in numbers.items()),
-        f"\nCommit {machine['commit']}, {machine['date']}. A sync of the disk took {machine['sync']} us. Other "
+        f"\n{machine['date']}. A sync of the disk took {machine['sync']} us. Other "
         f"programs used {machine['others']} % of a processor, and the host {machine['stolen']} %."]

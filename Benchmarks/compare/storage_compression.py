@@ -27,7 +27,6 @@ LOADS: list[tuple[Load, Aims]] = [
     (PODS, {"lz4": {RATE: at_least(3.3)}, "none": {RATE: at_least(1.5), CPU: at_most(0.35)}}),
     (THIN, {"lz4": {}}),
     (ENCRYPTED, {"none": {RATE: at_least(1.1)}}),
-    (dataclasses.replace(PODS, members=3, period=5), {"lz4": {}, "none": {RATE: at_least(2), CPU: at_most(0.4)}}),
 ]
 
 Figures = dict[tuple[str, str], float]
@@ -49,7 +48,7 @@ def write_costs(load: Load, done: Round) -> Figures:
     return {
         (RATE, "requests/s"): done.rate,
         (CPU, "us/request"): done.for_a_put(done.use.cpu) * 1e6,
-        ("written by a member", "bytes/byte"): done.for_a_put(done.use.written) / load.value_size / load.members,
+        ("written by a member", "bytes/byte"): done.for_a_put(done.use.written) / load.value_size,
         ("database, largest", "MiB"): done.largest("database"),
         (GROWTH, ""): done.growth("database")}
 

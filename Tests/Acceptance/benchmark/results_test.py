@@ -8,7 +8,7 @@ from framework.members.servers import REPOSITORY
 
 sys.path.append(str(REPOSITORY / "Benchmarks/compare"))
 
-from report import pages, saved
+from report import MixedRecords, pages, saved, whole
 from rows import Row, amount, ours_at_most
 from run import RESULTS
 
@@ -34,5 +34,14 @@ def test_every_loss_is_listed_with_its_numbers_and_checks_become_a_verdict():
 
 
 def test_the_page_and_the_chart_are_those_of_the_recorded_rows():
-    for name, text in pages(saved()).items():
+    for name, text in pages(whole(saved())).items():
         assert (REPOSITORY / "Benchmarks" / name).read_text() == text, "run tools/compare-with-etcd --render"
+
+
+@pytest.mark.parametrize("key", ["commit", "benchmark", "etcd", "machine"])
+def test_the_page_refuses_a_mix_and_names_the_groups_to_run(key):
+    groups = saved()
+    groups["tls"]["machine"].update({key: "another", "date": "2000-01-01 00:00 UTC"})
+    del groups["zones"]
+    with pytest.raises(MixedRecords, match="--only zones,tls$"):
+        whole(groups)
