@@ -5,11 +5,13 @@ import types
 
 import pytest
 
+from framework.members.metrics import Metrics
 from framework.members.proxies import Gateway, Proxy
+from framework.members.servers import eventually
 from framework.years.ageing import PATIENT, AgeingCluster
 from framework.years.rounds import assert_level
 from framework.years.streams import LastingWatch
-from framework.years.work import connect, use_keys, watch_in_streams
+from framework.years.work import connect, portions, use_keys, watch_in_streams
 
 
 @pytest.fixture
@@ -40,10 +42,21 @@ def test_calls(cluster, client):
     assert_level(cluster, functools.partial(use_keys, client), short=50, full=500)
 
 
+def awaiting_cancellations(cluster, watch):
+    """grpc-proxy cancels only 400 watches a second at the member. Those that wait for that are still live state."""
+    def work(times):
+        for keys in portions(times):
+            watch(len(keys))
+            eventually(lambda: Metrics(cluster.members[0]).values["etcd_debugging_mvcc_watcher_total"] == 0)
+
+    return work
+
+
 def test_streams_of_watches(cluster, client):
-    assert_level(cluster, functools.partial(watch_in_streams, client), short=50, full=500)
+    work = awaiting_cancellations(cluster, functools.partial(watch_in_streams, client))
+    assert_level(cluster, work, short=50, full=500)
 
 
 def test_watchers_in_a_stream_that_stays(cluster, client):
     with LastingWatch(client) as stream:
-        assert_level(cluster, stream.watch, short=50, full=500)
+        assert_level(cluster, awaiting_cancellations(cluster, stream.watch), short=50, full=500)

@@ -22,5 +22,5 @@ class Form:
 
 
 SHORT = Form("short", members=1, rounds=4, stretches=3, heap_noise=128 << 10, rest_seconds=0, calls_at_once=50)
-FULL = Form("full", members=3, rounds=10, stretches=2, heap_noise=8 << 10, rest_seconds=5.5, calls_at_once=1)
+FULL = Form("full", members=3, rounds=10, stretches=3, heap_noise=8 << 10, rest_seconds=5.5, calls_at_once=1)
 FORM = {each.name: each for each in (SHORT, FULL)}[os.environ.get("YEARS_FORM", "short")]
