@@ -62,6 +62,10 @@ def test_leases_that_expire(tmp_path):
                 grant_with_keys(cluster.client, keys, 2)
             eventually(have_expired)
 
+        # The tables of leases have shards, and each keeps its peak size. By chance a few hundred leases would raise
+        # the peak of some shard for a long time, so many more are live once.
+        many = [each for keys in portions(4000) for each in grant_with_keys(cluster.client, keys, FOREVER)]
+        revoke(cluster.client, many)
         lasting = count()
         assert_level(cluster, abandon, short=50, full=200)
 
