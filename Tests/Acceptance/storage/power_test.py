@@ -45,6 +45,8 @@ class Disks:
     def mount(self):
         for image, folder in zip(self.images, self.folders, strict=True):
             shell(f"mount --mkdir -o {self.options} {image} {folder}")
+            # A loop device keeps the setting of its last user, and with "write through" it passes no flush on.
+            shell(f"echo write back >/sys/block/$(basename $(findmnt -no SOURCE {folder}))/queue/write_cache")
 
     def unmount(self):
         for folder in self.folders:
