@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import os
+import pathlib
 import random
 
 import pytest
@@ -24,8 +25,8 @@ SEED = int(os.environ.get("POWER_SEED", "1"))
 
 # How a file system is made and mounted. Its journal is to be committed by the programs' syncs, not by its clock.
 FILE_SYSTEMS = {
-    "ext4": ("mkfs.ext4 -q -F -E lazy_journal_init,lazy_itable_init", "loop,commit=600,noinit_itable"),
-    "xfs": ("mkfs.xfs -q -f", "loop"),
+    "ext4": ("mkfs.ext4 -q -F -E lazy_journal_init,lazy_itable_init", "commit=600,noinit_itable"),
+    "xfs": ("mkfs.xfs -q -f", "defaults"),
 }
 SEGMENT_SIZE = 64_000_000
 
@@ -44,9 +45,15 @@ class Disks:
 
     def mount(self):
         for image, folder in zip(self.images, self.folders, strict=True):
-            shell(f"mount --mkdir -o {self.options} {image} {folder}")
-            # A loop device keeps the setting of its last user, and with "write through" it passes no flush on.
-            shell(f"echo write back >/sys/block/$(basename $(findmnt -no SOURCE {folder}))/queue/write_cache")
+            device = pathlib.Path(shell(f"losetup --find --show {image}").strip())
+            try:
+                # A loop device keeps the setting of its last user, and with "write through" it passes no flush on.
+                # Mounting already writes the superblock, which a cut would tear.
+                pathlib.Path("/sys/block", device.name, "queue/write_cache").write_text("write back")
+                shell(f"mount --mkdir -o {self.options} {device} {folder}")
+            finally:
+                # A device that is mounted stays until it is unmounted.
+                shell(f"losetup --detach {device}")
 
     def unmount(self):
         for folder in self.folders:
