@@ -34,6 +34,8 @@ struct Progress {
     var toldDurable = LogIndex(0)
     /// True when the member is probed and has not answered the last append.
     private(set) var isAwaitingAnswer = false
+    /// True when a probe with entries was sent since the last tick.
+    private var isProbeFresh = false
     private(set) var inflights: Inflights
     /// The number of snapshots begun since the member last acknowledged something new.
     private(set) var snapshotsInVain = 0
@@ -136,6 +138,7 @@ struct Progress {
 
     mutating func tick() {
         if snapshotPause > 0 { snapshotPause -= 1 }
+        isProbeFresh = false
         stalledTicks += 1
         silentTicks? += 1
         ownSnapshotTicks? += 1
@@ -151,7 +154,9 @@ struct Progress {
         snapshotPause = 0
     }
 
-    mutating func resume() { isAwaitingAnswer = false }
+    /// The member has responded to a heartbeat, so the probe may be lost. But each read round has a heartbeat
+    /// too, and these overtake a large append. So the entries are sent again only after a tick.
+    mutating func resume() { if !isProbeFresh { isAwaitingAnswer = false } }
 
     /// Notes an append of the entries up to `last`, nil when it carried none.
     mutating func sent(last: LogIndex?, bytes: Int, commit: LogIndex) {
@@ -159,6 +164,7 @@ struct Progress {
         switch state {
         case .probe:
             isAwaitingAnswer = true
+            isProbeFresh = last != nil
         case .replicate:
             guard let last else { return }
             next = last + 1

@@ -92,6 +92,17 @@ import Testing
         #expect(cluster.texts(2).count == 20)
     }
 
+    @Test func `a probe with entries is repeated once in a tick, however many heartbeats are answered`() {
+        var cluster = Cluster.led(voters: 2)
+        cluster.call(1) { $0.unreachable(MemberID(2), into: &$1) }
+        cluster.propose(1, "a")
+        for probes in 1...3 {
+            for _ in 0..<20 { cluster.hand(.heartbeatResponse(context: []), from: 2, to: 1, term: 1) }
+            #expect(cluster.underWay(1, 2).count { if case .append = $0 { true } else { false } } == probes)
+            cluster.tick(1)
+        }
+    }
+
     @Test func `bytes under way are bounded`() {
         var cluster = Cluster(voters: 2)
         cluster.limits.inflightBytesMax = 100

@@ -77,6 +77,7 @@ import Testing
         #expect(try takeRead(&pair).after == LogIndex(40))
 
         pair = try leader()
+        pair.handle(.tick)
         pair.hear(.heartbeatResponse(context: []), from: third, term: 1)
         #expect(pair.replica.progress[2].isInstallingSnapshot)
     }
