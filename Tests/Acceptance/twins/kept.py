@@ -88,4 +88,11 @@ STORIES = {
         [Client(("heavy-write",), (2,), megabytes=1), *(Client(("read",), (2,)) for _ in range(4))],
         [Incident("hang", (3,), at=0, seconds=7), Incident("transfer", (2,), at=0.5)],
         calm_seconds=0),
+    "a-follower-is-not-flooded-after-a-pause": Story(
+        Setup(has_users=True, round_trip_milliseconds=2),
+        [Client(("heavy-write",), ALL, has_password=True, megabytes=1),
+         *(Client(("write", "read", "watch"), ALL, has_password=True) for _ in range(4)),
+         Client(("read", "renew-once", "lock"), (2,), front="nginx", has_password=True, deadline=1)],
+        [Incident("freeze", (2,), at=0.5, seconds=7)],
+        calm_seconds=2),
 }

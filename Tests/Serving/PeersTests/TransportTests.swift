@@ -95,7 +95,35 @@ import Testing
         let batch = (1...10).map { append(1, 2, after: UInt64($0), [[UInt8($0)]]) }
         first.transport.send(batch)
         #expect(village.run { second.messages.count == 10 })
-        #expect(batch.allSatisfy { second.messages.contains($0) })
+        #expect(second.messages == batch)
+    }
+
+    @Test func `a posted append is not overtaken by the next one, but by a heartbeat`() throws {
+        let village = try Village()
+        let first = try village.settle(1)
+        let second = try village.settle(2)
+        first.transport.setPeers([second.address], removed: [])
+        let large = append(1, 2, after: 1, [[UInt8](repeating: 7, count: 8 << 20)])
+        let heartbeat = message(1, 2, .heartbeat(commit: LogIndex(1), context: []))
+        let small = append(1, 2, after: 2, [[1]])
+        first.transport.send([large, small, heartbeat])
+        try #require(village.run { second.messages.count == 3 })
+        #expect([heartbeat, large, small].map(second.messages.firstIndex) == [0, 1, 2])
+    }
+
+    @Test func `the appends that wait to be posted go by their stream once that is up`() throws {
+        let village = try Village()
+        let first = try village.settle(1)
+        let second = try village.settle(2)
+        // Nobody accepts its connections, so the first post does not end.
+        let socket = try ListeningSocket(.tcp(host: "127.0.0.1", port: 0))
+        let address = PeerAddress(id: second.id, urls: ["http://127.0.0.1:\(socket.port)"])
+        first.transport.setPeers([first.address, address], removed: [])
+        let batch = (1...5).map { append(1, 2, after: UInt64($0), [[1]]) }
+        first.transport.send(batch)
+        second.transport.setPeers([first.address, second.address], removed: [])
+        #expect(village.run { second.messages == Array(batch.dropFirst()) })
+        withExtendedLifetime(socket) {}
     }
 
     @Test func `a stranger's streams are refused, but it can be answered where it says it lives`() throws {

@@ -78,6 +78,9 @@ final class Peer {
         outgoing.append(stream)
         context.met(program, of: id)
         stream.begin(responder, head)
+        while kind == .appends, let waiting = pipeline.takeAppend() {
+            if !stream.send(waiting) { context.host?.unreachable(id) }
+        }
         for stream in incoming { stream.peerAnswers() }
     }
 
@@ -101,15 +104,18 @@ final class Peer {
 
     /// Queues a message for the stream it belongs to, or for the pipeline. Returns false when it was dropped.
     func send(_ message: Message) -> Bool {
-        var way: OutgoingStream?
-        if case .append = message.payload { way = stream(.appends) }
-        way = way ?? stream(.messages)
-        let isQueued = way?.send(message) ?? pipeline.send(message)
+        let isQueued = stream(for: message)?.send(message) ?? pipeline.send(message)
         if !isQueued {
             metrics.sentFailures.add()
             reportDrop(of: message)
         }
         return isQueued
+    }
+
+    /// An append does not overtake those in the pipeline by the stream of the other messages.
+    private func stream(for message: Message) -> OutgoingStream? {
+        guard message.isAppend else { return stream(.messages) }
+        return stream(.appends) ?? (pipeline.hasAppends ? nil : stream(.messages))
     }
 
     private func stream(_ kind: StreamKind) -> OutgoingStream? { outgoing.first { $0.kind == kind } }
