@@ -161,6 +161,8 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
     }
 
     private func mayAskAgain(_ asked: GRPCClientCall, _ status: GRPCStatus) -> Bool {
+        // The write has found no leader, and is in no log. A change of members may be dropped for good.
+        if status.isProposalDropped, !hasAnswer { return method.service != .cluster }
         guard status.code == .unavailable, !hasAnswer, !asked.mayHaveRun || method.isRepeatable else {
             return false
         }
@@ -170,6 +172,8 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
 }
 
 extension GRPCStatus {
+    fileprivate var isProposalDropped: Bool { code == .unknown && message == "raft proposal dropped" }
+
     /// As a member says it.
     static let malformedRequest = GRPCStatus(.internal, "grpc: error unmarshalling request: unexpected EOF")
     static let tooManyOperations = GRPCStatus(
