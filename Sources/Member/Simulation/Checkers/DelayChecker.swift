@@ -3,8 +3,8 @@ import Replication
 
 /// Counts the message delays of calls and events among members that are far apart.
 ///
-/// It watches the second half of the calm in a distant run. Any one call may wait behind an entry that only
-/// the leader commits, so it judges by the majority of each kind at each member.
+/// It watches the second half of the calm in a distant run. It leaves out what may have waited behind an
+/// entry that writes no keys, which only the leader commits. The majority of each kind at a member decides.
 struct DelayChecker {
     /// For threads and disks. It is shorter than any link.
     private static let slack: UInt64 = 15_000
@@ -17,12 +17,18 @@ struct DelayChecker {
     private var tallies: [Kind: (count: Int, late: Int)] = [:]
     /// When each entry was first sent.
     private var appended: [LogIndex: Moment] = [:]
+    /// The newest entry that writes no keys, and when an append last showed that it was not committed.
+    private var obstacle = (index: LogIndex(0), lastSeen: Moment.start)
 
     mutating func noteSending(of message: Message, in cluster: Cluster) {
         guard case .append(let append) = message.payload, Self.watches(cluster.now, in: cluster) else {
             return
         }
-        for entry in append.entries where appended[entry.index] == nil { appended[entry.index] = cluster.now }
+        for entry in append.entries where appended[entry.index] == nil {
+            appended[entry.index] = cluster.now
+            if !entry.writesKeys { obstacle.index = entry.index }
+        }
+        if append.commit < obstacle.index { obstacle.lastSeen = cluster.now }
     }
 
     /// A member gives an entry to its state machine, which makes the events.
@@ -64,6 +70,7 @@ struct DelayChecker {
     private mutating func note(
         _ name: String, at member: Member, since began: Moment, aim: UInt64, in cluster: Cluster
     ) {
+        guard began > obstacle.lastSeen else { return }
         let kind = Kind(name: name, member: member.place)
         let tally = tallies[kind] ?? (0, 0)
         tallies[kind] = (tally.count + 1, tally.late + (cluster.now - began > aim + Self.slack ? 1 : 0))
