@@ -81,10 +81,12 @@ package final class HTTPServer {
     /// Frees descriptors if the address with the most connections leaks idle ones. No other connection is
     /// closed, because the leak would take its descriptor, and its client could not return.
     private func evictLeakedConnections() {
-        let holder = budget.census.largestHolder
-        let held = connections.values.filter { $0.host == holder }
-        let idle = held.filter(\.isIdle).sorted { $0.lastRead < $1.lastRead }
-        guard idle.count >= Self.leakedMin, idle.count > held.count / 2 else { return }
+        let census = budget.census
+        guard let holder = census.largestHolder else { return }
+        let idle = connections.values.filter { $0.host == holder && $0.isIdle }
+            .sorted { $0.lastRead < $1.lastRead }
+        census.noteIdle(idle.count, of: holder, at: self, expiry: loop.now + Self.evictionInterval * 2)
+        guard idle.count >= Self.leakedMin, census.isMostlyIdle(holder, at: loop.now) else { return }
         for connection in idle.prefix(Self.evictionsMax) { connection.evict() }
     }
 

@@ -1,6 +1,7 @@
 """A client that leaks streams or connections is not locked out, and the server's log names it."""
 
 import contextlib
+import http.client
 import itertools
 import socket
 import time
@@ -100,6 +101,28 @@ def test_a_leak_of_watches_costs_no_other_client_its_idle_connection(binary, lea
         time.sleep(IDLE_SECONDS + 2.5)
         put_by_each(3)
         assert binary == REAL or wait_for(server, LIMIT, limit="connections", remote=leaker)
+
+
+@pytest.mark.slow
+def test_idle_connections_are_no_leak_because_they_have_a_port_to_themselves():
+    def ask_by_each():
+        for each in others:
+            each.request("GET", "/version")
+            assert b"etcdserver" in each.getresponse().read()
+
+    (port,) = free_ports(1)
+    with Server(OURS, f"--listen-client-http-urls=http://127.0.0.1:{port}") as server, contextlib.ExitStack() as stack:
+        server.start(wait=False, prefix=["prlimit", "--nofile=250"]).logged("serving client traffic", 60)
+        others = [
+            stack.enter_context(contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=20)))
+            for _ in range(32)]
+        ask_by_each()
+        for _ in range(100):
+            leaked = stack.enter_context(contextlib.closing(frames.Connection(server)))
+            leaked.send(frames.call(1, b"/etcdserverpb.Watch/Watch", CREATE.SerializeToString()))
+        assert wait_for(server, LIMIT, limit="connections", remote="127.0.0.1")
+        time.sleep(IDLE_SECONDS + 2.5)
+        ask_by_each()
 
 
 @pytest.mark.slow(keep=1)
