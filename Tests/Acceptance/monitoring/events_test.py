@@ -107,6 +107,7 @@ def test_slow_requests_are_named_with_times_as_go_prints_them():
         client = member.client()
         client.kv("Put", message("PutRequest")(key=b"a\xff", value=b"12345"))
         client.kv("Range", message("RangeRequest")(key=b"a", range_end=b"b"))
+        member.logged("put:<")
         written = wait_for(member, "apply request took too long", prefix="")
         put = next(line for line in written if "put:<" in line["request"])
         assert put["request"].endswith(r'put:<key:"a\xff" value_size:5 >')
