@@ -67,6 +67,11 @@ STORIES = {
         [Client(("write",), (1,), front="grpc-proxy", deadline=None)],
         [Incident("cut", ALL, at=0.5, seconds=12)],
         calm_seconds=4),
+    "a-write-at-the-proxy-outlasts-a-leaderless-etcd": Story(
+        Setup(of_etcd=(1,)),
+        [Client(("write",), (1,), front="grpc-proxy", deadline=None)],
+        [Incident("cut", ALL, at=0.5, seconds=12)],
+        calm_seconds=4),
     "a-loop-that-has-hung-times-no-later-call-out": Story(
         Setup(has_wal_dir=True, retention_seconds=1),
         [Client(("write",), (1,)), Client(("write", "read", "watch", "renew-once"), (3,), deadline=10)],

@@ -153,7 +153,7 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
         if mayAskAgain(asked, status) {
             calls.members.loop.schedule(after: pause) { [self] in ask() }
             pause = min(pause * 2, Self.pauseMax)
-        } else if call.mayTakeEffect, asked.mayHaveRun, status.invitesRepetition {
+        } else if call.mayTakeEffect, asked.mayHaveRun, status.invitesRepetition, !status.isEtcdLeaderless {
             calls.finish(call, method, .requestTimedOut)
         } else {
             calls.finish(call, method, status)
@@ -173,6 +173,10 @@ final class Relay: GRPCHandler, GRPCResponseHandler {
 
 extension GRPCStatus {
     fileprivate var isProposalDropped: Bool { code == .unknown && message == "raft proposal dropped" }
+
+    /// The proxy sends no deadline, so only a member of etcd says this of a write, which has found no leader
+    /// there (server/etcdserver/v3_server.go). etcd's proxy passes it on, and Go's client repeats the write.
+    fileprivate var isEtcdLeaderless: Bool { self == .deadlineExceeded }
 
     /// As a member says it.
     static let malformedRequest = GRPCStatus(.internal, "grpc: error unmarshalling request: unexpected EOF")
