@@ -5,9 +5,8 @@ import Synchronization
 
 /// Says which members are heard, and what they run. The transport writes it, and any thread may read it.
 ///
-/// A member is active while a stream from it is up and has brought something within
-/// `PeerSettings.readTimeout`. (etcd also counts successful writes. But the kernel takes bytes for a stopped
-/// process for hours.)
+/// A member is active while a stream from it is up, which a silent one does not stay (`PeerSettings`). (etcd
+/// also counts successful writes. But the kernel takes bytes for a stopped process for hours.)
 package final class PeerLinks: Sendable {
     /// Since when each active member is; no entry for the others. The lock is held for a look-up or one
     /// change.

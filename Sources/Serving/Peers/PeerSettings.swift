@@ -5,6 +5,12 @@ package struct PeerSettings: Sendable {
     /// A stream from which nothing came for this time is closed and dialled again (raft-read-timeout).
     /// A third of it lies between two heartbeats of a link.
     package var readTimeout: Duration = .seconds(5)
+    /// What is added to that for a stream that is up, unless the peer has another URL to try. A follower
+    /// forwards writes for two election timeouts after a cut, and they wait for 5 s and two more. TCP
+    /// delivers them if the cut ends by then, but only while the stream is open.
+    package var proposalGrace: Duration
+    /// After a pause of `readTimeout` or more, proposals wait for this time: two of the longest round trips.
+    package var holdAfterPause: Duration
     /// A stream whose other side takes no byte for this time is closed (raft-write-timeout).
     package var writeTimeout: Duration = .seconds(5)
     /// The local address of dialled connections; nil: the system chooses it.
@@ -44,6 +50,8 @@ package struct PeerSettings: Sendable {
     package var snapshotStallTimeout: Duration
 
     package init(electionTimeout: Duration) {
+        proposalGrace = electionTimeout * 4
+        holdAfterPause = electionTimeout / 5
         dialTimeout = .seconds(1) + electionTimeout
         snapshotStallTimeout = max(.seconds(30), electionTimeout * 3)
     }

@@ -37,6 +37,10 @@ package final class PeerTransport {
     private let receiver: SnapshotReceiver
     private let server: HTTPServer
     private var isClosed = false
+    /// The checks are regular, so a long time since then shows that this member was paused.
+    private var lastCheck: MonotonicTime
+    /// Nil except just after a long pause.
+    private var heldProposals: [Message]?
 
     /// `pages` answers every path that is not below /raft. Accepted and dialled connections draw on
     /// `budget`. `host` is held weakly. Received snapshots go to `snapshots`, their databases to `loaded`.
@@ -53,6 +57,7 @@ package final class PeerTransport {
             network: metrics, host: host,
             logger: logger)
         context.client.latencyAllowance = settings.latencyAllowance
+        lastCheck = loop.now
         let events = TransferEvents(loop: loop)
         peers = PeerTable(context)
         sender = SnapshotSender(context, events, disk: snapshots.disk)
@@ -64,16 +69,7 @@ package final class PeerTransport {
             loop: loop, configuration: HTTPConfiguration(limits: limits, routes: GRPCRoutes([])), grpc: nil,
             web: RaftPages(context, peers: peers, snapshots: receiver, others: pages), budget: budget)
         repeatEvery(settings.readTimeout / 3) { [peers] in for peer in peers.all { peer.sendHeartbeats() } }
-        var lastCheck = loop.now
-        repeatEvery(settings.readTimeout / 10) { [peers, sender, receiver, unowned loop] in
-            defer { lastCheck = loop.now }
-            // This member was paused, and its peers may have been too. Streams that it closed now would lose
-            // the proposals that have waited, so the peers get until the next check to be heard.
-            if loop.now - lastCheck > settings.readTimeout / 2 { return }
-            for peer in peers.all { peer.checkStreams() }
-            sender.checkProgress()
-            receiver.checkProgress()
-        }
+        repeatEvery(settings.readTimeout / 10) { [unowned self] in check() }
         repeatEvery(settings.probeInterval) { [peers] in for peer in peers.all { peer.probe() } }
     }
 
@@ -98,10 +94,15 @@ package final class PeerTransport {
     /// Sends messages, none of them a `.snapshot`. What cannot be queued is dropped and its addressee
     /// reported unreachable, once per call. Messages to members that are not known are dropped.
     package func send(_ messages: [Message]) {
+        holdProposalsIfPaused()
         var dropped: Set<MemberID> = []
         for (place, message) in messages.enumerated() {
             if case .snapshot = message.payload {
                 fatalError("A snapshot message was sent without its file, which sendSnapshot needs.")
+            }
+            if case .proposal = message.payload, heldProposals != nil {
+                heldProposals?.append(message)
+                continue
             }
             if isSuperseded(message, by: messages[(place + 1)...]) { continue }
             guard let peer = peers[message.to] else { continue }
@@ -148,6 +149,31 @@ package final class PeerTransport {
 
     /// True when both streams are up in both directions.
     func hasAllStreams(with id: MemberID) -> Bool { peers[id]?.hasAllStreams == true }
+
+    /// Ends the streams and the snapshots that stand still.
+    private func check() {
+        holdProposalsIfPaused()
+        defer { lastCheck = context.loop.now }
+        // This member was paused, and its peers may have been too. Streams that it closed now would lose the
+        // proposals that have waited, so the peers get until the next check to be heard.
+        if context.loop.now - lastCheck > context.settings.readTimeout / 2 { return }
+        for peer in peers.all { peer.checkStreams() }
+        sender.checkProgress()
+        receiver.checkProgress()
+    }
+
+    /// The peers may have closed their streams during a pause of this member, and dialled others in vain.
+    /// Raft repeats no proposal, so none is sent until the loop has found out which connections are left.
+    private func holdProposalsIfPaused() {
+        guard heldProposals == nil, context.loop.now - lastCheck >= context.settings.readTimeout else {
+            return
+        }
+        heldProposals = []
+        context.loop.schedule(after: context.settings.holdAfterPause) { [weak self] in
+            guard let self, !isClosed, let held = heldProposals.take() else { return }
+            send(held)
+        }
+    }
 
     private func repeatEvery(_ interval: Duration, _ action: @escaping () -> Void) {
         context.loop.schedule(after: interval) { [weak self] in

@@ -34,7 +34,7 @@ LEADERLESS_SECONDS = 3
 SPARE_BYTES = 30_000_000
 REQUEST_TIMEOUT = 7
 # Our members close the streams of a peer that is silent for so long.
-SILENCE_SECONDS = 5
+SILENCE_SECONDS = 9
 SENT_ON = "there is no connection available"
 
 

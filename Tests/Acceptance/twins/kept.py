@@ -103,6 +103,18 @@ STORIES = {
         [Client(("heavy-write",), ALL, has_password=True, megabytes=1),
          *(Client(("write", "read", "watch"), ALL, has_password=True) for _ in range(4)),
          Client(("read", "renew-once", "lock"), (2,), front="nginx", has_password=True, deadline=1)],
-        [Incident("freeze", (2,), at=0.5, seconds=7)],
+        # The streams of the member are closed meanwhile.
+        [Incident("freeze", (2,), at=0.5, seconds=11)],
+        calm_seconds=2),
+    "forwarded-writes-outlast-a-cut": Story(
+        Setup(),
+        [Client(("write",), (3,), deadline=None)],
+        # A few timeouts would count as chance. So the member is killed while writes that it has lost still wait.
+        [Incident("cut", (3,), at=0.5, seconds=5.8), Incident("kill", (3,), at=7.3, seconds=0.5)],
+        calm_seconds=1),
+    "writes-at-etcd-outlast-its-pause": Story(
+        Setup(of_etcd=(3,)),
+        [Client(("write",), (3,), deadline=None)],
+        [Incident("freeze", (3,), at=0.5, seconds=7)],
         calm_seconds=2),
 }

@@ -212,6 +212,22 @@ import Testing
         #expect((silent.transport.links.activeSince(first.id) == heardSince) == hasOther)
     }
 
+    @Test(arguments: [false, true])
+    func `a silent stream is kept for its proposals, unless there is another URL`(hasOther: Bool) throws {
+        let village = try Village()
+        let first = try village.settle(1) {
+            ($0.readTimeout, $0.proposalGrace) = (.milliseconds(200), .seconds(600))
+        }
+        let silent = try village.settle(2) { $0.readTimeout = .seconds(600) }
+        village.introduce()
+        let urls = [silent.url] + (hasOther ? ["http://localhost:\(silent.socket.port)"] : [])
+        first.transport.setPeers([first.address, PeerAddress(id: silent.id, urls: urls)], removed: [])
+        try #require(village.runUntilConnected())
+        let end = MonotonicTime.now() + .seconds(hasOther ? 600 : 1)
+        try #require(village.run { first.unreachable.contains(silent.id) || MonotonicTime.now() > end })
+        #expect(first.unreachable.contains(silent.id) == hasOther)
+    }
+
     @Test func `a steady flow of large appends arrives whole and in order, heartbeats beside it`() throws {
         let village = try Village()
         let members = try village.settleAll(2)

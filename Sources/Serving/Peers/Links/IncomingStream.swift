@@ -8,7 +8,7 @@ import Telemetry
 /// it is lost.
 ///
 ///     waiting ──redialPause──▶ dialling ──connected──▶ asking ──200──▶ streaming
-///        ▲                        │ failed               │ refused         │ lost, or silent for readTimeout
+///        ▲                        │ failed               │ refused         │ lost, or silent for too long
 ///        └────────────────────────┴──────────────────────┴─────────────────┘
 ///
 /// and from anywhere to `stopped`, which also a 410 leads to: this member is no longer one. The URL that
@@ -66,7 +66,7 @@ final class IncomingStream: HTTPExchange {
         }
     }
 
-    /// True when something was read within the last `readTimeout`.
+    /// True when something was read within the last `patience`.
     var isUp: Bool { if case .streaming = state { true } else { false } }
 
     /// Nil while it is not up.
@@ -105,13 +105,18 @@ final class IncomingStream: HTTPExchange {
     func checkSilence() {
         switch state {
         case .asking(let connection), .streaming(let connection):
-            // Only the first byte has to wait for a round trip.
-            let patience = context.settings.readTimeout + (isUp ? .zero : context.settings.latencyAllowance)
             guard context.loop.now - connection.lastRead >= patience else { return }
             if isUp { urlsLeftAfterSilence = peer.urls.urls.count }
             lose("read timeout", isUnanswered: !isUp)
         case .stopped, .waiting, .dialling: break
         }
+    }
+
+    private var patience: Duration {
+        let settings = context.settings
+        // Only the first byte has to wait for a round trip.
+        guard isUp else { return settings.readTimeout + settings.latencyAllowance }
+        return settings.readTimeout + (peer.urls.urls.count > 1 ? .zero : settings.proposalGrace)
     }
 
     private func dial() {

@@ -27,6 +27,7 @@ final class Village {
     ) throws -> Member {
         var settings = PeerSettings(electionTimeout: .seconds(1))
         settings.redialPause = .milliseconds(5)
+        settings.proposalGrace = .zero
         change(&settings)
         let member = try Member(MemberID(id), cluster, loop, socket, settings)
         members.append(member)
