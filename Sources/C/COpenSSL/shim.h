@@ -43,9 +43,10 @@ static inline void openssl_set_versions(SSL_CTX *context, int oldest, int newest
   SSL_CTX_set_max_proto_version(context, newest);
 }
 
-/// Keeps OpenSSL from reading the host's openssl.cnf, unless it has done so already.
-static inline void openssl_ignore_configuration(void) {
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
+/// Keeps OpenSSL from reading the host's openssl.cnf, and from freeing its locks in `exit`, when other
+/// threads may still use them. This has no effect once the program has used OpenSSL.
+static inline void openssl_start(void) {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL);
 }
 
 /// No renegotiation, no session kept, and no buffers held by an idle connection. The algorithms are Go's, in

@@ -16,7 +16,7 @@ package enum SelfSigned {
     package static func make(
         in directory: String, hosts: [String], years: UInt
     ) throws(TLSError) -> (certificate: String, key: String) {
-        openssl_ignore_configuration()
+        openssl_start()
         let (certificate, key) = ("\(directory)/cert.pem", "\(directory)/key.pem")
         if holds(certificate), unsafe access(key, R_OK) == 0 { return (certificate, key) }
         ERR_clear_error()

@@ -47,7 +47,7 @@ import Glibc
     package init(_ side: Side, _ settings: TLSSettings) throws(TLSError) {
         self.side = side
         self.settings = settings
-        openssl_ignore_configuration()
+        openssl_start()
         let method = side == .client ? unsafe TLS_client_method() : unsafe TLS_server_method()
         guard let made = unsafe SSL_CTX_new(method) else { throw .library("no memory for a context") }
         unsafe context = made

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import os
 import socket
 import subprocess
 
@@ -11,6 +12,7 @@ from framework.clients.programs import programs
 from framework.clients.rpc import Client, message, revision
 from framework.commands import tools
 from framework.faults.relays import run
+from framework.host.libraries import preloading
 from framework.members.proxies import Proxy
 from framework.members.servers import OURS, REAL, Server, eventually, free_ports
 from framework.security.certificates import LOCAL, SecureServer, flags, make
@@ -78,3 +80,16 @@ def test_the_user_of_a_certificate_writes_while_users_are_added_and_deleted(bina
                 client.unary("etcdserverpb.Auth", "UserAdd", add, "AuthUserAddResponse")
                 client.unary("etcdserverpb.Auth", "UserDelete", delete, "AuthUserDeleteResponse")
         assert results.result() == {(0, "OK\n", "")}
+
+
+@pytest.mark.parametrize("line", [
+    "etcdctl --endpoints URL put key value", "benchmark put --total 1 --endpoints URL", "swift-client URL put 20"])
+def test_exit_leaves_openssl_to_the_threads_that_still_run(line, tmp_path):
+    authority = make(tmp_path, "ca")
+    environment = preloading({**os.environ, "SSL_CERT_FILE": str(authority[0])}, "openssl_at_exit", "-lcrypto")
+    with SecureServer(authority, make(tmp_path, "server", authority, LOCAL)) as server:
+        program, *arguments = line.replace("URL", f"https://{server.start().endpoint}").split()
+        done = subprocess.run(
+            [tools.PROGRAMS / program, *arguments], env=environment, capture_output=True, text=True, timeout=60,
+            check=True)
+    assert done.stderr.endswith("OpenSSL works\n")
