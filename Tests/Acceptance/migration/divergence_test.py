@@ -74,6 +74,38 @@ def test_what_only_etcd_applies_is_found_in_an_idle_cluster(real, fault, what):
         assert to_replace(ours) == expected
 
 
+@BOTH
+@pytest.mark.slow
+def test_without_a_cause_etcd_is_compared_without_a_hash(real):
+    def count(name):
+        return float(re.search(rf"^{name} (.*)", other.get("/metrics")[1], re.MULTILINE)[1])
+
+    with mixed(real, *QUICK, size=2) as cluster:
+        ours, other = cluster.members
+        eventually(lambda: count("etcd_mvcc_hash_rev_duration_seconds_count") == 1)
+        checks = count("etcd_server_health_success")
+        eventually(lambda: count("etcd_server_health_success") >= checks + 2, seconds=90)
+        assert count("etcd_mvcc_hash_rev_duration_seconds_count") == 1
+        assert "is not compared" not in ours.log_text()
+
+
+@pytest.mark.slow
+@needs_3_5
+def test_revisions_show_a_difference_in_a_store_that_is_too_large_to_hash_at_the_start():
+    with mixed(REAL, *QUICK, size=2) as cluster:
+        ours, other = cluster.members
+        for number in range(270):
+            other.client().kv("Put", PUT(key=b"%d" % number, value=bytes(1 << 20)))
+        put_in_a_nested_txn_without_space(other)
+        run(other, "alarm", "disarm")
+        ours.logged("a member has to be replaced", seconds=60)
+        # The start forgets the doubtful entry.
+        ours.stop()
+        ours.log_path.unlink()
+        line = json.loads(ours.start().logged("a member has to be replaced", seconds=90)[0])
+        assert line["difference"].startswith("revision")
+
+
 def test_a_second_learner_that_only_etcd_has_is_found():
     if "--max-learners" not in subprocess.run([REAL, "--help"], capture_output=True, text=True, check=False).stdout:
         pytest.skip("the judge allows only one learner")

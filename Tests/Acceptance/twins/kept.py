@@ -112,6 +112,12 @@ STORIES = {
         # A few timeouts would count as chance. So the member is killed while writes that it has lost still wait.
         [Incident("cut", (3,), at=0.5, seconds=5.8), Incident("kill", (3,), at=7.3, seconds=0.5)],
         calm_seconds=1),
+    "no-hash-stops-a-slow-member-of-etcd": Story(
+        Setup(of_etcd=(1, 2)),
+        [Client(("write",), (2,)), Client(("watch",), (1,))],
+        # It is compared every 30 s.
+        [Incident("slow", (1,), at=0.5, seconds=36, amount=0.02), Incident("evict", (1,), at=0.75)],
+        calm_seconds=1),
     "writes-at-etcd-outlast-its-pause": Story(
         Setup(of_etcd=(3,)),
         [Client(("write",), (3,), deadline=None)],

@@ -39,6 +39,26 @@ import Testing
         #expect(hashes(doubt, different) == [0, 3])
     }
 
+    @Test func `asks etcd for a hash only when there is a cause`() {
+        /// What is compared, and in which second, if the comparisons have these results.
+        func asked(megabytes: Int64, doubts: UInt64 = 0, _ results: Comparison.Result...) -> [String] {
+            var (schedule, rest) = (ComparisonSchedule(at: time(0)), results[...])
+            return (0..<600).compactMap { second in
+                guard let result = rest.first,
+                    schedule.begin(at: time(second), Doubt(count: doubts), megabytes: megabytes, isEtcd: true)
+                else { return nil }
+                rest.removeFirst()
+                schedule.end(result, at: time(second))
+                return "\(schedule.sparesHash ? "revisions" : "hash") \(second)"
+            }
+        }
+        let same = Comparison.Result.same(revision: 9, isCurrent: true)
+        #expect(asked(megabytes: 256, same, .unknown, same) == ["hash 0", "revisions 30", "revisions 60"])
+        #expect(asked(megabytes: 257, .silent, same) == ["revisions 30", "revisions 60"])
+        #expect(asked(megabytes: 257, doubts: 1, .silent, same) == ["hash 0", "hash 1"])
+        #expect(asked(megabytes: 300, different, different, same) == ["revisions 30", "hash 31", "hash 331"])
+    }
+
     @Test func `needs a difference twice, and keeps it while the member lags`() {
         let (early, late) = (
             Comparison.Result.same(revision: 8, isCurrent: false),

@@ -18,7 +18,7 @@ import Wire
 ///     hash           /members/hashkv
 ///     report         /members
 ///     authRevision   /metrics of the client port
-///     status         /health, then Status, both of the client port
+///     status         /health, then /metrics, or Status before 3.4; all of the client port
 ///
 /// The URLs of a peer are tried in turn, beginning with the peer URL that the transport prefers, or the
 /// client URL that has responded last.
@@ -63,7 +63,7 @@ final class QuestionClient {
             inTurn(peer.peerURLs, done) { [self] in hash(revision, of: peer, at: $0, $1) }
         case .authRevision:
             get("/metrics", at: peer.clientURLs, by: clientPorts, done) {
-                Self.authRevision(of: peer.id, in: $0.body).map { .authRevision($0) }
+                Self.gauge("etcd_debugging_auth_revision", of: peer.id, in: $0.body).map { .authRevision($0) }
             }
         case .status: inTurn(peer.clientURLs, done) { [self] in status(of: peer.id, at: $0, $1) }
         }
@@ -131,35 +131,48 @@ final class QuestionClient {
         }
     }
 
-    /// An etcd before 3.4 responds to /health when it has applied an entry of its own.
+    /// etcd responds to /health when it has applied all that is committed.
     private func status(of id: MemberID, at url: String, _ done: @escaping Done) {
-        func json(_ result: Result<WebResponse, PeerRequestError>) -> JSONValue? {
-            (try? result.get().body).flatMap { JSONValue(parsing: $0) }
+        clientPorts.request("GET", url: url, path: "/health", timeout: Self.timeout) { [self] health in
+            let isCurrent = Self.json(health)?["health"]?.text == "true"
+            revision(of: id, at: url) { done($0.map { .status(revision: $0, isCurrent: isCurrent) }) }
         }
-        clientPorts.request("GET", url: url, path: "/health", timeout: Self.timeout) { [clientPorts] health in
+    }
+
+    /// A client URL such as localhost may lead to another member, whose revision does not count.
+    private func revision(of id: MemberID, at url: String, _ done: @escaping (Int64?) -> Void) {
+        if engine.peerPrograms[id]??.tellsHash == true {
+            clientPorts.request("GET", url: url, path: "/metrics", timeout: Self.timeout) { metrics in
+                let body = (try? metrics.get().body) ?? []
+                done(Self.gauge("etcd_debugging_mvcc_current_revision", of: id, in: body))
+            }
+        } else {
             clientPorts.request(
                 "POST", url: url, path: "/v3alpha/maintenance/status", body: Array("{}".utf8),
                 timeout: Self.timeout
             ) { status in
-                let header = json(status)?["header"]
-                // A client URL such as localhost may lead to another member.
-                guard header?["member_id"]?.text == String(id.rawValue),
-                    let revision = header?["revision"]?.text.flatMap({ Int64($0) })
-                else { return done(nil) }
-                done(.status(revision: revision, isCurrent: json(health)?["health"]?.text == "true"))
+                let header = Self.json(status)?["header"]
+                guard header?["member_id"]?.text == String(id.rawValue) else { return done(nil) }
+                done(header?["revision"]?.text.flatMap { Int64($0) })
             }
         }
     }
 
-    /// Nil if the metrics are those of another member, to which a client URL such as localhost may lead.
-    private static func authRevision(of id: MemberID, in metrics: [UInt8]) -> UInt64? {
+    private static func json(_ result: Result<WebResponse, PeerRequestError>) -> JSONValue? {
+        (try? result.get().body).flatMap { JSONValue(parsing: $0) }
+    }
+
+    /// Nil if the metrics are those of another member.
+    private static func gauge<Number: BinaryInteger>(
+        _ name: String, of id: MemberID, in metrics: [UInt8]
+    ) -> Number? {
         let lines = metrics.split(separator: UInt8(ascii: "\n"))
         func value(_ name: String) -> Double? {
             lines.first { $0.starts(with: name.utf8) }
                 .flatMap { Double(String(decoding: $0.dropFirst(name.utf8.count), as: UTF8.self)) }
         }
         guard value("etcd_server_id{server_id=\"\(id.hex)\"} ") == 1 else { return nil }
-        return value("etcd_debugging_auth_revision ").flatMap { UInt64(exactly: $0) }
+        return value("\(name) ").flatMap { Number(exactly: $0) }
     }
 }
 

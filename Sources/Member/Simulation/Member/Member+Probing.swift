@@ -99,9 +99,10 @@ extension Member {
                 hash: found.hash, compactRevision: found.compactRevision, hashRevision: found.hashRevision)
             hash.isKeyless = running.keyspace.memory.liveKeys == 0
             return .hash(hash)
+        case .status: return .status(revision: running.keyspace.currentRevision, isCurrent: false)
         case .authRevision: return .authRevision(running.store.auth.revision)
         case .report: return .report(report)
-        case .readIndex, .status: return nil
+        case .readIndex: return nil
         }
     }
 }

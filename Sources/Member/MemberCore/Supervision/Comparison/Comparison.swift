@@ -13,7 +13,8 @@ import Store
 ///     7. hash the own keys at the revision of 3
 ///
 /// An equal peer cannot be ahead of this member after 6, nor behind 1 if 2 has worked. So neither lag nor
-/// load looks like a difference. For an etcd before 3.4 its status stands for 2 to 4, and there is no 7.
+/// load looks like a difference. Without a hash, the peer's status stands for 2 and 3, and there is no 7.
+/// An etcd before 3.4 tells no hash, and nothing for 4.
 ///
 /// The checks that etcd has too begin with an own hash, and take only step 3, at its revision, and 5 if
 /// the hashes differ. They need no leader, and one own hash serves for all peers.
@@ -49,14 +50,17 @@ struct Comparison {
 
     /// A member of this server finds out by itself that it is behind. It is made to catch up only for one
     /// that `isHealing`, which has to find out whether it has more than the others.
-    init(stateOf peer: ClusterMember, _ program: PeerProgram, _ state: MemberState, isHealing: Bool) {
+    init(
+        stateOf peer: ClusterMember, _ program: PeerProgram, _ state: MemberState, isHealing: Bool = false,
+        sparesHash: Bool = false
+    ) {
         var asked: [Question.Subject] = [.status]
-        if program.tellsHash {
+        if program.tellsHash, !sparesHash {
             let catchesUp = (program.isEtcd || isHealing) && program.version >= .v3_5
-            let hasAccounts = state.revisions.auth ?? 0 > 1 && peer.isStarted
-            asked =
-                (catchesUp ? [.readIndex] : []) + [.hash(revision: 0)] + (hasAccounts ? [.authRevision] : [])
+            asked = (catchesUp ? [.readIndex] : []) + [.hash(revision: 0)]
         }
+        let hasAccounts = state.revisions.auth ?? 0 > 1 && peer.isStarted
+        if program.tellsHash, hasAccounts { asked.append(.authRevision) }
         self.peer = peer
         steps = (asked + [.report]).map { ($0, false) } + [(.readIndex, true)]
         before = (state.revisions, state.stages)
@@ -152,5 +156,5 @@ extension MemberState {
 
 extension PeerProgram {
     /// Whether its peer port has /members/hashkv.
-    var tellsHash: Bool { !isEtcd || version >= .v3_4 }
+    package var tellsHash: Bool { !isEtcd || version >= .v3_4 }
 }

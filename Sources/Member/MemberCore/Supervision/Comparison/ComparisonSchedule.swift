@@ -1,7 +1,8 @@
 /// Decides when one other member is compared with this one, and what the results so far amount to.
 ///
-/// A hash reads the whole store, and etcd applies nothing meanwhile. So it is asked for after a doubtful
-/// entry, and otherwise the more rarely the larger the store is.
+/// A hash reads the whole store, so it is asked for the more rarely the larger the store is. etcd applies
+/// nothing while it hashes, which takes long on a slow disk. So it is asked only when there is a cause, such
+/// as a doubtful entry, and otherwise only its revisions and members are compared.
 struct ComparisonSchedule {
     /// The last time at which `DoubtfulEntries.count` was seen to grow.
     struct Doubt {
@@ -25,6 +26,8 @@ struct ComparisonSchedule {
     private(set) var isSuspect = false
     /// Set when another member is suspect, because the verdict needs to know which side this one is on.
     var isWanted = false
+    /// Whether the comparison that has begun last goes without a hash.
+    private(set) var sparesHash = false
     private var running: (since: Instant, doubt: Doubt)?
     /// The doubtful entries that are known to have changed nothing, or whose difference is known.
     private var settled: UInt64 = 0
@@ -36,7 +39,7 @@ struct ComparisonSchedule {
     private static let pauseMax: Duration = .seconds(30)
     /// The pause after a comparison, as a multiple of the time that it took.
     private static let pauseFactor = 10
-    /// Without a doubt, the interval is a second for each megabyte of the store, and at least this.
+    /// Without a cause, the interval is a second for each megabyte that is hashed, and at least this.
     private static let intervalMin: Duration = .seconds(30)
     /// A store up to this size is also compared as soon as the member is met.
     private static let quickMegabytes: Int64 = 256
@@ -46,13 +49,14 @@ struct ComparisonSchedule {
     init(at now: Instant) { (lastResult, notBefore) = (now, now) }
 
     /// Whether a comparison is due. If so, `end` has to be called with its result.
-    mutating func begin(at now: Instant, _ doubt: Doubt, megabytes: Int64) -> Bool {
+    mutating func begin(at now: Instant, _ doubt: Doubt, megabytes: Int64, isEtcd: Bool = false) -> Bool {
         let isUnknown = !agrees && difference == nil && megabytes <= Self.quickMegabytes
-        let isOld = now - lastResult >= max(Self.intervalMin, .seconds(megabytes))
-        guard running == nil, now >= notBefore,
-            isSuspect || isWanted || doubt.count > settled || isUnknown || isOld
-        else { return false }
-        running = (now, doubt)
+        let hasCause = isSuspect || isWanted || doubt.count > settled || isUnknown
+        // Equal revisions would not show that a difference in the keys is gone.
+        let canSpareHash = isEtcd && !hasCause && difference == nil
+        let isOld = now - lastResult >= max(Self.intervalMin, .seconds(canSpareHash ? 0 : megabytes))
+        guard running == nil, now >= notBefore, hasCause || isOld else { return false }
+        (running, sparesHash) = ((now, doubt), canSpareHash)
         return true
     }
 
@@ -61,7 +65,8 @@ struct ComparisonSchedule {
         (running, isWanted) = (nil, false)
         notBefore = now + min(max(Self.pauseMin, (now - began) * Self.pauseFactor), Self.pauseMax)
         switch result {
-        case .unknown, .silent: return
+        // Under load, revisions alone seldom prove anything. That is no reason to ask again sooner.
+        case .unknown, .silent: guard sparesHash else { return }
         case .same(let revision, let isCurrent):
             isSuspect = false
             if revision >= difference?.revision ?? 0 { (difference, agrees) = (nil, true) }

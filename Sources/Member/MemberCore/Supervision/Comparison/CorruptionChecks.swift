@@ -60,9 +60,8 @@ struct CorruptionChecks {
         {
             beginHealingRound(state, at: now, into: &actions)
         }
-        for (peer, program) in divergence.tick(state, at: now, into: &actions) {
-            let comparison = Comparison(stateOf: peer, program, state, isHealing: false)
-            begin([comparison], for: .etcd(peer.id), state, at: now, into: &actions)
+        for comparison in divergence.tick(state, at: now, into: &actions) {
+            begin([comparison], for: .etcd(comparison.peer.id), state, at: now, into: &actions)
         }
     }
 

@@ -28,10 +28,10 @@ struct Divergence {
 
     init(logger: Logger) { self.logger = logger }
 
-    /// Returns the peers to compare now. `compared` has to be called for each of them.
+    /// Returns the comparisons to begin now. `compared` has to be called for each of them.
     mutating func tick(
         _ state: MemberState, at now: Instant, into actions: inout [Supervisor.Action]
-    ) -> [(ClusterMember, PeerProgram)] {
+    ) -> [Comparison] {
         let compatibility = state.compatibility
         if compatibility.meetsEtcd || compatibility.hasEtcd && lastEtcd == nil { lastEtcd = now }
         guard let lastEtcd, now - lastEtcd < Self.aftermath || !toReplace.isEmpty else { return [] }
@@ -39,16 +39,16 @@ struct Divergence {
             doubt = .init(count: state.doubtCount, revision: state.revisions.keys, time: now)
         }
         schedules = schedules.filter { id, _ in state.members.contains { $0.id == id } }
-        var due: [(ClusterMember, PeerProgram)] = []
+        var due: [Comparison] = []
         for peer in state.others where state.leader != nil {
             guard let program = state.program(of: peer.id) else { continue }
             if program.isEtcd { etcdMembers.insert(peer.id) }
             let megabytes = program.tellsHash ? Int64(state.space.inUse.bytes >> 20) : 0
-            if schedules[peer.id, default: ComparisonSchedule(at: now)].begin(
-                at: now, doubt, megabytes: megabytes)
-            {
-                due.append((peer, program))
+            var schedule = schedules[peer.id] ?? ComparisonSchedule(at: now)
+            if schedule.begin(at: now, doubt, megabytes: megabytes, isEtcd: program.isEtcd) {
+                due.append(Comparison(stateOf: peer, program, state, sparesHash: schedule.sparesHash))
             }
+            schedules[peer.id] = schedule
         }
         // As the leader it would spread its state by snapshots, and end leases by it.
         if hasDiverged, state.leads { actions.append(.handOver(among: heirs(state))) }

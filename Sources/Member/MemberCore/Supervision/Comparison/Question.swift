@@ -8,7 +8,7 @@ package struct Question: Equatable {
         case readIndex
         /// HashKV. Revision 0 stands for the current one.
         case hash(revision: Int64)
-        /// For an etcd before 3.4, which tells other members no hash.
+        /// The revision of an etcd that is not asked for a hash.
         case status
         case authRevision
         /// The peer's report, which has its members and its history.
