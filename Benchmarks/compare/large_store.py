@@ -62,7 +62,7 @@ def wait_for_revision(member: Member, wanted: int) -> None:
 def rebooted_and_replaced(options: Options, sheet: Sheet) -> None:
     pods, period = options.count(PODS), options.seconds(PERIOD_SECONDS)
     load = ["nodes", "--nodes", NODES, "--pods", pods, "--new-pods", NEW_PODS, "--compact-interval", f"{period}s",
-            "--duration", "2h"]
+            "--duration", "2h", "--compact-other-keys"]
     flags = [*FLAGS, f"--quota-backend-bytes={64 << 30}", "--snapshot-count=10000", "--log-level=info", LZ4]
     with Cluster(*flags, binary=options.ours) as cluster:
         # The load goes through the one member that stays.

@@ -8,6 +8,7 @@ struct CompactionCommand: ParsableCommand {
     @OptionGroup var common: LoadOptions
     @OptionGroup var pace: PaceOptions
     @OptionGroup var keys: KeyOptions
+    @OptionGroup var compactionGuard: CompactionGuard
     @Option(
         name: .customLong("puts-per-compaction"), parsing: .unconditional,
         help: "Puts before each compaction.")
@@ -25,6 +26,7 @@ struct CompactionCommand: ParsableCommand {
 
     func run() throws {
         let bench = try Bench(common)
+        try compactionGuard.check(bench, own: keys.keys(seed: common.seed))
         let workload = CompactionWorkload(
             keys: keys.keys(seed: common.seed), values: keys.values(seed: common.seed),
             putsPerCompaction: putsPerCompaction, kept: kept, isPhysical: physical, clients: common.clients)

@@ -14,13 +14,13 @@ struct NodesCommand: ParsableCommand {
             mod revision. Three apiservers watch everything with prev_kv, and list it once between two \
             compactions. Unless more are asked for, there are 3 connections and 1000 clients.
 
-            It compacts the whole store, so all other keys lose their history too. Do not run it on a \
-            cluster that is in use.
+            It compacts the whole store, so it refuses a store that has other keys.
             """)
 
     private static let apiservers = 3
 
     @OptionGroup var common: LoadOptions
+    @OptionGroup var compactionGuard: CompactionGuard
     @Option(parsing: .unconditional, help: "Nodes in the cluster.")
     var nodes = 1000
     @Option(parsing: .unconditional, help: "Pods in the cluster (default: 30 for each node).")
@@ -70,6 +70,7 @@ struct NodesCommand: ParsableCommand {
         let bench = try Bench(options)
         let profile = NodeProfile(prefix: registry, nodes: nodes, pods: podCount, newPods: newPods)
         try KubernetesLoad.refuseKeys(bench, under: profile.prefix, registry)
+        try compactionGuard.check(bench)
         defer { KubernetesLoad.deleteAll(bench, under: profile.prefix) }
         let workload = NodeWorkload(
             profile, eventTTL: eventTTL.value, clients: options.clients, seed: options.seed)

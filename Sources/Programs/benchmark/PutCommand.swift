@@ -53,6 +53,7 @@ struct PutCommand: ParsableCommand {
     @OptionGroup var common: LoadOptions
     @OptionGroup var pace: PaceOptions
     @OptionGroup var keys: KeyOptions
+    @OptionGroup var compactionGuard: CompactionGuard
     @Option(
         name: .customLong("compact-interval"), parsing: .unconditional,
         help: "How often to compact the whole store meanwhile; 0: never.", transform: DurationArgument.read)
@@ -73,6 +74,7 @@ struct PutCommand: ParsableCommand {
         let workload = PutWorkload(keys: keys.keys(seed: common.seed), values: keys.values(seed: common.seed))
         var compactor: PeriodicCompaction?
         if let interval = compactInterval?.value, interval > .zero {
+            try compactionGuard.check(bench, own: keys.keys(seed: common.seed))
             compactor = PeriodicCompaction(bench.channels[0], every: interval, keeping: compactIndexDelta)
         }
         try bench.report(bench.run(workload, pace.plan(clients: common.clients)) { _ in compactor?.tick() })

@@ -1,4 +1,5 @@
 import ArgumentParser
+import EtcdAPI
 import LoadGeneration
 import Terminal
 
@@ -7,6 +8,7 @@ struct ReplayCommand: ParsableCommand {
         commandName: "replay", abstract: "Asks again what put --record and its like have written down.")
 
     @OptionGroup var common: LoadOptions
+    @OptionGroup var compactionGuard: CompactionGuard
     @Option(parsing: .unconditional, help: "How much faster than recorded; 0: as fast as possible.")
     var speed = 1.0
     @Argument(help: "The log: lines of microseconds, method path and the message in hexadecimal.")
@@ -21,6 +23,9 @@ struct ReplayCommand: ParsableCommand {
         let bench = try Bench(common)
         let log = try readLog()
         guard !log.entries.isEmpty else { throw Failure("\(file): no request in it") }
+        if log.entries.contains(where: { $0.method == .compact }) {
+            try compactionGuard.check(bench, own: KeySpace(seed: common.seed))
+        }
         var plan = LoadPlan()
         plan.clients = common.clients
         plan.total = log.entries.count

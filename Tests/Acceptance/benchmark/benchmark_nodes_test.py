@@ -46,6 +46,35 @@ def test_the_help_of_a_command_that_compacts_says_so(command):
     assert "the whole store" in " ".join(run("benchmark", command, "--help")[1].split())
 
 
+@pytest.mark.parametrize("command", [
+    "nodes --nodes=100 --pods=0 --compact-interval=1s --duration=3s",
+    "put --compact-interval=100ms --compact-index-delta=1 --rate=100 --total=50",
+    "compaction --puts-per-compaction=5 --compact-index-delta=1 --total=20", "replay LOG"])
+@pytest.mark.slow(keep=2)
+def test_the_history_of_other_keys_is_compacted_only_if_that_is_allowed(command, tmp_path):
+    (log := tmp_path / "log").write_text("0 /etcdserverpb.KV/Compact 0803\n")
+    with Server(OURS).start() as server:
+        client, first = Client(server.endpoint), message("RangeRequest")(key=b"b", revision=2)
+        for value in (b"old", b"new"):
+            client.kv("Put", message("PutRequest")(key=b"b", value=value))
+        arguments = ["benchmark", *command.replace("LOG", str(log)).split(), "--endpoints", server.endpoint, "--quiet"]
+        code, _, errors = run(*arguments)
+        assert code == 1 and 'such as "b"' in errors and "--compact-other-keys" in errors
+        found = client.kv("Range", first)
+        assert (found.header.revision, found.kvs[0].value) == (3, b"old")
+        assert run(*arguments, "--compact-other-keys")[0] == 0
+        assert "compacted" in str(outcome(client.kv, "Range", first))
+
+
+def test_the_keys_of_earlier_loads_are_not_those_of_others():
+    with Server(OURS).start() as server:
+        common = ["--endpoints", server.endpoint, "--quiet", "--total=200", "--key-space-size=200", "--clients=10"]
+        assert run("benchmark", "put", "--key-size=20", *common)[0] == 0
+        assert run("benchmark", "compaction", *common)[0] == 0
+        assert server.etcdctl("put", "other", "")[0] == 0
+        assert 'such as "other"' in run("benchmark", "compaction", *common)[2]
+
+
 def test_the_load_goes_on_at_another_member_when_one_stops():
     with Cluster() as cluster:
         load = subprocess.Popen(

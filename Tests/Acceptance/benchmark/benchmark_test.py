@@ -30,7 +30,8 @@ TOTALS = {
     "watch-get": ["--watchers", "50", "--events", "3"],
     "watch-latency": ["--streams", "2", "--watchers-per-stream", "3", "--put-total", "20", "--put-rate", "200",
                       "--watched-key-total", "2"],
-    "compaction": ["--total", "300", "--puts-per-compaction", "50", "--compact-index-delta", "10"],
+    "compaction": ["--total", "300", "--puts-per-compaction", "50", "--compact-index-delta", "10",
+                   "--compact-other-keys"],
     "kubernetes": ["--total", "300", "--pods", "60", "--nodes", "10", "--page-size", "20"],
 }
 

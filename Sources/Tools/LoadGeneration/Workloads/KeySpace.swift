@@ -36,6 +36,17 @@ package struct KeySpace {
         return key
     }
 
+    /// Whether a load with this prefix makes such keys. An earlier one may have padded them to another size.
+    package func mayHave(_ key: [UInt8]) -> Bool {
+        let rest = key.dropFirst(prefix.count)
+        guard key.starts(with: prefix), rest.first?.isMultiple(of: 2) == true,
+            let end = rest.firstIndex(where: { $0 < 0x80 })
+        else { return false }
+        let padding = rest[(end + 1)...]
+        if padding.isEmpty, case .fixed(let size) = keySize { return size <= rest.count }
+        return padding.allSatisfy { $0 == 0 }
+    }
+
     /// Appends the key of a number.
     func append(_ number: UInt64, to bytes: inout [UInt8]) {
         let start = bytes.count
