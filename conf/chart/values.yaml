@@ -64,6 +64,7 @@ storage:
 
 backup:
   # Where the copy of the archive goes, as rclone names it. Backups are off without it.
+  # No empty cluster is bootstrapped while this place has an archive, or cannot be read.
   remote: ""
   # A Secret with the key rclone.conf.
   secret: ""

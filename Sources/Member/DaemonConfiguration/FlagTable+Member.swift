@@ -112,6 +112,9 @@ extension FlagTable {
             "archive-max-bytes", .unsigned(\.configuration.archive.bytesMax),
             "Size of this member's files in the archive above which the oldest go (0: no limit)."),
         Flag(
+            "guard-archive-copy", .boolean(\.configuration.archive.guardsCopy),
+            "Bootstrap an empty cluster only if `etcdutl archive copy` finds no archive in its store."),
+        Flag(
             "restore-from", .string(\.configuration.archive.restoreSource),
             "Archive or snapshot file to restore if no member has data (--initial-cluster-state=auto)."),
         Flag(

@@ -45,6 +45,9 @@ extension CollectedSettings {
         if archive.restoreSource.isEmpty, !archive.restoreTarget.isEmpty {
             throw .invalid("--restore-to needs --restore-from")
         }
+        if archive.guardsCopy, archive.directory.isEmpty || cluster.initialState != .auto {
+            throw .invalid("--guard-archive-copy needs --archive-dir and --initial-cluster-state=auto")
+        }
         guard cluster.initialState == .auto else {
             if cluster.membersFile.isEmpty, archive.restoreSource.isEmpty { return }
             throw .invalid("--members-file and --restore-from need --initial-cluster-state=auto")

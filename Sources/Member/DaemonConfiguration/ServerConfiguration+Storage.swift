@@ -35,6 +35,8 @@ extension ServerConfiguration {
         package var retention = Duration.seconds(7 * 86400)
         /// `--archive-max-bytes`; 0 = no limit.
         package var bytesMax: UInt = 0
+        /// `--guard-archive-copy`.
+        package var guardsCopy = false
         /// `--restore-from`; empty = a new cluster is empty.
         package var restoreSource = ""
         /// `--restore-to`; empty = the newest moment.

@@ -52,13 +52,28 @@ struct ArchiveCommand: ParsableCommand {
                 receiptSeconds: pauseMilliseconds.map { 3 * Int($0) / 1000 } ?? Receipt.unknownIntervalSeconds
             )
             try round.store.checkForMissingColon()
-            guard let pauseMilliseconds else { return try round.run() }
+            guard let pauseMilliseconds else { return try run(round) }
             // For a service this signal is the usual end.
             signal(SIGTERM) { _ in _exit(0) }
             while true {
-                do { try round.run() } catch { report("Error: \(error)") }
-                poll(nil, 0, pauseMilliseconds)
+                do { try run(round) } catch { report("Error: \(error)") }
+                // A member that asks need not wait for the next round.
+                for left in stride(from: pauseMilliseconds, to: 0, by: -1000) {
+                    poll(nil, 0, min(left, 1000))
+                    if CopyInquiry(archive: round.root).state == .asked { break }
+                }
             }
+        }
+
+        private func run(_ round: CopyRound) throws {
+            let inquiry = CopyInquiry(archive: round.root)
+            if let state = inquiry.state, state != .storeIsEmpty {
+                let listing = try? round.store.list()
+                try inquiry.set(
+                    listing.map { $0.folders.isEmpty ? .storeIsEmpty : .storeHasArchive }
+                        ?? .storeIsUnreadable)
+            }
+            try round.run()
         }
     }
 

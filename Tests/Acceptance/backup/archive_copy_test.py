@@ -69,6 +69,35 @@ def test_a_copy_keeps_what_the_member_has_lost(tmp_path):
     assert names(copy) > whole
 
 
+def test_a_member_that_has_lost_its_volume_bootstraps_no_empty_cluster_beside_its_copy(tmp_path):
+    own, copy = tmp_path / "archive", tmp_path / "copy"
+
+    def copier(remote):
+        return running([PROGRAMS / "etcdutl", "archive", "copy", "--every=1h", own, remote], tmp_path / "log")
+
+    def member(*flags):
+        # The chart gives the flag in this form.
+        return Server(
+            OURS, f"--archive-dir={own}", "--initial-cluster-state=auto", *flags,
+            environment={"ETCD_GUARD_ARCHIVE_COPY": "true"})
+
+    with copier(copy), member() as server:
+        write(server.start(), 2)
+    archive("copy", own, copy)
+    shutil.rmtree(own)
+    with member() as server:
+        server.start(wait=False).logged("has not yet said")
+        for remote, reason in (("unknown:", "cannot list its store"), (copy, "set restore.to=newest")):
+            with copier(remote):
+                server.logged(reason)
+        assert "a cluster is founded" not in server.log_text()
+        with copier(tmp_path / "another place"):
+            server.wait_until_healthy()
+    shutil.rmtree(own)
+    with member(f"--restore-from={copy}") as server:
+        assert server.start().logged("restored the archive")
+
+
 def test_a_copy_drops_files_that_were_merged(tmp_path):
     own, copy = tmp_path / "archive", tmp_path / "copy"
     # Files are merged when they reach an eighth of this size.

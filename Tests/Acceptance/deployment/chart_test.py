@@ -64,6 +64,12 @@ def test_the_chart_lints_and_its_pod_has_all_that_it_names(values):
     assert set(flags) <= set(re.findall(r"--[\w-]+", shell(f"{OURS} --help")))
 
 
+def test_a_release_with_backups_guards_their_copy():
+    guard = {"name": "ETCD_GUARD_ARCHIVE_COPY", "value": "true"}
+    pods = (pod_of(render(each)) for each in ("", "backup: {remote: 'backup:'}"))
+    assert [guard in each["containers"][0]["env"] for each in pods] == [False, True]
+
+
 def test_the_number_of_replicas_changes_the_list_and_no_pod():
     three, five = render(MANUAL), render(MANUAL + "replicas: 5")
     assert pod_of(three) == pod_of(five)

@@ -100,8 +100,11 @@ command:
 env:
   - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
   - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-  # As a variable, this does not keep an earlier image from starting.
+  # As variables, these do not keep an earlier image from starting.
   - {name: ETCD_SHUTDOWN_QUORUM_TIMEOUT, value: {{ sub (include "swift-etcd.gracePeriod" .) 30 }}s}
+  {{- if .Values.backup.remote }}
+  - {name: ETCD_GUARD_ARCHIVE_COPY, value: "true"}
+  {{- end }}
   {{- if $secrets.server }}
   - {name: ETCDCTL_CACERT, value: /etc/etcd/server/ca.crt}
   {{- end }}

@@ -14,6 +14,7 @@ struct AutomaticStart {
     private var booter: Booter
     private let listener: StartListener
     private var restore: BootstrapRestore?
+    private var copyGuard: BootstrapGuard?
     private var reminder = Reminder(every: .seconds(10))
     private let began = MonotonicTime.now()
 
@@ -38,7 +39,11 @@ struct AutomaticStart {
             ) { booter.probe($0, .removal(of: $1), within: .milliseconds(500)) }
         }
         guard var start = found else { return booter.recovery }
-        defer { WaitReporter.tellSystemd("") }
+        copyGuard = try BootstrapGuard(configuration.archive)
+        defer {
+            copyGuard?.end()
+            WaitReporter.tellSystemd("")
+        }
         while true {
             try booter.recovery.requireUnchanged(since: start)
             if let bootstrap = try listedBootstrap(start) {
@@ -84,6 +89,7 @@ struct AutomaticStart {
         for caller in listener.calls.withLock({ $0.callers }) {
             start.reports.noteCall(ofCluster: caller.clusterID, from: caller.peer.urls, at: .now())
         }
+        copyGuard?.look()
         let decision = start.decide(
             responses, as: bootstrap.local, in: list, origin: origin(of: bootstrap), after: .now() - began)
         try booter.recovery.storeClaim(of: start)
@@ -97,11 +103,11 @@ struct AutomaticStart {
         return decision
     }
 
-    /// Nil while there is nothing to restore.
+    /// Nil while there is nothing to restore, or the guard objects.
     private func origin(of bootstrap: Bootstrap) -> String? {
         let cluster =
             "cluster \(String(bootstrap.clusterID, radix: 16)) of \(bootstrap.founders.count) members"
-        guard let restore else { return "the empty \(cluster)" }
+        guard let restore else { return copyGuard?.objection == nil ? "the empty \(cluster)" : nil }
         return restore.moment.map { "\(cluster) from \($0)" }
     }
 
@@ -126,11 +132,12 @@ struct AutomaticStart {
     }
 
     private mutating func report(_ awaited: String, _ start: EmptyStart) {
-        guard reminder.isDue(awaited) else { return }
+        let objection = start.reports.all.contains { $0.running != nil } ? nil : copyGuard?.objection
+        guard reminder.isDue(awaited + (objection ?? "")) else { return }
         var fields: Logger.Metadata = ["waiting-for": "\(awaited)", "see": "docs/operating/automatic.md"]
         if let advice = start.advice?.text, !awaited.hasSuffix(advice) { fields["advice"] = "\(advice)" }
         if let origin = start.report?.origin { fields["would-found"] = "\(origin)" }
-        if let failure = restore?.failure { fields["error"] = "\(failure)" }
+        if let failure = restore?.failure ?? objection { fields["error"] = "\(failure)" }
         let headline = "the member \(start.former == nil ? "has no data" : "was removed"), and waits"
         booter.logger.warning("\(headline)", metadata: fields)
         WaitReporter.tellSystemd("\(headline) for \(awaited)")
