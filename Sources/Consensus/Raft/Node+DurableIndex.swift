@@ -8,6 +8,10 @@
 ///
 /// Source: docs/protocol/raft.md.
 extension Node {
+    /// A follower with more bytes under way is told nothing, and gets the commit index as with etcd. Reads
+    /// would wait for these bytes, which take two followers 50 ms over an uplink of 10 Mbit/s.
+    static let tellableBytesMax = 32 << 10
+
     /// On a leader: no member can have shown a client an entry behind this one. It may not be committed yet.
     var readPoint: LogIndex { max(log.committed, leading.toldDurable) }
 
@@ -40,7 +44,8 @@ extension Node {
     /// Reads wait for what is told, so nothing is told to a follower that is unlikely to commit it soon.
     private func commitsWithLeader(at place: Int) -> Bool {
         roster[place].remarks.takesDurable && !roster[place].remarks.isDiskStalled
-            && roster[place].state == .replicate && isQuorum(with: roster[place].id)
+            && roster[place].state == .replicate && roster[place].next > log.persisted
+            && roster[place].inflights.bytes <= Self.tellableBytesMax && isQuorum(with: roster[place].id)
     }
 
     /// The last durable entry before the first that only the leader may commit.

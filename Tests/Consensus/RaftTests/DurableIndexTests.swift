@@ -31,6 +31,18 @@ import Testing
         #expect(cluster.committed(2) == 2)
     }
 
+    @Test(arguments: [1, 40]) func `no read waits for many bytes that are still on their way`(count: Int) {
+        var cluster = unheard(voters: 3)
+        cluster.passes = { if case .append = $0.payload { false } else { true } }
+        cluster.sites[0].isDiskHeld = true
+        for _ in 0..<count { cluster.propose(1, String(repeating: "k", count: 40_000 / count)) }
+        cluster.sites[0].isDiskHeld = false
+        cluster.deliver()
+        for id: UInt64 in 1...3 { cluster.read(id, token: id) }
+        cluster.deliver()
+        #expect(cluster.sites.map { $0.readable.map(\.index.rawValue) } == [[1], [1], [1]])
+    }
+
     @Test(arguments: [0, 1]) func `it waits for both disks`(slow: Int) {
         var cluster = unheard(voters: 3)
         cluster.sites[slow].isDiskHeld = true
